@@ -16,12 +16,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Checks by listings that the generations within the retention can be restored. Blocks. */
+/**
+ * Uses bucket listings to check that the generations within the retention period can be restored.
+ * All methods block.
+ */
 final class Audit {
 
   private Audit() {}
 
-  /** Rejects a key file that doesn't open all generations. */
+  /** Rejects the key file unless it can decrypt every generation. */
   static void checkKeys(Archive archive, List<Generation> generations) throws ArchiveException {
     for (Generation each : generations) {
       if (each.ready() != null) {
@@ -30,7 +33,10 @@ final class Audit {
     }
   }
 
-  /** Reports the oldest time that can be restored, and fails if a generation lacks an object. */
+  /**
+   * Reports the oldest point in time that can be restored, and fails if an object of a generation
+   * is missing.
+   */
   static void checkObjects(
       Archive archive, List<Generation> generations, Drills drills, BackupStatus status)
       throws IOException {
@@ -44,7 +50,7 @@ final class Audit {
       if (each.complete() || !(points.isEmpty() || each.isLeftOver(claims, generations))) {
         String gap = each.ready() == null ? each.notReady() : new Chain(points, 0).gap();
         if (gap == null && drills.isDamaged(each)) {
-          gap = "a drill has found generation " + each.name() + " damaged";
+          gap = "a drill found that generation " + each.name() + " is damaged";
         }
         if (gap == null) {
           oldest = each.began();
@@ -63,9 +69,10 @@ final class Audit {
   }
 
   /**
-   * Finds generations that have lost their last segments. The next one knows where they ended.
+   * Finds generations that have lost their last segments. Such a loss can be detected because each
+   * generation records where the previous one ended.
    *
-   * @param reached the highest revision of each writer
+   * @param reached the highest archived revision of each writer
    */
   private static List<String> lostEnds(List<Generation> generations, Map<Long, Long> reached) {
     Set<String> names =

@@ -7,9 +7,9 @@ import java.time.Duration;
 /**
  * The settings of a continuous backup.
  *
- * @param interval between two segments
- * @param retention how far back a moment can be restored
- * @param folder for temporary files as large as the store
+ * @param interval the time between two segments
+ * @param retention how far back in time the store can be restored
+ * @param folder the directory for temporary files, which can be as large as the store
  */
 public record BackupConfig(
     ArchiveConfig archive,
@@ -21,7 +21,7 @@ public record BackupConfig(
   private static final long PULSE_MILLIS_MIN = 1_000;
   private static final long PULSE_MILLIS_MAX = 10_000;
 
-  /** The time between two of the writer's signs of life. */
+  /** Returns the interval between the writer's heartbeats. */
   Duration pulse() {
     return Duration.ofMillis(Math.clamp(interval.toMillis(), PULSE_MILLIS_MIN, PULSE_MILLIS_MAX));
   }

@@ -17,12 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports the state of a continuous backup in the log, in metrics and to the console. Any thread.
+ * Reports the state of a continuous backup in the log, in metrics and to the console. Thread-safe.
  */
 public final class BackupStatus {
   private static final Logger log = LoggerFactory.getLogger(BackupStatus.class);
 
-  /** Time between two log lines about a task that keeps failing. */
+  /** The minimum interval between log lines about a task that keeps failing. */
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
   private final Clocks clocks;
@@ -30,7 +30,9 @@ public final class BackupStatus {
   private final Map<BackupTask, Long> failures = new EnumMap<>(BackupTask.class);
   private final Map<BackupTask, Failure> failing = new EnumMap<>(BackupTask.class);
 
-  /** The archive has every write from before this time, by the monotonic clock. */
+  /**
+   * The archive contains every write that was committed before this time on the monotonic clock.
+   */
   private long archivedAt;
 
   private Instant oldest = Instant.EPOCH;
@@ -56,7 +58,7 @@ public final class BackupStatus {
     }
   }
 
-  /** Returns whether a log line is due. */
+  /** Records a failure of the task, and returns whether the failure should be logged. */
   private synchronized boolean countFailure(BackupTask task, String error) {
     failures.merge(task, 1L, Long::sum);
     long now = clocks.millis();
@@ -71,7 +73,7 @@ public final class BackupStatus {
 
   void succeeded(BackupTask task) {
     if (forget(task)) {
-      log.atInfo().addKeyValue("task", task).log("a task of the backup works again");
+      log.atInfo().addKeyValue("task", task).log("a backup task has recovered");
     }
   }
 
@@ -79,13 +81,16 @@ public final class BackupStatus {
     return failing.remove(task) != null;
   }
 
-  /** Another instance writes the archive, and reports on it. */
+  /**
+   * Clears the lag and the failures of the writer's tasks, because another instance writes the
+   * archive and reports on it.
+   */
   synchronized void follow() {
     archivedAt = clocks.millis();
     failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS, BackupTask.WRITER));
   }
 
-  /** The error of a task's last attempt; null if it succeeded. */
+  /** Returns the error of the task's last attempt, or null if that attempt succeeded. */
   synchronized @Nullable String error(BackupTask task) {
     Failure failure = failing.get(task);
     return failure == null ? null : failure.error;
@@ -119,7 +124,10 @@ public final class BackupStatus {
     return failures.getOrDefault(task, 0L);
   }
 
-  /** The state without error texts, which name the bucket. */
+  /**
+   * Returns the state of the backup. Error messages are omitted because they contain the name of
+   * the bucket.
+   */
   public synchronized BackupState state() {
     BackupState.Builder state = BackupState.newBuilder();
     failing.keySet().forEach(task -> state.addFailing(task.toString()));
@@ -133,22 +141,22 @@ public final class BackupStatus {
     return state.build();
   }
 
-  /** Exports the metrics. Called once. */
+  /** Registers the metrics. Must be called only once. */
   void register(Registrar register, BackupConfig config) {
     register.gauge(
         "1 if this instance writes the archive, else 0.",
         () -> leads.getAsBoolean() ? 1 : 0,
         "rowan_backup_writer");
     register.gauge(
-        "Age of the oldest write that the archive may lack.",
+        "Age of the oldest write that may be missing from the archive.",
         () -> state().getLagMs() / 1000.0,
         "rowan_backup_lag_seconds");
     register.gauge(
-        "The oldest time that can be restored; 0 for none.",
+        "The oldest point in time that can be restored; 0 if there is none.",
         () -> state().getOldestMs() / 1000.0,
         "rowan_backup_oldest_restorable_timestamp_seconds");
     register.gauge(
-        "Time of the last drill that passed; 0 for none.",
+        "Time of the last successful restore drill; 0 if there is none.",
         () -> state().getGoodDrillMs() / 1000.0,
         "rowan_backup_last_good_drill_timestamp_seconds");
     register.gauge(
@@ -166,7 +174,9 @@ public final class BackupStatus {
     registerTasks(register);
   }
 
-  /** Exports only the metrics of tasks. Called once, in place of {@link #register}. */
+  /**
+   * Registers only the per-task metrics. Must be called only once, instead of {@link #register}.
+   */
   void registerTasks(Registrar register) {
     List<BackupTask> tasks = List.of(BackupTask.values());
     GaugeWithCallback.builder()
@@ -178,7 +188,7 @@ public final class BackupStatus {
         .register(register.registry());
     CounterWithCallback.builder()
         .name("rowan_backup_failures_total")
-        .help("Failed attempts of a task.")
+        .help("Number of failed attempts of a task.")
         .labelNames("task")
         .callback(counter ->
             tasks.forEach(task -> counter.call((double) failures(task), task.toString())))

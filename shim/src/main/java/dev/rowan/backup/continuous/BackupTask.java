@@ -4,21 +4,24 @@ import java.util.Locale;
 
 /** The parts of a continuous backup that fail and recover independently. */
 public enum BackupTask {
-  /** Tries each kind of call at the start. */
+  /** Tries each kind of bucket request at startup. */
   PERMISSIONS,
   /** Claims a generation, and uploads its snapshot. */
   SNAPSHOT,
   SEGMENT,
   RETENTION,
   DRILL,
-  /** Shows that the writer runs. The other instances check that there is one. */
+  /**
+   * Writes the heartbeats of the archive's writer. On the other instances, checks that the archive
+   * has a writer.
+   */
   WRITER,
-  /** Checks that the key file opens every generation. */
+  /** Checks that the key file can decrypt every generation. */
   KEY,
-  /** Checks that the older generations have all their objects. */
+  /** Checks that no object of the older generations is missing. */
   AUDIT;
 
-  /** The name in metrics and log lines. */
+  /** Returns the name that is used in metrics and log lines. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

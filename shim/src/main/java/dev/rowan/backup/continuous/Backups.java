@@ -16,24 +16,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The continuous backup of a store. Its threads read the log like another instance would, so no
- * commit ever waits for the bucket. One thread starts and closes it.
+ * The continuous backup of a store. Its threads read the log as another instance would, so that no
+ * commit ever waits for the bucket. It must be started and closed by the same thread.
  */
 public final class Backups implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backups.class);
 
-  /** Longest time between two looks at the leadership and at the long tasks. */
+  /** The maximum interval between checks of the leadership and of the long-running tasks. */
   private static final Duration UPKEEP_PERIOD = Duration.ofSeconds(1);
 
   private static final Duration QUOTA_PERIOD = Duration.ofSeconds(5);
 
-  /** How long a start waits to learn whether the archive is ahead of the store. */
+  /** How long startup waits to find out whether the archive is ahead of the store. */
   private static final Duration EXAMINE_MAX = Duration.ofSeconds(3);
 
-  /** Time for the last upload at a stop. */
+  /** The time limit for the final upload at shutdown. */
   private static final Duration STOP_MAX = Duration.ofSeconds(10);
 
-  /** Time for the threads to end after an interrupt. */
+  /** How long to wait for each thread to exit after it is interrupted. */
   private static final Duration INTERRUPT_MAX = Duration.ofSeconds(1);
 
   private final Archive archive;
@@ -47,7 +47,7 @@ public final class Backups implements AutoCloseable {
   private volatile boolean upkeepEnds;
   private volatile boolean segmentsEnd;
 
-  /** Whether the archive got the last changes. */
+  /** Whether the final changes were uploaded to the archive. */
   private volatile boolean saved;
 
   private Backups(Store store, WriterRole role, BackupConfig config, Host host) {
@@ -57,22 +57,24 @@ public final class Backups implements AutoCloseable {
     pulses = host.named("rowan-pulses", () -> run(this::beat, host));
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
     upkeep = host.named("rowan-generations", () -> run(this::maintainGenerations, host));
-    // A call of the bucket may ignore an interrupt.
+    // These are daemon threads because a request to the bucket may ignore an interrupt.
     segments.setDaemon(true);
     upkeep.setDaemon(true);
     pulses.setDaemon(true);
   }
 
   /**
-   * Starts the backup of a store that serves no client yet. If the store has had one, this waits a
-   * moment for the bucket, which may show that the store has lost writes.
+   * Starts the backup of a store that isn't serving clients yet. If the store has been backed up
+   * before, this method waits briefly for the bucket, because the archive may reveal that the store
+   * has lost writes.
    *
    * @param forced whether the store was started with --force-new-cluster
    */
   public static Backups start(
       Store store, Endpoint endpoint, boolean forced, BackupConfig config, Host host) {
     if (config.archive().keys().current().isEmpty()) {
-      log.warn("Rowan does not encrypt the backup, which holds all values: set --backup-key-file");
+      log.warn("the backup contains all values, and Rowan does not encrypt it: set "
+          + "--backup-key-file");
     }
     Backups backups = new Backups(store, WriterRole.of(store, endpoint, forced), config, host);
     backups.status().register(host.metrics().register(), config);
@@ -98,7 +100,7 @@ public final class Backups implements AutoCloseable {
     try {
       loop.run();
     } catch (InterruptedException e) {
-      log.trace("the server stops");
+      log.trace("the server is shutting down");
     } catch (RuntimeException | Error e) {
       host.failed().accept(e);
     }
@@ -124,7 +126,10 @@ public final class Backups implements AutoCloseable {
     }
   }
 
-  /** Waits until a segment is due or wanted. */
+  /**
+   * Waits until the next segment is due or requested, and checks the current generation
+   * periodically in the meantime.
+   */
   private void checkUntil(Deadline next) throws InterruptedException {
     while (!await(segmentWanted, Comparators.min(next.remaining(), Archiver.FENCE_PERIOD))
         && !next.hasPassed()) {
@@ -153,7 +158,8 @@ public final class Backups implements AutoCloseable {
   }
 
   /**
-   * Uploads the last changes, for at most ten seconds. Call it once clients can no longer write.
+   * Uploads the final changes, waiting for at most ten seconds. Must be called after the server has
+   * stopped accepting writes.
    */
   @Override
   public void close() {
@@ -162,7 +168,7 @@ public final class Backups implements AutoCloseable {
     upkeepEnds = true;
     upkeepWanted.release();
     if (!archiver.isWriting()) {
-      // The first snapshot may be nearly done.
+      // Wait for the first snapshot, because it may be almost complete.
       Uninterruptibles.joinUninterruptibly(upkeep, STOP_MAX.dividedBy(2));
     }
     segmentsEnd = true;

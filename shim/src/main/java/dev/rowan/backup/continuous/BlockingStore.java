@@ -8,7 +8,9 @@ import java.io.InterruptedIOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Calls a store and waits for the answer. The store ends each within its request timeout. */
+/**
+ * Calls a store and waits for the result. The store completes each call within its request timeout.
+ */
 final class BlockingStore {
   private BlockingStore() {}
 
@@ -16,7 +18,7 @@ final class BlockingStore {
     await(store.submit(command));
   }
 
-  /** Waits until the store's index has every acknowledged write. */
+  /** Waits until the store's index contains every acknowledged write. */
   static void awaitCurrent(Store store) throws IOException {
     CompletableFuture<Boolean> current = new CompletableFuture<>();
     store.whenCurrent(

@@ -17,14 +17,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The checks that each instance makes, also if it doesn't write the archive. Used by one thread.
+ * The checks that every instance runs, even if it doesn't write the archive. Used by one thread.
  */
 final class Checks {
 
-  /** Longest pause between two checks of the permissions. */
+  /** The maximum delay before a failed permission check is retried. */
   private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
 
-  /** Longer than a change of the leader takes. */
+  /**
+   * How long the archive may go without a heartbeat before this is reported. It is longer than a
+   * leader change takes.
+   */
   private static final Duration WRITERLESS_MAX = Duration.ofMinutes(2);
 
   private final GenerationWriter.Shared shared;
@@ -39,9 +42,7 @@ final class Checks {
   private @Nullable Pulse pulse;
   private long pulseMillis;
 
-  /**
-   * @param pause after the first failure
-   */
+  /** @param pause the delay before the first retry of the permission check */
   Checks(GenerationWriter.Shared shared, Duration pause) {
     this.shared = shared;
     this.archive = shared.archive();
@@ -55,7 +56,7 @@ final class Checks {
     return !permitted && permissions.isDue();
   }
 
-  /** Creates a new archive's directory, and tries each kind of call. */
+  /** Creates the directory if the archive is new, and tries each kind of bucket request. */
   void permissions() throws IOException, LogException {
     permissions.after(pause);
     pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
@@ -67,7 +68,10 @@ final class Checks {
     permitted = true;
   }
 
-  /** The directory of any other archive is missing because its disk isn't mounted. */
+  /**
+   * Returns whether the archive is new. Only then may its directory be created: if the directory of
+   * an existing archive is missing, its disk isn't mounted.
+   */
   private boolean isNewArchive() throws LogException {
     Store store = shared.store();
     ArchiveNote note = ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();
@@ -78,7 +82,7 @@ final class Checks {
     return writer.isDue();
   }
 
-  /** Fails if the leader doesn't write the archive. */
+  /** Fails if the leader isn't writing the archive. */
   void writer() throws IOException {
     writer.after(Archiver.FENCE_PERIOD);
     Pulse now = archive.pulse();
@@ -90,11 +94,14 @@ final class Checks {
       throw new ArchiveException(
           "no instance writes "
               + archive
-              + ". Give the leader the same --backup-url, or read its log");
+              + ". Set the same --backup-url on the leader, or check the leader's log");
     }
   }
 
-  /** Older versions write no pulses. */
+  /**
+   * Returns whether the archive's writer is an older version of Rowan, which doesn't write
+   * heartbeats.
+   */
   private boolean isOlderWriter() throws BucketException {
     List<Long> claims = archive.claims();
     Claim claim = claims.isEmpty() ? null : archive.claim(claims.getLast());

@@ -7,9 +7,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The wall clock labels points. It may jump, so the monotonic clock measures all durations.
+ * The two clocks of a backup. The wall clock provides the timestamps of restore points. Because it
+ * may jump, all durations are measured with the monotonic clock.
  *
- * @param monotonic in milliseconds
+ * @param monotonic the monotonic clock, in milliseconds
  */
 record Clocks(InstantSource wall, LongSupplier monotonic) {
 
@@ -24,7 +25,7 @@ record Clocks(InstantSource wall, LongSupplier monotonic) {
     return monotonic.getAsLong();
   }
 
-  /** The time since {@link #millis} returned a value. */
+  /** Returns the time that has elapsed since {@link #millis} returned the given value. */
   Duration since(long millis) {
     return Duration.ofMillis(millis() - millis);
   }

@@ -39,11 +39,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores the archive into a scratch file, and compares the file with the live store at the same
- * head. The comparison uses the live store's index, so it needs no second one. Used by one thread.
+ * A restore drill, which restores the archive into a scratch file and compares that file with the
+ * live store at the same head. The comparison uses the live store's index, so that no second index
+ * has to be built. Used by one thread.
  */
 final class Drill {
-  /** The scratch file and its write-ahead log, as a multiple of the store's size. */
+  /**
+   * The disk space needed for the scratch file and its write-ahead log, as a multiple of the
+   * store's size.
+   */
   private static final int SPACE_FACTOR = 3;
 
   private static final Duration HOLD_MAX = Duration.ofHours(1);
@@ -56,7 +60,10 @@ final class Drill {
   private final Digest live;
   private final MetaRows liveMeta;
 
-  /** The meta rows that changed after the head. The live store no longer has their old state. */
+  /**
+   * The meta rows that changed after the head. They can't be compared, because the live store
+   * doesn't retain their previous state.
+   */
   private final List<MetaRow> changed = new ArrayList<>();
 
   private Drill(Store store, Archive archive, GenerationWriter.Archived end, StoreView view)
@@ -71,9 +78,10 @@ final class Drill {
   }
 
   /**
-   * Reads the live store as it was at the end of a generation.
+   * Prepares a drill by reading the live store as it was at the end of a generation.
    *
-   * @return null if the store was compacted past that end. Try again after the next segment
+   * @return the drill, or null if the store was compacted past the end of the generation. The
+   *     caller should then retry after the next segment
    */
   static @Nullable Drill prepare(Store store, Archive archive, GenerationWriter.Archived end)
       throws IOException, LogException {
@@ -86,7 +94,7 @@ final class Drill {
       Drill drill = new Drill(store, archive, end, view);
       drill.readChanges();
       store.log().scanUnpruned(drill.live);
-      // Other instances prune a shared log without regard to the hold.
+      // The pruning hold doesn't stop other instances from pruning a shared log.
       boolean whole = !store.isShared() || drill.live.compactRevision == view.compactRevision();
       return whole && hold.isHeld() ? drill : null;
     } catch (LogException.Pruned e) {
@@ -107,13 +115,14 @@ final class Drill {
   }
 
   /**
-   * Restores and compares.
+   * Restores the archive and compares the result with the store.
    *
-   * @param folder gets the scratch file
+   * @param folder the directory in which to create the scratch file
    * @throws ArchiveException if the archive is damaged, or differs from the store
    */
   void run(Path folder, Progress progress) throws IOException, LogException, CommandException {
-    // The name is the same at each start, so that the files of a killed drill are found.
+    // The name stays the same across restarts, so that files left by a killed process are cleaned
+    // up.
     Path scratch = folder.resolve("rowan-drill-" + Long.toHexString(store.identity().memberId()));
     delete(scratch);
     Files.createDirectory(
@@ -181,13 +190,16 @@ final class Drill {
     }
   }
 
-  /** Sums up the rows that clients of the live store can read, up to the head. */
+  /** Counts and checksums the rows up to the head that clients of the live store can read. */
   private final class Digest implements LogScans.ScanVisitor {
     private final RowChecksum checksum = new RowChecksum();
     private long rows;
     private long compactRevision;
 
-    /** Keys whose newest row before the compaction is a put that the live store doesn't show. */
+    /**
+     * The keys whose latest row before the compaction is a put that isn't visible in the live
+     * store.
+     */
     private final Set<ByteString> surplus = new HashSet<>();
 
     @Override

@@ -21,27 +21,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the drills, and records them. Each generation is read whole after its end. Once a day,
- * one is also restored and compared with the store: one that has just ended, or else the current
- * one. Used by one thread; blocks.
+ * Decides which restore drills to run, and records their outcomes. Every generation is read in full
+ * after it is closed. In addition, one generation a day is restored and compared with the store: a
+ * generation that has just been closed, or otherwise the current one. Used by one thread; its
+ * methods block.
  */
 final class DrillRunner {
 
   private static final Logger log = LoggerFactory.getLogger(DrillRunner.class);
 
-  /** Longest time between two looks at the record. */
+  /** The maximum interval between reads of the drill records. */
   private static final Duration LOOK_MAX = Duration.ofHours(1);
 
   private final GenerationWriter.Shared shared;
   private final Archive archive;
   private final Progress progress;
 
-  /** This process' last generation before the current one, until it is checked. */
+  /**
+   * The generation that this process wrote before the current one. It is retained so that it can be
+   * checked.
+   */
   private @Nullable GenerationWriter ended;
 
-  /**
-   * @param progress ends a drill by throwing
-   */
+  /** @param progress a callback that can abort a drill by throwing an exception */
   DrillRunner(GenerationWriter.Shared shared, Progress progress) {
     this.shared = shared;
     this.archive = shared.archive();
@@ -53,9 +55,9 @@ final class DrillRunner {
   }
 
   /**
-   * Runs the drills that are due, and returns the time until the next look.
+   * Runs the drills that are due, and returns the delay until this method should be called again.
    *
-   * @param archiveChanges uploads a segment; false if that failed
+   * @param archiveChanges uploads a segment, and returns false if the upload failed
    */
   Duration run(GenerationWriter current, BooleanSupplier archiveChanges)
       throws IOException, LogException, CommandException {
@@ -64,7 +66,7 @@ final class DrillRunner {
     if (failed != null && drills.pause().isPositive()) {
       if (failed.kind() == Drills.Kind.DAMAGED && shared.status().error(BackupTask.DRILL) == null) {
         throw new ArchiveException(
-            "a drill has found generation " + failed.generation() + " damaged");
+            "a drill found that generation " + failed.generation() + " is damaged");
       }
       return drills.pause();
     }
@@ -76,9 +78,9 @@ final class DrillRunner {
       if (readable.contains(mark.generation()) && !drills.isDue(mark)) {
         unread =
             new IOException(
-                "the bucket did not return generation "
+                "the bucket failed to return generation "
                     + mark.generation()
-                    + " to a drill, which is repeated each hour");
+                    + " during a drill, which is retried every hour");
       }
     }
     for (String generation : unchecked(drills, readable, current)) {
@@ -86,7 +88,7 @@ final class DrillRunner {
       try {
         compared |= checkEnded(generation, began, age.compareTo(Drills.PERIOD.dividedBy(2)) >= 0);
       } catch (BucketException e) {
-        // It must not hold up the other drills.
+        // An unreadable generation must not delay the other drills.
         new Drills.Mark(began, generation, Drills.Kind.UNREADABLE).put(archive.bucket());
         unread = e;
       }
@@ -105,7 +107,10 @@ final class DrillRunner {
     return left.isPositive() && left.compareTo(LOOK_MAX) < 0 ? left : LOOK_MAX;
   }
 
-  /** The generations before the current one, oldest first. The audit reports the others. */
+  /**
+   * Returns the readable generations that precede the current one, oldest first. Unreadable
+   * generations are reported by the audit.
+   */
   private List<String> readable(GenerationWriter current) throws BucketException {
     TreeSet<String> names = new TreeSet<>(Comparator.<String>comparingLong(Generation::number));
     for (Generation each : archive.generations()) {
@@ -121,7 +126,10 @@ final class DrillRunner {
     return List.copyOf(names);
   }
 
-  /** Of those, the ones that have ended since the last check, or are to be read again. */
+  /**
+   * Returns the readable generations that were closed since the last check, or that are due to be
+   * read again.
+   */
   private static List<String> unchecked(
       Drills drills, List<String> readable, GenerationWriter current) {
     Drills.Mark last = drills.lastEnded();
@@ -136,7 +144,7 @@ final class DrillRunner {
         .toList();
   }
 
-  /** Returns whether the generation was compared with the store too. */
+  /** Checks a closed generation, and returns whether it was also compared with the store. */
   private boolean checkEnded(String generation, Instant began, boolean compare)
       throws IOException, LogException, CommandException {
     GenerationWriter own =
@@ -163,7 +171,10 @@ final class DrillRunner {
     return new Chain(points, points.getLast().revision());
   }
 
-  /** Returns false if the store was compacted past the last segment. */
+  /**
+   * Compares the current generation with the store. Returns false if that is impossible because the
+   * store was compacted past the last segment.
+   */
   private boolean compareCurrent(GenerationWriter current)
       throws IOException, LogException, CommandException {
     Drill drill = Drill.prepare(shared.store(), archive, current.archived());
@@ -174,7 +185,7 @@ final class DrillRunner {
       compare(drill, current, shared.clocks().now());
       return true;
     } catch (ArchiveException e) {
-      // Further segments would be useless.
+      // Abandon the generation, because further segments in it would be useless.
       current.lose();
       throw e;
     }
@@ -191,7 +202,7 @@ final class DrillRunner {
         .addKeyValue("generation", generation)
         .addKeyValue("revision", drill.revision())
         .addKeyValue("millis", shared.clocks().since(millis).toMillis())
-        .log("a drill restored the archive, and it equals the store");
+        .log("a drill restored the archive, and the result matches the store");
   }
 
   private void recorded(String generation, Instant began, Archiver.Work work)

@@ -20,10 +20,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The record of drills, as empty objects in the archive. It outlives a restart, so a drill that
- * ends the process doesn't run again at each start. A jump of the clock only makes drills earlier.
+ * The record of restore drills, which is stored as empty objects in the archive. It survives
+ * restarts, so that a drill that crashes the process isn't repeated at every startup. A clock jump
+ * can only make drills run earlier.
  *
- * @param marks oldest first
+ * @param marks the recorded marks, oldest first
  */
 record Drills(List<Mark> marks, Instant now) {
 
@@ -37,16 +38,22 @@ record Drills(List<Mark> marks, Instant now) {
 
   enum Kind {
     BEGUN,
-    /** The generation had ended, and all its objects are whole. */
+    /** The generation was read after it was closed, and all its objects are intact. */
     READ,
-    /** The generation's restore equals the store. */
+    /** The generation was restored, and the result matched the store. */
     PASSED,
     DAMAGED,
-    /** The bucket did not return an object. That proves no damage, so it is read again. */
+    /**
+     * The bucket failed to return an object. This doesn't prove that the generation is damaged, so
+     * it will be read again.
+     */
     UNREADABLE
   }
 
-  /** The beginning or an outcome of a drill. All of its marks have the same time. */
+  /**
+   * Records the start or an outcome of a drill. All marks of the same drill have the same
+   * timestamp.
+   */
   record Mark(Instant time, String generation, Kind kind) {
     private String name() {
       return FOLDER
@@ -81,7 +88,10 @@ record Drills(List<Mark> marks, Instant now) {
     return new Drills(marks, now);
   }
 
-  /** The newest of some marks. One from a clock that was ahead doesn't count. */
+  /**
+   * Returns the latest mark that matches the predicate, ignoring marks written by a clock that was
+   * ahead.
+   */
   private @Nullable Mark last(Predicate<Mark> wanted) {
     return marks.reversed().stream()
         .filter(mark -> !mark.time.isAfter(now.plus(Point.SKEW_MAX)) && wanted.test(mark))
@@ -93,25 +103,33 @@ record Drills(List<Mark> marks, Instant now) {
     return last(mark -> mark.kind == Kind.PASSED);
   }
 
-  /** The last drill, if it failed or never ended; otherwise null. */
+  /**
+   * Returns the mark of the last drill if that drill failed or never finished, and null otherwise.
+   */
   @Nullable Mark failed() {
     Mark last = last(_ -> true);
     return last != null && (last.kind == Kind.BEGUN || last.kind == Kind.DAMAGED) ? last : null;
   }
 
-  /** The time for which no drill runs after a failure; not positive if that is over. */
+  /**
+   * Returns how much longer drills are suspended after a failure. The result is zero or negative if
+   * they aren't suspended.
+   */
   Duration pause() {
     Mark failed = failed();
     return failed == null ? Duration.ZERO : Duration.between(now, failed.time.plus(RETRY_AFTER));
   }
 
-  /** The time since the last drill that passed. */
+  /** Returns the time since the last successful drill. */
   Duration sincePassed() {
     Mark passed = lastPassed();
     return passed == null ? PERIOD : Duration.between(passed.time, now);
   }
 
-  /** The mark of the newest generation that was checked after its end; null for none. */
+  /**
+   * Returns the mark of the latest generation that was checked after it was closed, or null if
+   * there is none.
+   */
   @Nullable Mark lastEnded() {
     return marks.stream()
         .filter(mark -> mark.kind != Kind.BEGUN && mark.kind != Kind.PASSED)
@@ -119,7 +137,7 @@ record Drills(List<Mark> marks, Instant now) {
         .orElse(null);
   }
 
-  /** The marks of the generations whose last reading was refused. */
+  /** Returns the marks of the generations that couldn't be read at the last attempt. */
   List<Mark> unreadable() {
     Map<String, Mark> outcomes = new LinkedHashMap<>();
     marks.stream()
@@ -128,7 +146,7 @@ record Drills(List<Mark> marks, Instant now) {
     return outcomes.values().stream().filter(mark -> mark.kind == Kind.UNREADABLE).toList();
   }
 
-  /** Whether a generation that was unreadable is to be read again. */
+  /** Returns whether it is time to retry a generation that was unreadable. */
   boolean isDue(Mark unreadable) {
     return Duration.between(unreadable.time, now).abs().compareTo(RETRY_AFTER) >= 0;
   }
@@ -137,7 +155,7 @@ record Drills(List<Mark> marks, Instant now) {
     return marks.stream().anyMatch(mark -> mark.isDamage(generation));
   }
 
-  /** Deletes the marks that no longer decide anything. */
+  /** Deletes the marks that are obsolete. */
   void deleteOld(Bucket bucket, List<Generation> kept) throws BucketException {
     List<@Nullable Mark> needed = Arrays.asList(last(_ -> true), lastPassed(), lastEnded());
     List<Mark> unreadable = unreadable();

@@ -2,7 +2,7 @@ package dev.rowan.backup.continuous;
 
 import java.time.Duration;
 
-/** The time of a task's next run. It is due at first. Any thread. */
+/** Tracks when a task should run next. The task is due immediately after creation. Thread-safe. */
 final class Due {
 
   private final Clocks clocks;

@@ -21,11 +21,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The restore of {@code --restore-if-empty}, before a server starts. Used by one thread. */
+/**
+ * Implements {@code --restore-if-empty}, which restores an empty store from its archive before the
+ * server starts. Used by one thread.
+ */
 public final class EmptyStoreRestore {
   private static final Logger log = LoggerFactory.getLogger(EmptyStoreRestore.class);
 
-  /** Time between two log lines about the progress, or about a bucket that doesn't answer. */
+  /** The minimum interval between log lines about the progress or about an unreachable bucket. */
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(10);
 
   private final BackupConfig config;
@@ -53,11 +56,11 @@ public final class EmptyStoreRestore {
   }
 
   /**
-   * Restores the newest state into an empty store, if the archive has one.
+   * Restores the archive's latest state, if there is one, into an empty store.
    *
-   * @return false if the bucket doesn't answer, or the archive's writer may still run. The store
-   *     must not begin then
-   * @throws StartException if the archive is damaged, or the server is to stop
+   * @return false if the bucket is unreachable or the archive's writer may still be running. In
+   *     that case the store must not be initialized
+   * @throws StartException if the archive is damaged, or the server was asked to stop
    */
   public boolean attempt(Endpoint store) throws StartException, LogException {
     if (!look.isDue()) {
@@ -75,7 +78,8 @@ public final class EmptyStoreRestore {
         log.atWarn()
             .addKeyValue("archive", from)
             .log(
-                "the archive takes no writes, so its last writer may still run; restoring it all the same");
+                "the archive does not accept writes, so its last writer may still be "
+                    + "running; restoring it anyway");
       }
       var plan =
           new ArchiveRestore.Plan(
@@ -87,7 +91,7 @@ public final class EmptyStoreRestore {
         proveNoBackup(archive);
         log.atWarn()
             .addKeyValue("archive", from)
-            .log("the archive has no backup; a new store begins");
+            .log("the archive contains no backup; initializing a new store");
       } else {
         log.atInfo()
             .addKeyValue("state", restored.chain())
@@ -104,14 +108,14 @@ public final class EmptyStoreRestore {
       if (isLogDue()) {
         log.atError()
             .addKeyValue("error", e.getMessage())
-            .log("the store is empty and its archive cannot be read; the start waits");
+            .log("the store is empty and its archive cannot be read; delaying startup");
       }
       return false;
     } catch (LogException.Conflict e) {
-      log.info("another instance has filled the store");
+      log.info("another instance has already initialized the store");
       return true;
     } catch (CancellationException e) {
-      throw new StartException("asked to stop during the restore", e);
+      throw new StartException("shutdown was requested during the restore", e);
     } catch (CommandException e) {
       throw new StartException("--restore-if-empty: " + e.getMessage(), e);
     } catch (IOException e) {
@@ -125,7 +129,10 @@ public final class EmptyStoreRestore {
     }
   }
 
-  /** A second store would lack the writes that the first one still takes. */
+  /**
+   * Schedules the next check of the archive's writer, and logs why startup is delayed. A store that
+   * was restored too early would miss the writes that the original store is still accepting.
+   */
   private void awaitWriter(Liveness.Verdict writer) {
     look.after(config.pulse());
     if (!isLogDue()) {
@@ -140,15 +147,19 @@ public final class EmptyStoreRestore {
       log.atError()
           .addKeyValue("archive", from)
           .log(
-              "the archive takes no writes, so its writer may still run; the start waits. Repair the bucket");
+              "the archive does not accept writes, so its writer may still be running; "
+                  + "delaying startup. Repair the bucket");
     } else {
       log.atInfo()
           .addKeyValue("archive", from)
-          .log("waiting to see whether the archive's last writer still runs");
+          .log("waiting to see whether the archive's last writer is still running");
     }
   }
 
-  /** A first writer may have ended before its first snapshot. Then its pulse says so. */
+  /**
+   * Fails unless the archive has never contained a backup. The first writer may have exited before
+   * it completed its first snapshot, in which case its heartbeat shows that nothing was archived.
+   */
   private static void proveNoBackup(Archive archive) throws IOException {
     Permissions.proveListing(archive);
     Pulse pulse = archive.pulse();
@@ -159,7 +170,8 @@ public final class EmptyStoreRestore {
     if (!never || !archive.bucket().list("drills/").isEmpty()) {
       throw new ArchiveException(
           archive
-              + " has had a backup, which is missing now. To begin an empty store, delete the rest of the archive");
+              + " once contained a backup, which is now missing. To start with an empty "
+                  + "store, delete the rest of the archive");
     }
   }
 

@@ -13,13 +13,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes whole generations that the retention no longer needs. The newest two stay, and the last
- * one that passed a drill. Ages are running times ({@link Heartbeat}), so no clock shortens them.
- * It writes nothing, so it works in a full bucket.
+ * Deletes entire generations that aren't needed to cover the retention period. The latest two
+ * generations are always retained, and so is the last one that passed a drill. Ages are measured in
+ * running time ({@link Heartbeat}), so that a wrong clock can't make a generation expire early.
+ * This class writes nothing, so it also works when the bucket is full.
  *
- * <p>Each start begins a generation, so a crash loop makes many. A generation is <i>redundant</i>
- * if its neighbours begin at the same revision, and another process began the next one within an
- * hour. Only the first and the last five redundant ones stay.
+ * <p>Every startup creates a generation, so a crash loop creates many. A generation is
+ * <i>redundant</i> if its neighbours start at the same revision as it does, and another process
+ * started the next generation within an hour. Only the first five and the last five redundant
+ * generations are retained.
  */
 final class Expiry {
 
@@ -30,16 +32,16 @@ final class Expiry {
   private final Archive archive;
   private final List<Long> claims;
 
-  /** The generations that are left, oldest first. */
+  /** The remaining generations, oldest first. */
   private final List<Generation> kept;
 
   private final long own;
   private @Nullable BucketException failure;
 
   /**
-   * Reads the archive.
+   * Reads the archive's claims and generations.
    *
-   * @param own no generation below this number is still being begun
+   * @param own a generation number below which no generation is still being created
    */
   Expiry(Archive archive, long own) throws BucketException {
     this.archive = archive;
@@ -52,7 +54,7 @@ final class Expiry {
     return kept;
   }
 
-  /** Deletes the snapshots that were never finished. That takes few calls. */
+  /** Deletes the snapshots that were never finished. This needs only a few requests. */
   void deleteUnfinished() throws BucketException {
     for (Generation each : List.copyOf(kept)) {
       if (!each.complete() && each.number() < own && archive.points(each).isEmpty()) {
@@ -68,18 +70,21 @@ final class Expiry {
   }
 
   /**
-   * Deletes what has expired. One generation that fails doesn't keep the others.
+   * Deletes the expired generations. If one generation can't be deleted, the others are still
+   * deleted.
    *
-   * @param spared the names of generations that stay
-   * @param fromMillis the oldest running time that must stay restorable
+   * @param spared the names of generations that must be retained
+   * @param fromMillis the oldest running time that must remain restorable
    */
   void deleteExpired(Set<String> spared, long fromMillis) throws BucketException {
     List<Generation> ready = kept.stream().filter(each -> each.ready() != null).toList();
-    // The moments before the newest generation that is old enough are needed no more.
+    // Find the latest generation that is old enough to cover the retention period. Earlier
+    // generations aren't needed.
     long needed = 0;
     long running = 0;
     for (int i = 0; i <= ready.size() - NEWEST_KEPT; i++) {
-      // A writer that lost the count began again with a lower one.
+      // The running time can decrease, because a writer that has lost it restarts from a lower
+      // value.
       running = Math.max(running, ready(ready.get(i)).getRunningMs());
       needed = running <= fromMillis ? ready.get(i).number() : needed;
     }
@@ -130,7 +135,10 @@ final class Expiry {
     });
   }
 
-  /** S3 lists no directory for a snapshot whose upload was interrupted. */
+  /**
+   * Deletes a claim and aborts the uploads of its generation. They have to be found through the
+   * claim, because S3 lists no directory for a snapshot whose upload was interrupted.
+   */
   private void deleteClaim(long number) throws BucketException {
     Claim claim = archive.claimIfReadable(number);
     if (claim != null) {
@@ -147,7 +155,8 @@ final class Expiry {
     try {
       deletion.run();
     } catch (BucketException e) {
-      // What a lock of the bucket protects is deleted later.
+      // An object that is protected by a bucket lock isn't an error, because a later pass deletes
+      // it.
       failure = failure == null && !e.isLocked() ? e : failure;
     }
   }

@@ -19,12 +19,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this store may write to the archive, and notices a later writer. It fences the
- * archive, not the stores: a refused store keeps serving, and asks again. Blocks.
+ * Decides whether this store may write to the archive, and detects when a newer writer has claimed
+ * it. Only the archive is fenced, not the stores: a store that is refused keeps serving clients,
+ * and retries later. Its methods block.
  *
- * <p>A store gets the archive if it has the last write ({@link Succession}) and the writer is gone
- * ({@link Liveness}). A store that was taken for dead gets its archive back while clients write to
- * it and none has written to its replacement.
+ * <p>A store may claim the archive if it contains the last archived write ({@link Succession}) and
+ * the previous writer has stopped ({@link Liveness}). A store that was wrongly presumed dead
+ * reclaims its archive, provided that clients are writing to this store and no client has written
+ * to its replacement.
  */
 final class Fence {
 
@@ -37,7 +39,7 @@ final class Fence {
   private final long place;
   private final boolean shared;
 
-  /** Of the last attempt to claim. */
+  /** The generation number that this process last tried to claim. */
   private long number;
 
   Fence(GenerationWriter.Shared shared, WriterRole role) {
@@ -52,22 +54,23 @@ final class Fence {
   }
 
   /**
-   * An archive that this store may continue once its writer is gone.
+   * An archive that this store may continue to write once the previous writer has stopped.
    *
-   * @param inheritedRevision this store's revision for the archive's last write
+   * @param inheritedRevision the revision in this store that corresponds to the archive's last
+   *     write
    */
   record Offer(
       ArchiveEnd end, ArchiveNotes notes, long inheritedRevision, Liveness.Verdict writer) {}
 
-  /** Does what must not wait for the bucket. */
+  /** Performs the initialization that must not be delayed by the bucket. */
   void begin() throws IOException, LogException {
     succession.begin();
   }
 
   /**
-   * Examines the archive. Called by the one thread that claims.
+   * Examines the archive. Called only by the thread that claims generations.
    *
-   * @throws ArchiveException if this store must not write to it
+   * @throws ArchiveException if this store must not write to the archive
    */
   Offer examine() throws IOException, LogException {
     ArchiveEnd end = ArchiveEnd.read(archive);
@@ -94,9 +97,10 @@ final class Fence {
         && shared
         && claim != null
         && claim.getClusterId() == clusterId) {
-      // Its end is noticed soon, because this isn't a refusal of the store.
+      // An IOException isn't treated as a refusal of this store, so the check is retried soon and
+      // notices quickly when the other instance stops.
       throw new IOException(
-          "another instance of this store, or of a copy of it, still writes to " + archive);
+          "another instance of this store, or of a copy of it, is still writing to " + archive);
     }
     if (writer == Liveness.Verdict.ALIVE) {
       throw new ArchiveException(
@@ -129,7 +133,8 @@ final class Fence {
         && !note.getMountPoint().equals(archive.bucket().mountPoint())
         && archive.bucket().list("").stream().noneMatch(entry -> entry.name().equals("claims/"))) {
       throw new ArchiveException(
-          "%s is empty, and its disk at %s is missing: mount it. To begin a new archive, create the directory claims in it"
+          ("%s is empty, and its disk at %s is missing: mount it. To start a new archive "
+              + "instead, create a directory named claims in the archive")
               .formatted(archive, note.getMountPoint()));
     }
   }
@@ -141,7 +146,8 @@ final class Fence {
       running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
     }
     Pulse pulse = archive.pulseIfReadable();
-    // A replaced writer may have written the last pulse, with a time that its successor lacks.
+    // Only trust a heartbeat from the claim's owner. A replaced writer may have written the last
+    // heartbeat, with running time that its successor doesn't include.
     if (pulse != null
         && claim != null
         && pulse.getWriter() == Generation.writer(claim.getGeneration())) {
@@ -156,9 +162,12 @@ final class Fence {
     }
   }
 
-  /** Claims the next generation of an archive whose writer is gone, and returns its name. */
+  /**
+   * Claims the next generation of an archive whose previous writer has stopped, and returns the
+   * generation's name.
+   */
   String claim(Offer offer) throws IOException {
-    // This process uses no name twice, even if somebody empties the bucket.
+    // This process never reuses a generation name, even if the bucket is emptied.
     number = Math.max(number, offer.end.highest()) + 1;
     String generation = Generation.name(number, heartbeat.writer);
     Claim claim =
@@ -178,8 +187,9 @@ final class Fence {
   }
 
   /**
-   * Takes back an offer that nobody has taken. The leader may return during its snapshot. Any
-   * thread.
+   * Resumes writing an archive that this process has yielded, unless another process has claimed it
+   * since. This is needed because a leader may lose and regain its leadership while it takes a
+   * snapshot. May be called from any thread.
    */
   void resume() throws BucketException {
     if (heartbeat.hasYielded()) {
@@ -189,10 +199,10 @@ final class Fence {
   }
 
   /**
-   * Checks that a generation of this process is still claimed, and that no other process has a
-   * later one. Any thread.
+   * Checks that a generation of this process is still claimed, and that no other process has
+   * claimed a later one. May be called from any thread.
    *
-   * @throws ArchiveException if nothing more may be written to it
+   * @throws ArchiveException if nothing more may be written to the generation
    */
   void check(String generation) throws IOException {
     List<Long> claims = archive.claims();

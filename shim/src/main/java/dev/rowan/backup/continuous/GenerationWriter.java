@@ -23,24 +23,29 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds segments to one generation. One thread at a time writes; any thread may call the rest.
+ * Appends segments to one generation. Only one thread at a time may write; the other methods may be
+ * called from any thread.
  *
- * <p>A segment stays in its temporary file until it is uploaded, and is never made twice. So an
- * upload that seemed to fail and arrives late has the same bytes as its repetition. During an
- * outage the later changes wait in the log, where a hold keeps them.
+ * <p>A segment stays in its temporary file until it has been uploaded, and is never rebuilt.
+ * Therefore an upload that seemed to fail but arrives late contains the same bytes as its retry.
+ * During an outage, later changes remain in the log, where a pruning hold protects them.
  */
 final class GenerationWriter {
-  /** Longest time after an interval for which pruning waits for the archive. */
+  /** How long pruning waits for the archive at most, in addition to one backup interval. */
   private static final Duration HOLD_MAX = Duration.ofHours(1);
 
-  /** A restore downloads every segment, so their age, number and size have limits. */
+  /**
+   * The maximum age of a generation. A restore downloads every segment, so the age, number and
+   * total size of the segments are limited.
+   */
   private static final Duration AGE_MAX = Duration.ofDays(1);
 
   private static final int SEGMENTS_MAX = 10_000;
 
   /**
-   * Segments may weigh as much as the store does now, and at least this. A store that only grows
-   * needs no new snapshot, which would be no smaller.
+   * The segments of a generation may add up to the store's current size or to this value, whichever
+   * is larger. A store that only grows therefore needs no new snapshot, which would be no smaller
+   * than the segments.
    */
   private static final long BYTES_MIN = 256L << 20;
 
@@ -55,16 +60,16 @@ final class GenerationWriter {
   private volatile boolean doubted;
   private @Nullable Spooled spooled;
 
-  /** The newest revision of which the archive knows that it is no client's write. */
+  /** The highest revision that is marked in the archive as not being a client's write. */
   private long markedRevision;
 
-  /** Of all objects that were uploaded. */
+  /** The total size of all uploaded objects. */
   private long storedBytes;
 
   /**
-   * What all generations of a process share.
+   * The state that all generations of a process share.
    *
-   * @param writeSoon asks for a segment before the interval is over
+   * @param writeSoon requests a segment before the interval has elapsed
    */
   record Shared(
       Store store,
@@ -74,7 +79,10 @@ final class GenerationWriter {
       BackupStatus status,
       Heartbeat heartbeat,
       Runnable writeSoon) {
-    /** Whether no client has written to a restored store up to a revision. */
+    /**
+     * Returns whether the store was restored and its only changes up to the given revision are
+     * lease expirations, so that no client has written to it.
+     */
     boolean hasOnlyExpired(Ready ready, long revision) {
       return ArchiveEnd.inheritsFromAnotherStore(ready)
           && store.expiries().cover(ready.getInheritedRevision(), revision);
@@ -86,24 +94,24 @@ final class GenerationWriter {
   }
 
   /**
-   * The end of a generation.
+   * The point up to which a generation has been archived.
    *
-   * @param bytes of all segments before compression
+   * @param bytes the total size of all segments before compression
    */
   record Archived(Point point, Head head, long bytes) {}
 
   /**
-   * A segment that waits for its upload.
+   * A segment that is waiting to be uploaded.
    *
-   * @param began it has every write from before this time
+   * @param began when reading started; the segment includes every write committed before this time
    */
   private record Spooled(TempFile file, Archived end, long began) {}
 
   /**
-   * Continues a generation after its snapshot.
+   * Creates a writer that continues a generation after its snapshot.
    *
-   * @param hold keeps the changes after the snapshot; this writer closes it
-   * @param beganMillis before the snapshot, by the monotonic clock
+   * @param hold protects the changes after the snapshot from pruning; this writer closes it
+   * @param beganMillis the time just before the snapshot was taken, on the monotonic clock
    */
   GenerationWriter(
       Shared shared,
@@ -137,7 +145,8 @@ final class GenerationWriter {
     upload();
     spool();
     upload();
-    // The store may have told an expiry only after its commit was read.
+    // Check again, because the store may have reported a lease expiration only after its commit was
+    // read.
     markIfExpiredOnly(archived.point);
   }
 
@@ -160,7 +169,7 @@ final class GenerationWriter {
       holdAt(before.head);
       return;
     }
-    Instant read = timeAfter(before.point); // before the disk, which may stall
+    Instant read = timeAfter(before.point); // before disk I/O, which may stall
     int number = before.point.number() + 1;
     TempFile file = TempFile.openShortLived(shared.config.folder());
     try {
@@ -177,7 +186,10 @@ final class GenerationWriter {
     }
   }
 
-  /** Times in a generation ascend, even if the clock goes back. */
+  /**
+   * Returns the timestamp for the next point. Timestamps within a generation always increase, even
+   * if the clock is set back.
+   */
   private Instant timeAfter(Point before) {
     return Instant.ofEpochMilli(
         Math.max(shared.clocks.now().toEpochMilli(), before.time().toEpochMilli() + 1));
@@ -211,7 +223,7 @@ final class GenerationWriter {
     discard();
   }
 
-  /** Deletes the segment that waits. Called by the thread that writes. */
+  /** Deletes the pending segment. Called by the writing thread. */
   void discard() throws IOException {
     Spooled segment = spooled;
     spooled = null;
@@ -221,9 +233,9 @@ final class GenerationWriter {
   }
 
   /**
-   * Lists the generation, and checks that it has all that was archived.
+   * Lists the generation's objects, and checks that everything that was archived is still there.
    *
-   * @throws ArchiveException if an object is missing, or has another size
+   * @throws ArchiveException if an object is missing or its size has changed
    */
   void checkStored() throws IOException {
     Chain chain = Chain.through(shared.archive, archived.point);
@@ -233,24 +245,31 @@ final class GenerationWriter {
     }
     if (chain.points().stream().mapToLong(Point::bytes).sum() != storedBytes) {
       throw new ArchiveException(
-          "an object of generation " + generation.name() + " has changed its size");
+          "an object of generation " + generation.name() + " has changed in size");
     }
   }
 
-  /** Asks for a new generation, because this one can't be checked. It takes segments until then. */
+  /**
+   * Requests a new generation, because this one can't be checked. This generation continues to
+   * accept segments until it is replaced.
+   */
   void requestReplacement() {
     doubted = true;
   }
 
-  /** Ends a generation that can't be relied on. The archive may lack every write since it began. */
+  /**
+   * Closes a generation that is unreliable. Every write since the generation started may be missing
+   * from the archive.
+   */
   void lose() {
     end();
     shared.status.setArchivedAt(beganMillis);
   }
 
   /**
-   * Whether the next generation should begin. This one continues until that one is ready. After the
-   * clock is set back, only a new generation can have the right times.
+   * Returns whether the next generation should be started. This generation stays in use until the
+   * next one is ready. A new generation is also needed after the clock has been set back, because
+   * only a new one can have correct timestamps.
    */
   boolean isFull() {
     Archived end = archived;
@@ -263,7 +282,7 @@ final class GenerationWriter {
         || now.plus(Point.SKEW_MAX).isBefore(end.point.time());
   }
 
-  /** Lets pruning continue within seconds, with or without a segment. */
+  /** Lets pruning resume within seconds, whether or not a segment has been written by then. */
   void shortenHold() {
     hold.shorten();
   }
@@ -272,7 +291,7 @@ final class GenerationWriter {
     return ended;
   }
 
-  /** Releases the hold. The generation gets no further segment. */
+  /** Closes the generation to further segments, and releases the pruning hold. */
   synchronized void end() {
     ended = true;
     hold.close();

@@ -7,16 +7,16 @@ import java.io.IOException;
 import java.security.SecureRandom;
 
 /**
- * Shows that this process writes the archive, and counts the archive's running time: how long its
- * writers have run in all. No wall clock affects that time, and it never exceeds the real one. Any
- * thread.
+ * Writes the heartbeats that show that this process is the archive's writer, and tracks the
+ * archive's running time, which is the total time for which its writers have run. The running time
+ * is independent of the wall clock, and never exceeds the real elapsed time. Thread-safe.
  */
 final class Heartbeat {
 
   private final Archive archive;
   private final Clocks clocks;
 
-  /** The id in the names of this process' generations. */
+  /** The writer ID that appears in the names of this process's generations. */
   final long writer = new SecureRandom().nextLong();
 
   private volatile boolean holding;
@@ -24,12 +24,17 @@ final class Heartbeat {
   private volatile String newest = "";
   private long beats;
 
-  /** The number of this process' last claim, and whether its pulses need names of their own. */
+  /**
+   * The number of this process's last claim. The next field is true if each heartbeat has to be
+   * written under its own name.
+   */
   private long claim;
 
   private boolean numbered;
 
-  /** The running time that another writer left, and when this one found it. */
+  /**
+   * The running time that the previous writer left in the archive, and when this writer read it.
+   */
   private volatile Inherited inherited = new Inherited(-1, 0);
 
   private record Inherited(long runningMillis, long foundMillis) {}
@@ -39,7 +44,10 @@ final class Heartbeat {
     this.clocks = clocks;
   }
 
-  /** Continues the running time of another writer, unless this one does so already. */
+  /**
+   * Continues counting from the running time of another writer, unless that value has already been
+   * inherited.
+   */
   void inherit(long runningMillis) {
     if (runningMillis != inherited.runningMillis) {
       inherited = new Inherited(runningMillis, clocks.millis());
@@ -51,7 +59,7 @@ final class Heartbeat {
     return from.runningMillis + clocks.millis() - from.foundMillis;
   }
 
-  /** Sets the name of the archive's newest point. */
+  /** Sets the name of the archive's latest restore point. */
   void setNewest(String name) {
     newest = name;
   }
@@ -62,20 +70,21 @@ final class Heartbeat {
     setHolding(true);
   }
 
-  /** Sets whether this process has the newest claim. */
+  /** Sets whether this process holds the latest claim. */
   synchronized void setHolding(boolean holds) {
     holding = holds;
     yielded = false;
   }
 
   /**
-   * Whether this process has offered the archive to the next leader, and knows of no other claim.
+   * Returns whether this process has yielded the archive to the next leader and hasn't seen another
+   * claim since.
    */
   boolean hasYielded() {
     return yielded;
   }
 
-  /** Ends the offer, unless a new claim has done so. */
+  /** Cancels the yield, unless a new claim has already cancelled it. */
   synchronized void resume(boolean holds) {
     if (yielded) {
       setHolding(holds);
@@ -86,7 +95,10 @@ final class Heartbeat {
     return holding;
   }
 
-  /** Writes a pulse if this process holds the archive. Each state but RUNS ends that. Blocks. */
+  /**
+   * Writes a heartbeat if this process holds the archive. Any state other than RUNS releases the
+   * archive. This method blocks.
+   */
   synchronized void beat(Pulse.State state) throws IOException {
     if (holding) {
       if (state != Pulse.State.RUNS) {
@@ -104,7 +116,10 @@ final class Heartbeat {
     }
   }
 
-  /** Earlier versions read only {@code alive}, so that is tried each time. */
+  /**
+   * Uploads a heartbeat. The object {@code alive} is always tried first, because earlier versions
+   * of Rowan read only that object.
+   */
   private void put(Pulse pulse) throws IOException {
     try {
       archive.put(pulse);

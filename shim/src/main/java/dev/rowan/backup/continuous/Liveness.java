@@ -14,34 +14,44 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out whether the archive's writer still runs. Used by one thread.
+ * Determines whether the archive's writer is still running. Used by one thread.
  *
- * <p>A writer is gone if it said so, or if this process holds its file. Otherwise it must miss
- * several pulses. Silence counts only while this process reads the bucket and could write to it
- * itself, because an outage silences a live writer too.
+ * <p>A writer is known to have stopped if it announced its shutdown, or if this process has opened
+ * the writer's database file. Otherwise the writer must miss several heartbeats. Missed heartbeats
+ * are only counted while this process can both read and write the bucket, because an outage of the
+ * bucket also blocks the heartbeats of a live writer.
  */
 final class Liveness {
 
-  /** Added to two pulses, for a slow bucket or a pause of the writer. */
+  /**
+   * The margin that is added to two heartbeat intervals, to allow for a slow bucket or a paused
+   * writer.
+   */
   private static final Duration SLACK = Duration.ofSeconds(10);
 
-  /** A sign that has changed since an older look doesn't show that its writer still runs. */
+  /**
+   * If the previous check is older than this, a changed heartbeat doesn't prove that the writer is
+   * still running.
+   */
   private static final Duration RECENT = Archiver.FENCE_PERIOD.plus(SLACK);
 
   enum Verdict {
-    /** It has given a sign since the last look. */
+    /** The writer has shown activity since the last check. */
     ALIVE,
     UNKNOWN,
-    /** It has been silent for long, but the bucket may not have taken its pulses. */
+    /**
+     * The writer has been inactive for a long time, but the bucket may have rejected its
+     * heartbeats.
+     */
     SILENT,
     GONE
   }
 
   /**
-   * The store that asks.
+   * The store on whose behalf the check is made.
    *
-   * @param place as in a claim
-   * @param silent a sign that the store's restore has outlasted
+   * @param place identifies the store's file, in the same way as in a claim
+   * @param silent the writer's activity marker that stayed unchanged before this store was restored
    */
   record Asker(long clusterId, long place, String silent) {
     /** A store that doesn't exist yet. */
@@ -52,17 +62,26 @@ final class Liveness {
   private final Clocks clocks;
   private String probe = Permissions.probeName(new SecureRandom().nextLong());
 
-  /** Whether the bucket keeps probes. One is then written only after a pulse was missed. */
+  /**
+   * Whether probe objects can't be deleted from the bucket. If so, a probe is only written after a
+   * missed heartbeat.
+   */
   private boolean keepsProbes;
 
-  /** Null before the first look, and after one that failed. */
+  /**
+   * A marker of the writer's latest activity. It is null before the first check and after a failed
+   * check.
+   */
   private @Nullable String sign;
 
   private long lookedMillis;
   private long silentMillis;
   private long writableMillis;
 
-  /** Whether the writer was seen alive. Its stop may be a restart then. */
+  /**
+   * Whether the writer has been seen alive. If so, a shutdown that it announces may be part of a
+   * restart.
+   */
   private boolean witnessed;
 
   Liveness(BackupConfig config, Clocks clocks) {
@@ -70,7 +89,7 @@ final class Liveness {
     this.clocks = clocks;
   }
 
-  /** The sign of the last look. */
+  /** Returns the activity marker that the last check found. */
   String sign() {
     return Objects.requireNonNullElse(sign, "");
   }
@@ -79,13 +98,16 @@ final class Liveness {
     return witnessed;
   }
 
-  /** Forgets what was seen, once this process has the archive. */
+  /** Discards all observations. Called once this process has claimed the archive. */
   void reset() {
     sign = null;
     witnessed = false;
   }
 
-  /** Call it at least once a pulse. Blocks. */
+  /**
+   * Checks the state of the writer. Must be called at least once per heartbeat interval. This
+   * method blocks.
+   */
   Verdict look(Archive archive, Asker asker) throws BucketException {
     String before = sign;
     sign = null;
@@ -96,7 +118,7 @@ final class Liveness {
     }
     Pulse pulse = pulse(archive);
     boolean pulseless = claim != null && claim.getPulseMs() == 0;
-    // A writer that has yielded may still run, which concerns only other stores.
+    // A writer that has yielded may still be running, but that matters only to other stores.
     boolean offered =
         claim != null
             && claim.getClusterId() == asker.clusterId
@@ -123,7 +145,7 @@ final class Liveness {
     silentMillis = same ? silentMillis + passed : 0;
     boolean early = keepsProbes && silentMillis <= period.toMillis();
     writableMillis = same && (early || isWritable(archive)) ? writableMillis + passed : 0;
-    // An older version shows its life only by segments.
+    // An older version of Rowan writes no heartbeats, so only its segments show that it is running.
     long needed =
         period
             .multipliedBy(2)
@@ -182,7 +204,7 @@ final class Liveness {
       written = true;
       archive.bucket().delete(probe);
     } catch (BucketException e) {
-      // The check of the permissions reports it.
+      // The failure isn't reported here, because the permission check reports it.
       if (written || e.isLocked()) {
         keepsProbes = true;
         probe = Permissions.probeName(new SecureRandom().nextLong());

@@ -13,7 +13,9 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reports a store that has had a continuous backup, and now runs without {@code --backup-url}. */
+/**
+ * Reports an error if a store that had a continuous backup is running without {@code --backup-url}.
+ */
 public final class MissingBackup {
 
   private static final Logger log = LoggerFactory.getLogger(MissingBackup.class);
@@ -27,9 +29,11 @@ public final class MissingBackup {
   }
 
   /**
-   * Called once, at the start of a server without a backup.
+   * Starts reporting a missing backup. Called once, at the startup of a server that has no backup
+   * configured.
    *
-   * @param ended whether the operator has ended the backup. The store then forgets its archive
+   * @param ended whether the operator has turned the backup off, in which case the store's record
+   *     of its archive is cleared instead
    */
   public static void watch(Store store, boolean ended, Registrar register) {
     var missing = new MissingBackup(store);
@@ -47,12 +51,15 @@ public final class MissingBackup {
           ? ArchiveNote.getDefaultInstance()
           : ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();
     } catch (LogException e) {
-      log.warn("the store's note of its archive is damaged", e);
+      log.warn("the store's record of its archive is damaged", e);
       return ArchiveNote.getDefaultInstance();
     }
   }
 
-  /** In a quorum, only the leader can store the note. Another member waits until it leads. */
+  /**
+   * Clears the store's record of its archive. In a quorum only the leader can write that record, so
+   * any other member waits until it becomes the leader.
+   */
   private void end() {
     if (!forget()) {
       PacedJob.Step retry = () -> store.leadership().leads() && forget() ? null : RETRY_AFTER;
@@ -60,7 +67,10 @@ public final class MissingBackup {
     }
   }
 
-  /** Returns whether the store has forgotten its archive. Blocks. */
+  /**
+   * Tries to clear the store's record of its archive, and returns whether that succeeded. This
+   * method blocks.
+   */
   private boolean forget() {
     try {
       ArchiveNote note = ArchiveNotes.read(store.log()).note();
@@ -72,7 +82,8 @@ public final class MissingBackup {
     } catch (LogException | IOException e) {
       log.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("the store still remembers its archive; this server tries again once it leads");
+          .log("could not clear the store's record of its archive; this server will retry once"
+              + " it is the leader");
       return false;
     }
   }

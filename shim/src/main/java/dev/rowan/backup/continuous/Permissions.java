@@ -13,7 +13,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Makes each kind of call once at the start. A missing right to delete would show only in a week.
+ * Tries each kind of bucket request once at startup. Otherwise a missing permission to delete
+ * objects would go unnoticed for a week.
  */
 final class Permissions {
 
@@ -28,9 +29,9 @@ final class Permissions {
   }
 
   /**
-   * Writes, reads, lists and deletes a small object. Blocks.
+   * Writes, reads, lists and deletes a small object. This method blocks.
    *
-   * @throws IOException naming each call that failed
+   * @throws IOException if any request failed; the message lists every failure
    */
   static void check(Archive archive, long memberId) throws IOException {
     Bucket bucket = archive.bucket();
@@ -61,7 +62,10 @@ final class Permissions {
     }
   }
 
-  /** Proves that a listing shows what the bucket holds. */
+  /**
+   * Verifies that listings reflect the contents of the bucket, by writing an object and looking for
+   * it in a listing.
+   */
   static void proveListing(Archive archive) throws BucketException {
     String probe = probeName(new SecureRandom().nextLong());
     archive.bucket().put(probe, content(probe));
@@ -71,7 +75,7 @@ final class Permissions {
       try {
         archive.bucket().delete(probe);
       } catch (BucketException e) {
-        // The check at the start reports it.
+        // Ignored, because the permission check at startup reports this failure.
       }
     }
   }

@@ -31,14 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a store has the archive's last write, or has left it out by a restore. Its own notes
- * tell it which writers of the archive were processes of this store. Used by one thread; blocks.
+ * Checks that a store either contains the archive's last write, or omits it deliberately because of
+ * a restore. The store's archive notes record which of the archive's writers were processes of this
+ * store. Used by one thread; its methods block.
  */
 final class Succession {
 
   private static final Logger LOG = LoggerFactory.getLogger(Succession.class);
 
-  /** The archive's newest rows that are compared with the store's. */
+  /** How many of the archive's latest rows are compared with the store's rows. */
   private static final int COMPARED_ROWS = 4;
 
   private static final int WRITERS_MAX = 64;
@@ -52,12 +53,15 @@ final class Succession {
   private final long writer;
   private final boolean shared;
 
-  /** The head before the first client could write. */
+  /** The store's head at startup, before any client could write. */
   private final Head opened;
 
   private boolean begun;
 
-  /** Whether the operator has given up what the store lacks. The note keeps that until a claim. */
+  /**
+   * Whether the operator has accepted the loss of the writes that the store is missing. The archive
+   * note records this until the next claim.
+   */
   private final boolean forced;
 
   Succession(Store store, Archive archive, long writer, WriterRole role) {
@@ -71,8 +75,9 @@ final class Succession {
   }
 
   /**
-   * Notes that a file has nothing of its earlier writers beyond its present revision. It may be an
-   * old copy, and later writes would hide that.
+   * Records that an unshared store's file contains no writes of its earlier writers beyond its
+   * current revision. This is done at startup because the file may be an old copy, and later writes
+   * would hide that fact.
    */
   void begin() throws IOException, LogException {
     if (!begun && !shared) {
@@ -93,9 +98,10 @@ final class Succession {
   }
 
   /**
-   * Returns this store's revision for the archive's last write; 0 if it has none.
+   * Returns the revision in this store that corresponds to the archive's last write, or 0 if there
+   * is none.
    *
-   * @throws ArchiveException if the archive has writes that this store must not replace
+   * @throws ArchiveException if the archive contains writes that this store must not replace
    */
   long check(ArchiveEnd end, ArchiveNotes notes) throws IOException, LogException {
     LastWrite last = end.lastWrite();
@@ -122,7 +128,7 @@ final class Succession {
                   opened.clusterId(),
                   notes.restoredPoint().isEmpty()
                       ? ""
-                      : ", and lacks what was archived after its restore",
+                      : ", and is missing the writes that were archived after its restore",
                   ADVICE));
     }
     if (note.getForced()
@@ -134,7 +140,8 @@ final class Succession {
           .addKeyValue("archivedRevision", last.getRevision())
           .addKeyValue("revision", opened.revision())
           .log(
-              "the archive has writes that this member lacks. Their generation keeps them until it expires");
+              "the archive contains writes that this member does not have. They remain in"
+                  + " their generation until it expires");
       return 0;
     }
     RevisionSkip skip = lastSkip();
@@ -143,7 +150,7 @@ final class Succession {
         && skipped
         && skip.cause() == RevisionSkip.Cause.FAILOVER
         && (known == null || known.getThroughRevision() == 0)) {
-      // The earlier generations keep the lost writes until they expire.
+      // The lost writes remain available in the earlier generations until those expire.
       return 0;
     }
     long kept = skip != null && skipped ? skip.from() : Long.MAX_VALUE;
@@ -153,7 +160,11 @@ final class Succession {
     return last.getRevision();
   }
 
-  /** An earlier process of the restored store may have archived the expiry of leases. */
+  /**
+   * Returns the revision in the restored store that corresponds to the archive's last write. It can
+   * be later than the restored revision, because an earlier process of this store may have archived
+   * lease expirations.
+   */
   private static long restoredRevision(ArchiveEnd end, ArchiveNote note) {
     Point newest = end.newest();
     boolean own =
@@ -171,7 +182,8 @@ final class Succession {
   }
 
   /**
-   * Whether a process of this store made the archive's last write, and clients have written since.
+   * Returns whether the archive's last write came from a process of this store, and clients have
+   * written to the store since.
    */
   boolean isAhead(ArchiveEnd end, ArchiveNotes notes) {
     LastWrite last = end.lastWrite();
@@ -187,7 +199,11 @@ final class Succession {
     return note.getWritersList().stream().filter(each -> each.getId() == id).findAny().orElse(null);
   }
 
-  /** The archive may have lost its newest objects since a restore. */
+  /**
+   * Returns whether the restored state includes the archive's last write. That write can be older
+   * than the restored state, because the archive may have lost its latest objects since the
+   * restore.
+   */
   private static boolean covers(LastWrite restored, LastWrite last) {
     return Generation.writer(restored.getGeneration()) == Generation.writer(last.getGeneration())
         ? last.getRevision() <= restored.getRevision()
@@ -197,7 +213,9 @@ final class Succession {
   }
 
   /**
-   * @param kept the store has skipped the revisions after this one
+   * Fails if the archive contains writes that this store doesn't have.
+   *
+   * @param kept the last revision before the revisions that the store skipped
    */
   private void checkNotStale(
       LastWrite last,
@@ -206,7 +224,8 @@ final class Succession {
       ArchiveNotes notes,
       long kept)
       throws IOException, LogException {
-    // Read after the archive, a linearizable head has every write that was archived.
+    // The head is linearizable and is read after the archive, so it includes every write that was
+    // archived.
     long revision = Math.min(kept, (shared ? log.head() : opened).revision());
     boolean possible =
         known == null
@@ -216,7 +235,8 @@ final class Succession {
       return;
     }
     if (possible) {
-      // The store will pass that revision, with other writes.
+      // Record the mismatch, because the store will later pass the archive's revision with
+      // different writes.
       long through = Math.max(1, Math.min(revision, last.getRevision() - 1));
       save(
           notes.note(),
@@ -230,16 +250,22 @@ final class Succession {
             .formatted(archive, last.getRevision(), last.getGeneration(), ADVICE));
   }
 
-  /** The store's clients may know the revisions of the writes that only the archive has. */
+  /**
+   * Raises the store's revision past the archive's, because clients may have seen the revisions of
+   * writes that exist only in the archive.
+   */
   private void raiseRevisionPast(KnownState archived) {
     LostWrites lostWrites = store.lostWrites();
     if (lostWrites != null) {
-      // After a failure, the next comparison with the archive tries again.
+      // A failure is ignored, because the next comparison with the archive retries.
       var _ = lostWrites.recoverSoon(archived).handle((_, failure) -> failure == null).join();
     }
   }
 
-  /** Older versions note no writer, and a database's failover may lose the note. */
+  /**
+   * Returns whether the last writer may belong to this store although the archive note doesn't list
+   * it. Older versions of Rowan don't record writers, and a database failover may lose the note.
+   */
   private boolean mayBeUnnoted(LastWrite last, @Nullable Point newest, ArchiveNotes notes) {
     Ready ready = newest == null ? null : newest.generation().ready();
     Claim claim = archive.claimIfReadable(Generation.number(last.getGeneration()));
@@ -249,8 +275,9 @@ final class Succession {
   }
 
   /**
-   * Looks for signs that the store was an old copy and has passed the archive's revision since.
-   * Pruning and damage remove such signs, and must not stop backups.
+   * Returns false if there is evidence that the store was an old copy that has since passed the
+   * archive's revision. Pruning or damage can remove the evidence; the result is then true, because
+   * neither may stop the backup.
    */
   private boolean continues(Point newest) throws IOException, LogException {
     Ready ready = newest.generation().ready();
@@ -291,7 +318,10 @@ final class Succession {
     return true;
   }
 
-  /** A database server remembers the tokens of recent batches. */
+  /**
+   * Returns whether the log continues from the archived head. This can be checked because a
+   * database server retains the tokens of recent batches.
+   */
   private boolean follows(Head archived) throws LogException {
     if (log.head().position() < archived.position()) {
       return false;
@@ -306,7 +336,10 @@ final class Succession {
     }
   }
 
-  /** Notes the archive, and that this process and the one of its last write are this store's. */
+  /**
+   * Records the archive in the store's note, and records that both this process and the process
+   * that made the archive's last write belong to this store.
+   */
   void note(ArchiveEnd end, ArchiveNotes notes) throws IOException {
     ArchiveNote note = notes.note();
     LastWrite last = end.lastWrite();
@@ -324,7 +357,7 @@ final class Succession {
             .build());
   }
 
-  /** Makes a writer the newest one of a note. */
+  /** Returns a copy of the note in which the given writer is the most recent one. */
   private static ArchiveNote.Builder with(ArchiveNote note, long id, long through) {
     List<ArchiveNote.Writer> writers = new ArrayList<>(note.getWritersList());
     writers.removeIf(each -> each.getId() == id);

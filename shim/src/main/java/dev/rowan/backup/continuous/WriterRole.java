@@ -11,12 +11,13 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.function.BooleanSupplier;
 
 /**
- * This process' part in its store.
+ * The role of this process in its store.
  *
- * @param shared whether other instances or members serve the store too
- * @param place identifies an unshared store's file while its machine runs; otherwise 0. Only one
- *     process can serve a file, so an earlier writer in the same place has ended
- * @param forced whether the operator has chosen to continue without writes that the store lacks
+ * @param shared whether other instances or members also serve the store
+ * @param place identifies the file of an unshared store until the host reboots; otherwise 0. Only
+ *     one process can serve a file, so an earlier writer with the same value must have exited
+ * @param forced whether the operator has chosen to continue without the writes that the store is
+ *     missing
  */
 record WriterRole(BooleanSupplier leads, boolean shared, long place, boolean forced) {
   WriterRole(BooleanSupplier leads, boolean shared, long place) {

@@ -1,4 +1,4 @@
-/** Archives a running store, and proves that the archive restores. */
+/** Archives a running store, and verifies that the archive can be restored. */
 @NullMarked
 package dev.rowan.backup.continuous;
 

@@ -7,11 +7,11 @@ import dev.rowan.dialects.MetaRow;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Hands rows to a filling in batches of limited size. Not thread safe. */
+/** Passes rows to a bulk load in batches of limited size. Not thread-safe. */
 final class Batching {
   private static final int ROWS_MAX = 1_000;
 
-  /** A batch ends once it has this many bytes. */
+  /** A batch is flushed once it contains this many bytes. */
   private static final long BYTES_MAX = 4L << 20;
 
   private final Filling filling;

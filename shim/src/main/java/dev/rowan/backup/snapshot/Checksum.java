@@ -8,8 +8,9 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
- * The SHA-256 at the end of a saved snapshot. A file has one if its size isn't a multiple of the
- * sector size, as in etcd's tool: pages are whole sectors.
+ * The SHA-256 checksum at the end of a saved snapshot. As in etcd's tool, a file is assumed to have
+ * a checksum if its size isn't a multiple of the sector size, because pages always consist of whole
+ * sectors.
  */
 final class Checksum {
   private static final int BYTES = 32;
@@ -19,9 +20,9 @@ final class Checksum {
   private Checksum() {}
 
   /**
-   * Checks a file's checksum.
+   * Verifies a file's checksum.
    *
-   * @param skip accepts a missing or wrong checksum
+   * @param skip whether to accept a missing or wrong checksum
    * @return the file's size without the checksum
    */
   static long check(FileChannel file, String name, boolean skip)
@@ -32,8 +33,9 @@ final class Checksum {
     if (!skip && !present) {
       throw new CommandException(
           name
-              + " does not end with a checksum: it was cut off, or copied from a data directory;"
-              + " --skip-hash-check restores a copy. Unpack a compressed file first");
+              + " does not end with a checksum: it was truncated, or copied from a data "
+                  + "directory; use --skip-hash-check to restore such a copy. If the file is "
+                  + "compressed, unpack it first");
     }
     if (!skip) {
       verify(file.position(0), content, name);
@@ -42,16 +44,17 @@ final class Checksum {
   }
 
   /**
-   * Derives a positive number from a file's content, which is the same on every machine.
+   * Derives a positive number from a file's content. The same content produces the same number on
+   * every host.
    *
-   * @param content the size without the checksum, from {@link #check}
+   * @param content the size without the checksum, as returned by {@link #check}
    */
   static long token(FileChannel file, long content) throws IOException {
     long number = ByteBuffer.wrap(digest(file.position(0), content)).getLong() & Long.MAX_VALUE;
     return Math.max(1, number);
   }
 
-  /** Computes the SHA-256 of a file's next bytes. */
+  /** Computes the SHA-256 of the given number of bytes, starting at the file's current position. */
   private static byte[] digest(FileChannel file, long content) throws IOException {
     MessageDigest sha256 = Digests.sha256();
     ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
@@ -60,7 +63,7 @@ final class Checksum {
       buffer.clear().limit((int) Math.min(left, buffer.capacity()));
       int read = file.read(buffer);
       if (read < 0) {
-        throw new IOException("it became shorter while it was read");
+        throw new IOException("the file shrank while it was being read");
       }
       left -= read;
       sha256.update(buffer.flip());
@@ -73,7 +76,7 @@ final class Checksum {
     byte[] actual = digest(file, content);
     ByteBuffer expected = ByteBuffer.allocate(BYTES);
     while (expected.hasRemaining() && file.read(expected) >= 0) {
-      // A read may return less than is left.
+      // Keep reading, because a read may return fewer bytes than requested.
     }
     if (!MessageDigest.isEqual(expected.array(), actual)) {
       HexFormat hex = HexFormat.of();

@@ -3,7 +3,10 @@ package dev.rowan.backup.snapshot;
 import dev.rowan.dialects.LogException;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot, copy or import failed. The message tells the user why, in one line. */
+/**
+ * Thrown when a snapshot, copy or import fails. The message explains the cause to the user in one
+ * line.
+ */
 public sealed class CommandException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -15,7 +18,7 @@ public sealed class CommandException extends Exception {
     super(message, cause);
   }
 
-  /** A store was filled, but its database failed before the store was compared. */
+  /** Thrown when a store was loaded, but its database failed before the store could be verified. */
   public static final class Unverified extends CommandException {
     private static final long serialVersionUID = 1;
 

@@ -9,8 +9,9 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * Counts and checksums of a store's content, to compare two stores. The order counts for rows, but
- * not for meta rows. Only meta rows of a {@link SnapshotBucket} are included. Not thread safe.
+ * Counts and checksums of a store's content, which are used to compare two stores. The order of
+ * rows affects the result, but the order of meta rows doesn't. Only the meta rows of a {@link
+ * SnapshotBucket} are included. Not thread-safe.
  */
 final class ContentChecksum implements LogScans.ScanVisitor {
   private final RowChecksum rowChecksum = new RowChecksum();

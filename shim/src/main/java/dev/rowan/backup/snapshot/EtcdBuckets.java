@@ -7,7 +7,7 @@ final class EtcdBuckets {
   /** The bucket of keys and their revisions. */
   static final String KEY = "key";
 
-  /** The bucket of settings of the whole store. Its keys follow. */
+  /** The bucket of store-wide settings. The constants below are its keys. */
   static final String META = "meta";
 
   static final ByteString CONF_STATE = ByteString.copyFromUtf8("confState");
@@ -17,7 +17,10 @@ final class EtcdBuckets {
   static final ByteString STORAGE_VERSION = ByteString.copyFromUtf8("storageVersion");
   static final ByteString TERM = ByteString.copyFromUtf8("term");
 
-  /** The buckets of the members and of the cluster's version. A restore creates new ones. */
+  /**
+   * This and the next two buckets store the members and the cluster version. A restore recreates
+   * them.
+   */
   static final String MEMBERS = "members";
 
   static final String MEMBERS_REMOVED = "members_removed";

@@ -18,70 +18,81 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of an etcd. Its store is a file like a snapshot, without a checksum. If etcd
- * was killed, only the log has its last changes.
+ * The data directory of an etcd server. Its store file has the format of a snapshot, but no
+ * checksum. If etcd was killed, its latest changes exist only in the write-ahead log.
  */
 public final class EtcdFolder {
   static final Path STORE = Path.of("member", "snap", "db");
   static final Path LOG = Path.of("member", "wal");
 
-  /** The locks of all processes, on Linux. */
+  /** The file in which Linux lists the file locks of all processes. */
   private static final Path LOCKS = Path.of("/proc/locks");
 
   private EtcdFolder() {}
 
-  /** Whether a directory holds an etcd's data, or may: this user may lack the right to look. */
+  /**
+   * Returns whether a directory contains etcd data. Also returns true if the current user doesn't
+   * have the permission to find out.
+   */
   public static boolean isAt(Path folder) {
     return !Files.notExists(folder.resolve(STORE));
   }
 
-  /** Whether the log is elsewhere, as with etcd's --wal-dir. */
+  /**
+   * Returns whether the write-ahead log is missing from the directory, as it is when etcd runs with
+   * --wal-dir.
+   */
   public static boolean lacksLog(Path folder) {
     return Files.notExists(folder.resolve(LOG));
   }
 
   /**
-   * The file with the whole store.
+   * Returns the store file, after checking that it contains all of etcd's changes.
    *
-   * @param walDir the log; null if it is in the directory
-   * @throws CommandException if etcd uses it, or if it lacks changes
+   * @param walDir the directory of the write-ahead log, or null if the log is in the data directory
+   * @throws CommandException if etcd is using the file, or if changes are missing from it
    */
   static Path store(Path folder, @Nullable Path walDir) throws IOException, CommandException {
     Path store = folder.resolve(STORE);
     if (!isAt(folder)) {
       throw new CommandException(
-          folder + " is not the data directory of an etcd: it has no " + STORE);
+          folder + " is not an etcd data directory: it has no " + STORE);
     }
     if (isLocked(store)) {
       throw new CommandException(
           folder
-              + " is in use: stop the etcd, or import from its URL, such as --from"
-              + " http://127.0.0.1:2379");
+              + " is in use: stop etcd, or import from its URL, such as --from "
+                  + "http://127.0.0.1:2379");
     }
     Path log = walDir == null ? folder.resolve(LOG) : walDir;
     if (!EtcdLog.isAt(log)) {
       throw new CommandException(
           log
-              + " has no log of an etcd, without which the last changes may be missing: add the"
-              + " directory that the etcd had in --wal-dir, as in --wal-dir DIR");
+              + " contains no etcd write-ahead log, without which the latest changes may be"
+                  + " missing: pass the directory that etcd used for --wal-dir, as in --wal-dir"
+                  + " DIR");
     }
     if (EtcdLog.lastChange(log) > applied(store)) {
       throw new CommandException(
           folder
-              + " lacks the last changes, which etcd had no time to write: start that etcd once"
-              + " more, stop it with SIGTERM, and try again. That doesn't help a member of a cluster without"
-              + " its majority, or etcd 3.4: start all members without their clients, and restore a snapshot of them instead."
-              + " Another member's directory may be older");
+              + " is missing the latest changes, which etcd had no time to write: start "
+                  + "that etcd server again, stop it with SIGTERM, and retry. This does not "
+                  + "work for a member whose cluster has lost its quorum, or for etcd 3.4: in "
+                  + "those cases, start all members without their clients, and restore a "
+                  + "snapshot of the cluster instead. Another member's directory may be older");
     }
     return store;
   }
 
-  /** etcd's directory that a data directory of Rowan's replaces; null if there is none. */
+  /**
+   * Returns the etcd data directory that the given Rowan data directory replaces, or null if there
+   * is none.
+   */
   public static @Nullable Path inPlaceOf(Path folder) {
     if (isAt(folder)) {
       return folder;
     }
-    // By default etcd has default.etcd where Rowan has default.rowan.
+    // The default directory is named default.etcd in etcd, and default.rowan in Rowan.
     String name = String.valueOf(folder.getFileName());
     Path other = folder.resolveSibling(name.replaceFirst("\\.rowan$", ".etcd"));
     return isAt(other) ? other : null;
@@ -90,9 +101,9 @@ public final class EtcdFolder {
   /**
    * The revisions of etcd's store.
    *
-   * @param newest the revision that an import gives the store
-   * @param newestPut 0 if there is none. Deletions don't count, because leases continue to expire
-   *     in an etcd cluster that has no clients
+   * @param newest the revision that the store will have after an import
+   * @param newestPut the revision of the latest put, or 0 if there is none. Deletions are ignored,
+   *     because leases continue to expire in an etcd cluster that has no clients
    */
   public record Revisions(long newest, long newestPut) {}
 
@@ -101,12 +112,16 @@ public final class EtcdFolder {
     try (BoltReader reader = open(folder)) {
       newest = Math.max(newest, SnapshotHeader.read(reader).compactRevision());
     } catch (CommandException e) {
-      // A newer etcd has written it. It cannot be imported, but its puts can still be compared.
+      // A newer version of etcd wrote this store. It cannot be imported, but its puts can still be
+      // compared.
     }
     return new Revisions(newest, lastRevision(folder, RevisionKey::isPut));
   }
 
-  /** Opens a reader of its own, because a reader visits each page only once. */
+  /**
+   * Returns the latest revision with a change of the given kind, or 0. Opens a separate reader,
+   * because a reader visits each page only once.
+   */
   private static long lastRevision(Path folder, Predicate<ByteString> kind) throws IOException {
     try (BoltReader reader = open(folder)) {
       ByteString last = reader.lastKey(EtcdBuckets.KEY, kind);
@@ -114,7 +129,10 @@ public final class EtcdFolder {
     }
   }
 
-  /** The members of etcd's cluster that have started. Its flags may name others. */
+  /**
+   * Returns the members of the etcd cluster that have been started. etcd's flags may list other
+   * members.
+   */
   public static List<RestoredEtcd.Member> members(Path folder) throws IOException {
     List<RestoredEtcd.Member> members = new ArrayList<>();
     try (BoltReader reader = open(folder)) {
@@ -124,7 +142,8 @@ public final class EtcdFolder {
             (id, json) -> {
               var member =
                   RestoredEtcd.Member.parse(Long.parseUnsignedLong(id.toStringUtf8(), 16), json);
-              // A restore with etcd 3.4 keeps the former members, often at the same URLs.
+              // Skip duplicates, because a restore with etcd 3.4 keeps the former members, often
+              // with the same URLs.
               if (member != null
                   && members.stream()
                       .noneMatch(each -> each.peerUrls().equals(member.peerUrls()))) {
@@ -139,7 +158,7 @@ public final class EtcdFolder {
     return members;
   }
 
-  /** Counts the live keys. Reads the whole store. */
+  /** Counts the live keys, which requires reading the whole store. */
   public static long countKeys(Path folder) throws IOException {
     Set<ByteString> live = new HashSet<>();
     try (BoltReader reader = open(folder)) {
@@ -162,7 +181,7 @@ public final class EtcdFolder {
     return BoltReader.open(store, Files.size(store));
   }
 
-  /** The index of the last entry of the log that the store has. */
+  /** Returns the index of the last log entry that has been applied to the store. */
   static long applied(Path store) throws IOException {
     AtomicLong applied = new AtomicLong();
     try (BoltReader reader = BoltReader.open(store, Files.size(store))) {
@@ -180,8 +199,9 @@ public final class EtcdFolder {
   }
 
   /**
-   * Whether a process has locked a file, as a running etcd does with flock(2). On macOS, that lock
-   * excludes Java's. On Linux it does not, but the kernel lists it.
+   * Returns whether a process has locked the file, as a running etcd server does with flock(2). On
+   * macOS, that lock conflicts with Java's file locks. On Linux it doesn't, but the kernel lists
+   * it.
    */
   private static boolean isLocked(Path file) throws IOException {
     if (!Files.isReadable(LOCKS)) {

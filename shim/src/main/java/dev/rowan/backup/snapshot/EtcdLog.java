@@ -11,30 +11,34 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Finds the last change in the files of etcd's Raft log. A file is a sequence of frames, and zeros:
+ * Finds the last change in the files of etcd's Raft log. Each file is a sequence of frames,
+ * followed by zeros. A frame consists of:
  *
  * <pre>
- * 8 bytes   length of the record in 56 bits; above them 0x80 plus the length of the padding
- * record    a message: 1 kind, 2 checksum, 3 content
+ * 8 bytes   length of the record in the low 56 bits; above them 0x80 plus the length of the padding
+ * record    a protobuf message: 1 kind, 2 checksum, 3 content
  * padding   up to 7 bytes
  * </pre>
  *
- * <p>The content of an entry is a message too: 1 type, 2 term, 3 index, 4 data.
+ * <p>The content of an entry record is also a protobuf message: 1 type, 2 term, 3 index, 4 data.
  */
 final class EtcdLog {
-  /** The field with a record's content. */
+  /** The field number of a record's content. */
   private static final int CONTENT = 3;
 
-  /** The field with an entry's data. */
+  /** The field number of an entry's data. */
   private static final int DATA = 4;
 
   private static final int ENTRY = 2;
   private static final int NORMAL = 0;
 
-  /** The field of a request to the API v2. */
+  /** The field number of a v2 API request. */
   private static final int V2 = 2;
 
-  /** More than the fields before an entry's data take, with the first of its own. */
+  /**
+   * How many bytes of each record are read. This covers the fields before an entry's data, and the
+   * first fields of the data itself.
+   */
   private static final int BEGINNING = 96;
 
   private static final int LENGTH_BITS = 56;
@@ -44,7 +48,7 @@ final class EtcdLog {
 
   private EtcdLog() {}
 
-  /** Whether a directory has files of a log. */
+  /** Returns whether a directory contains write-ahead log files. */
   static boolean isAt(Path folder) throws IOException {
     if (Files.notExists(folder)) {
       return false;
@@ -54,7 +58,7 @@ final class EtcdLog {
     }
   }
 
-  /** The index of the last entry that may have changed the store; 0 if there is none. */
+  /** Returns the index of the last entry that may have changed the store, or 0 if there is none. */
   static long lastChange(Path folder) throws IOException {
     long last = 0;
     try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, FILES)) {
@@ -80,7 +84,7 @@ final class EtcdLog {
     return last[0];
   }
 
-  /** Takes the beginning of a record, and returns whether to continue. */
+  /** Receives the first bytes of a record, and returns whether to continue. */
   interface Visitor {
     boolean record(ByteBuffer bytes) throws IOException;
   }
@@ -93,7 +97,7 @@ final class EtcdLog {
       long bytes = length & ((1L << LENGTH_BITS) - 1);
       long padding = length < 0 ? (length >>> LENGTH_BITS) & PADDING_MASK : 0;
       position += Long.BYTES;
-      // After the last record there are zeros, or a part of one if etcd was killed.
+      // The last record is followed by zeros, or by a partial record if etcd was killed.
       if (bytes == 0 || bytes > file.size() - position) {
         break;
       }
@@ -108,12 +112,15 @@ final class EtcdLog {
   private static ByteBuffer read(FileChannel file, long position, int bytes) throws IOException {
     ByteBuffer buffer = ByteBuffer.allocate(bytes);
     while (buffer.hasRemaining() && file.read(buffer, position + buffer.position()) >= 0) {
-      // A read may return less than is left.
+      // Keep reading, because a read may return fewer bytes than requested.
     }
     return buffer.flip();
   }
 
-  /** The index of a record's entry if it may have changed the store, else 0. */
+  /**
+   * Returns the index of the record's entry if that entry may have changed the store, and 0
+   * otherwise.
+   */
   private static long change(CodedInputStream record) throws IOException {
     long[] numbers = new long[CONTENT];
     if (!reachesContent(record, numbers, CONTENT) || numbers[1] != ENTRY) {
@@ -125,9 +132,11 @@ final class EtcdLog {
   }
 
   /**
-   * Reads a message's numbers up to the field with its content. Zeros may be left out.
+   * Reads a message's numeric fields up to its content field. Fields whose value is zero may be
+   * omitted.
    *
-   * @return whether there is content, at whose first byte the stream is then
+   * @return whether the message has content; if so, the stream is positioned at the content's first
+   *     byte
    */
   private static boolean reachesContent(CodedInputStream message, long[] numbers, int content)
       throws IOException {
@@ -138,7 +147,7 @@ final class EtcdLog {
         return message.readRawVarint32() > 0;
       }
       if (field > content || WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_VARINT) {
-        throw new IOException("a record with an unknown field " + field);
+        throw new IOException("a record has the unknown field " + field);
       }
       numbers[field] = message.readRawVarint64();
     }
@@ -146,8 +155,9 @@ final class EtcdLog {
   }
 
   /**
-   * Whether a request may change what Rowan restores. etcd 3.4 writes others at each start, for the
-   * store of its API v2, and then doesn't note that it has applied them.
+   * Returns whether a request may change data that Rowan restores. Requests for the v2 store are
+   * excluded, because etcd 3.4 writes some at every startup and doesn't record that it has applied
+   * them.
    */
   private static boolean isOfKeys(CodedInputStream request) throws IOException {
     int tag = request.readTag();

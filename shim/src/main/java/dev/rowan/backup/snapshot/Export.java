@@ -27,27 +27,31 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a store that no server uses as an etcd snapshot file. For a running server, {@code etcdctl
- * snapshot save} does the same.
+ * Exports a stopped store as an etcd snapshot file. For a running server, {@code etcdctl snapshot
+ * save} does the same.
  */
 public final class Export {
   private static final int BUFFER_BYTES = 1 << 20;
 
-  /** The term in the file: etcd's first one, since no server determines another. */
+  /**
+   * The Raft term that is written to the file. It is etcd's first term, because there is no server
+   * to supply another.
+   */
   private static final long TERM = 2;
 
   private Export() {}
 
-  /** The size of an exported file, its newest revision, and the number of keys at that revision. */
+  /** The size of an exported file, its latest revision, and the number of keys at that revision. */
   public record Report(long bytes, long revision, long keys) {}
 
   /**
-   * Exports a store. Only the file's owner can read it. It gets its name when it is complete.
+   * Exports a store. The file is readable only by its owner, and appears under its final name only
+   * once it is complete.
    *
-   * @param file must not exist yet
-   * @param at exports the store as it was then, without earlier revisions; null for all of them
-   * @throws CommandException if there is no store, the file exists, or anything fails; no file is
-   *     left then
+   * @param file the file to create, which must not exist yet
+   * @param at the point in time to export, without earlier revisions; null to export all revisions
+   * @throws CommandException if there is no store, the file exists, or any step fails; in that case
+   *     no file is left behind
    */
   public static Report write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
       throws CommandException {
@@ -78,13 +82,13 @@ public final class Export {
   /**
    * A store to export.
    *
-   * @param bytes its approximate size
-   * @param view finds the rows that a compaction made unreadable, and missing ones; null to keep
-   *     all rows
+   * @param bytes the approximate size of the store
+   * @param view used to skip the rows that a compaction made unreadable and to detect missing rows;
+   *     null to keep all rows
    */
   public record Content(long clusterId, long bytes, @Nullable StoreView view, Scan scan) {}
 
-  /** Returns the directory of a file, which must not exist yet. */
+  /** Checks that a file doesn't exist yet, and returns its parent directory. */
   public static Path folderOfNew(Path file) throws CommandException {
     Path folder = file.toAbsolutePath().getParent();
     if (folder == null || Files.exists(file)) {
@@ -94,9 +98,9 @@ public final class Export {
   }
 
   /**
-   * Exports any content, and returns the file's size.
+   * Exports the given content, and returns the size of the file.
    *
-   * @param written receives each row
+   * @param written called for each row
    */
   public static long write(Content content, Path file, Consumer<LogRow> written)
       throws CommandException {
@@ -120,10 +124,13 @@ public final class Export {
   }
 
   private static CommandException alreadyThere(Path file, @Nullable Exception why) {
-    return new CommandException(file + " is there already: name a new file", why);
+    return new CommandException(file + " already exists: specify a new file", why);
   }
 
-  /** Copies the temporary file to the directory, checks the copy, and then gives it its name. */
+  /**
+   * Copies the temporary file into the target directory, verifies the copy, and then gives the copy
+   * its final name.
+   */
   private static long copyTo(FileChannel spooled, Path folder, Path file)
       throws IOException, CommandException {
     Path part = Files.createTempFile(folder, "rowan-export-", ".part");

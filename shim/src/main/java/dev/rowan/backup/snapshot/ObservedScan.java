@@ -6,7 +6,7 @@ import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import java.util.function.Consumer;
 
-/** Passes a scan to a visitor, and shows its head and its rows to observers. */
+/** Forwards a scan to a visitor, and also passes the head and each row to observers. */
 record ObservedScan(LogScans.ScanVisitor visitor, Consumer<Head> heads, Consumer<LogRow> rows)
     implements LogScans.ScanVisitor {
   @Override

@@ -8,14 +8,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Collects the keys of an import whose newest value is too large for a request, because clients
- * could not update them. Not thread safe.
+ * Collects the imported keys whose latest value is too large for a request, so that they can be
+ * reported: clients wouldn't be able to update them. Not thread-safe.
  */
 final class OversizedKeys {
-  /** A bound for a transaction's fields other than keys and values. */
+  /** An upper bound for the size of a transaction's fields other than keys and values. */
   private static final int OVERHEAD_BYTES = 128;
 
-  /** kube-apiserver's update names the key in a comparison, a put and a read. */
+  /**
+   * An update by kube-apiserver contains the key three times: in a comparison, a put and a read.
+   */
   private static final int KEYS_PER_UPDATE = 3;
 
   private static final int KEYS_MAX = 1_000;
@@ -36,7 +38,7 @@ final class OversizedKeys {
     }
   }
 
-  /** The keys, with escapes for bytes that aren't printable. */
+  /** Returns the keys, with non-printable bytes escaped. */
   List<String> names() {
     return keys.stream().map(TextFormat::escapeBytes).toList();
   }

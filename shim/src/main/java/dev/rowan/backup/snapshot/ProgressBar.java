@@ -3,7 +3,8 @@ package dev.rowan.backup.snapshot;
 import java.io.PrintStream;
 
 /**
- * Draws the progress of a copy or import on a terminal, and nothing elsewhere. Not thread safe.
+ * Draws the progress of a copy or import. Prints nothing unless the output is a terminal. Not
+ * thread-safe.
  *
  * <pre>
  * [##########..........................................................]  16%
@@ -36,7 +37,7 @@ public final class ProgressBar implements Progress {
     }
   }
 
-  /** Ends the line. */
+  /** Terminates the line if a progress bar has been drawn on it. */
   public void end() {
     if (shown >= 0) {
       out.println();

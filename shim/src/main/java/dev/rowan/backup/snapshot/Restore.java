@@ -19,11 +19,12 @@ import java.nio.file.attribute.FileTime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restores a snapshot of etcd or Rowan into an empty store: all kept revisions, the compact
- * revision, leases, users, roles and alarms, but not the members. The store gets a cluster id of
- * its own, so that no client takes it for the one that the snapshot is of.
+ * Restores an etcd or Rowan snapshot into an empty store. This includes all retained revisions, the
+ * compact revision, leases, users, roles and alarms, but not the members. The store gets a new
+ * cluster ID, so that no client mistakes it for the store from which the snapshot was taken.
  *
- * <p>The restore is one transaction. If it fails, the store stays empty and can be used again.
+ * <p>The restore runs in a single transaction. If it fails, the store stays empty and can be
+ * reused.
  */
 public final class Restore {
   private Restore() {}
@@ -31,9 +32,9 @@ public final class Restore {
   /**
    * Restores a snapshot.
    *
-   * @param progress is notified in bytes of the file
-   * @throws CommandException if the file is damaged or the store is not empty. Nothing was restored
-   *     then, unless the message says otherwise
+   * @param progress receives the progress, measured in bytes of the file
+   * @throws CommandException if the file is damaged or the store is not empty. In that case nothing
+   *     was restored, unless the message says otherwise
    */
   public static RestoreReport restore(RestoreSource from, Endpoint target, Progress progress)
       throws CommandException {
@@ -47,9 +48,9 @@ public final class Restore {
 
   /**
    * Restores one member of a new quorum. Every member is restored from the same file, on its own
-   * machine.
+   * host.
    *
-   * @throws CommandException as for an endpoint
+   * @throws CommandException in the same cases as a restore into an endpoint
    */
   public static RestoreReport restore(RestoreSource from, SeededMember target, Progress progress)
       throws CommandException {
@@ -78,7 +79,10 @@ public final class Restore {
         });
   }
 
-  /** Opens the store to fill, once the file turned out to be a snapshot of this many bytes. */
+  /**
+   * Opens the target store. Called once the file has been recognized as a snapshot of the given
+   * size.
+   */
   private interface Opening {
     RestoreTarget open(FileChannel content, long bytes)
         throws IOException, LogException, CommandException;
@@ -109,21 +113,25 @@ public final class Restore {
     }
   }
 
-  /** An etcd in another container may use the file, which its lock doesn't show here. */
+  /**
+   * Fails if the file was modified during the restore. An etcd server in another container may be
+   * using the file, because its lock isn't visible from here.
+   */
   private static void checkSame(Path file, FileTime written) throws IOException, CommandException {
     if (!Files.getLastModifiedTime(file).equals(written)) {
       throw new CommandException(
-          file + " was changed while it was read: stop the etcd that uses it");
+          file + " was modified while it was being read: stop the etcd server that uses it");
     }
   }
 
   /**
-   * Restores an open file that ends with its SHA-256. The report has the hash of the store's keys.
+   * Restores from an open file that ends with its SHA-256. The report includes the hash of the
+   * store's keys.
    *
-   * @param name the file's, for messages
-   * @param ownership the row of a store that is to follow the snapshot's source; null for none.
-   *     Alarms then stay at the source
-   * @throws CommandException as for a file with a name
+   * @param name the name of the file, for use in messages
+   * @param ownership the ownership row if the store is to mirror the snapshot's source, and null
+   *     otherwise. The source's alarms aren't restored into a mirror
+   * @throws CommandException in the same cases as a restore from a path
    */
   public static RestoreReport restoreHashed(
       FileChannel file,
@@ -148,7 +156,7 @@ public final class Restore {
         : new CommandException("reading " + file + ": " + e, e);
   }
 
-  /** Runs before what was read is committed. */
+  /** A check that runs just before the restored data is committed. */
   private interface LastCheck {
     void run() throws IOException, CommandException;
   }
@@ -163,13 +171,13 @@ public final class Restore {
     private LastCheck lastCheck = () -> {};
     private long bumpRevision;
 
-    /** The data directory; null for a snapshot. */
+    /** The etcd data directory that is being imported, or null for a snapshot file. */
     private @Nullable Path etcd;
 
     private @Nullable MetaRow ownership;
     private long read;
 
-    /** The caller closes the file. */
+    /** Reads the snapshot's header. The caller remains responsible for closing the file. */
     Source(FileChannel content, long bytes, Progress progress)
         throws IOException, CommandException {
       this.content = content;
@@ -223,7 +231,8 @@ public final class Restore {
     }
     RestoreReport report =
         target.finish(revision, source.bumpRevision > 0 ? revision : compactRevision);
-    // The entries are smaller than the file, whose pages are never full.
+    // Report completion explicitly, because pages are never full and so the entries add up to less
+    // than the file's size.
     source.progress.at(source.bytes, source.bytes);
     return history.rowsLeftOut() ? report.withoutHash() : report;
   }
@@ -232,20 +241,20 @@ public final class Restore {
   public static long bumped(long revision, long bump) throws CommandException {
     if (bump > RowId.REVISION_MAX - revision) {
       throw new CommandException(
-          "--bump-revision is too large: revisions go up to " + RowId.REVISION_MAX);
+          "--bump-revision is too large: the highest possible revision is " + RowId.REVISION_MAX);
     }
     return revision + bump;
   }
 
-  /** Tells the user why a store can't be filled. */
+  /** Returns a message that explains why a store couldn't be loaded. */
   public static String explain(LogException e, String target) {
     return switch (e) {
       case LogException.Conflict _ ->
-          target + " is not empty: " + e.getMessage() + ". Move it away, or name a new one";
+          target + " is not empty: " + e.getMessage() + ". Move it away, or specify a new store";
       case LogException.UnknownOutcome _ ->
           e.getMessage()
-              + ". Whether everything was restored cannot be told: try again, and it is refused if"
-              + " it was";
+              + ". It is unknown whether the restore completed: retry it, and it will be "
+                  + "refused if it did";
       default -> String.valueOf(e.getMessage());
     };
   }

@@ -7,14 +7,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a store that was just filled.
+ * A summary of a store that has just been loaded.
  *
  * @param target the endpoint, without passwords
- * @param rows number of changes of keys
- * @param meta number of entries in each bucket
- * @param hash the keys' HashKV at the newest revision; null if it wasn't wanted, or if the source's
- *     includes rows that were left out
- * @param oversized the keys that are too large for a request, up to 1,000
+ * @param rows the number of key changes
+ * @param meta the number of entries in each bucket
+ * @param hash the HashKV of the keys at the latest revision; null if it wasn't requested, or if the
+ *     source's hash covers rows that were skipped
+ * @param oversized up to 1,000 keys that are too large for a request
  */
 public record RestoreReport(
     String target,
@@ -35,7 +35,7 @@ public record RestoreReport(
   /**
    * Formats the report as one line, followed by the keys that are too large.
    *
-   * @param done a verb, such as {@code restored}
+   * @param done the verb that starts the line, such as {@code restored}
    */
   public String text(String done) {
     return done

@@ -4,18 +4,20 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What to restore, and how.
+ * The source of a restore, and its options.
  *
- * @param path a snapshot file, or the data directory of a stopped etcd
- * @param walDir the log of that etcd; null if it is in the data directory
- * @param skipHashCheck whether the file may lack its SHA-256
- * @param bumpRevision by how much the newest revision increases. Above 0, the store is compacted
- *     there, so that clients which have seen later revisions read everything again
+ * @param path a snapshot file, or the data directory of a stopped etcd server
+ * @param walDir the directory of that server's write-ahead log, or null if the log is in the data
+ *     directory
+ * @param skipHashCheck whether to accept a file without its SHA-256
+ * @param bumpRevision the amount to add to the latest revision. If it is positive, the store is
+ *     also compacted at the new revision, so that clients that have seen later revisions reload
+ *     everything
  */
 public record RestoreSource(
     Path path, @Nullable Path walDir, boolean skipHashCheck, long bumpRevision) {
 
-  /** A source that is in one place. */
+  /** Creates a source that has no separate directory for the write-ahead log. */
   public RestoreSource(Path path, boolean skipHashCheck, long bumpRevision) {
     this(path, null, skipHashCheck, bumpRevision);
   }

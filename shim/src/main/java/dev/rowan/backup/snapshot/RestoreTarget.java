@@ -16,8 +16,9 @@ import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An empty store that a restore, a copy or an import fills in one transaction. Afterwards it reads
- * the store once, and compares it with what was written. Not thread safe.
+ * An empty store into which a restore, a copy or an import loads data in a single transaction.
+ * After the commit, the store is read back once and compared with what was written. Not
+ * thread-safe.
  */
 public final class RestoreTarget implements AutoCloseable {
   private final String name;
@@ -28,14 +29,14 @@ public final class RestoreTarget implements AutoCloseable {
   private OversizedKeys oversized =
       new OversizedKeys(StoreConfig.DEFAULTS.limits().requestBytesMax());
 
-  /** Null if no hash is wanted. */
+  /** Computes the hash of the keys; null if no hash was requested. */
   private final @Nullable ImportHash hashing;
 
   /**
-   * Fills a store.
+   * Creates a target that writes through the given bulk load.
    *
-   * @param name the store's, for messages
-   * @param log to read the store again; null if only its server can read it
+   * @param name the name of the store, for use in messages
+   * @param log used to read the store back; null if only the store's server can read it
    */
   RestoreTarget(String name, Filling filling, @Nullable RevisionLog log) {
     this(name, filling, log, null);
@@ -62,24 +63,26 @@ public final class RestoreTarget implements AutoCloseable {
   /**
    * Opens a member of a new quorum.
    *
-   * @param state identifies the restored state. Members with another number refuse each other
+   * @param state a number that identifies the restored state. Members with different numbers reject
+   *     each other
    */
   public static RestoreTarget open(SeededMember member, long state) throws LogException {
     Filling filling = member.fill(Math.max(1, state & Long.MAX_VALUE));
     return new RestoreTarget(member.file().toString(), filling, null);
   }
 
-  /** Rejects the directory of a member that exists already. */
+  /** Fails if the member's directory already exists. */
   public static void checkNew(SeededMember member) throws CommandException {
     if (Files.exists(member.folder())) {
       throw new CommandException(
           member.folder()
-              + " is of a member that has run or was restored: delete its data directory, or name"
-              + " another. If the directory is another program's, name another data directory");
+              + " belongs to a member that has already run or been restored: delete its "
+                  + "data directory, or specify another. If the directory belongs to another "
+                  + "program, specify another data directory");
     }
   }
 
-  /** Opens a store as {@link #open} does; the report will have the hash of its keys. */
+  /** Opens a store as {@link #open} does. The report will include the hash of the store's keys. */
   static RestoreTarget openHashed(Endpoint endpoint) throws LogException {
     return open(endpoint, new ImportHash());
   }
@@ -96,25 +99,28 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   /**
-   * Rejects a store that isn't empty, before a long download for it. Creates nothing. {@link #open}
-   * checks again.
+   * Rejects a store that isn't empty, so that a long download for it can be avoided. This method
+   * creates nothing, and {@link #open} repeats the check.
    *
-   * @throws LogException.Conflict if it isn't empty
+   * @throws LogException.Conflict if the store isn't empty
    */
   public static void checkEmpty(Endpoint endpoint) throws LogException {
     try (RevisionLog log = endpoint.openExisting()) {
       log.head().checkFresh();
     } catch (LogException.Unavailable e) {
-      // The store doesn't exist yet, or open will report why it can't be reached.
+      // Either the store doesn't exist yet, or open will report why it is unreachable.
     }
   }
 
-  /** Replaces the default limit above which the report names a key. Call it before any row. */
+  /**
+   * Overrides the default request size limit above which a key is listed in the report. Must be
+   * called before any row is added.
+   */
   public void limitRequests(long bytesMax) {
     oversized = new OversizedKeys(bytesMax);
   }
 
-  /** Adds a row. Ids must ascend. */
+  /** Adds a row. Rows must be added in ascending ID order. */
   public void add(LogRow row) throws LogException {
     given.row(row);
     oversized.add(row);
@@ -124,33 +130,36 @@ public final class RestoreTarget implements AutoCloseable {
     batching.add(row);
   }
 
-  /** Adds a meta row. Each pair of bucket and id may come once. */
+  /** Adds a meta row. Each combination of bucket and ID may be added only once. */
   public void add(MetaRow row) throws LogException {
     given.meta(row);
     batching.add(row);
   }
 
   /**
-   * Commits, reads everything again, and compares.
+   * Commits, then reads everything back and compares it with what was written.
    *
-   * @param compactRevision -1 if the history was never compacted
+   * @param compactRevision the compact revision, or -1 if the store was never compacted
    * @throws LogException if nothing was written, or the outcome is unknown
-   * @throws CommandException if everything was written, but the store can't be read or holds
-   *     something else; the message says so
+   * @throws CommandException if everything was written, but the store can't be read or contains
+   *     different data; the message says which
    */
   public RestoreReport finish(long revision, long compactRevision)
       throws LogException, CommandException {
     batching.flush();
     Head head = filling.finish(revision, compactRevision, Math.max(0, compactRevision));
     if (log != null) {
-      // The comparison may need its connection.
+      // Close the bulk load first, because the comparison may need its connection.
       filling.close();
     }
     KvHash hash = log == null ? null : compare(log, head);
     return new RestoreReport(name, head, given.rows(), given.meta(), hash, oversized.names());
   }
 
-  /** Compares, and returns the hash of the keys if it is wanted: both by one scan. */
+  /**
+   * Compares the store with what was written, and returns the hash of the keys if it was requested.
+   * A single scan serves both purposes.
+   */
   private @Nullable KvHash compare(RevisionLog written, Head head) throws CommandException {
     ContentChecksum found = new ContentChecksum();
     if (hashing == null) {
@@ -171,9 +180,9 @@ public final class RestoreTarget implements AutoCloseable {
       throw new CommandException.Unverified(
           "everything was written into "
               + name
-              + ", but could not be read again to compare it: "
+              + ", but could not be read back for verification: "
               + e.getMessage()
-              + ". Delete what is there, and start again",
+              + ". Delete the store, and start again",
           e);
     }
   }
@@ -182,16 +191,16 @@ public final class RestoreTarget implements AutoCloseable {
     if (!same) {
       throw new CommandException(
           name
-              + " does not hold what was written into it: "
+              + " does not contain what was written into it: "
               + found
-              + ", and should have "
+              + ", instead of "
               + given
-              + ". Another process changed it meanwhile, or it is damaged: delete what is there, and"
-              + " start again");
+              + ". Either another process changed it concurrently, or it is damaged: delete"
+                  + " the store, and start again");
     }
   }
 
-  /** Hands one scan to two visitors. */
+  /** Forwards one scan to two visitors. */
   private record Both(LogScans.ScanVisitor first, LogScans.ScanVisitor second)
       implements LogScans.ScanVisitor {
     @Override
@@ -212,7 +221,7 @@ public final class RestoreTarget implements AutoCloseable {
     }
   }
 
-  /** Rolls back unless {@link #finish} committed. */
+  /** Rolls back unless {@link #finish} has committed. */
   @Override
   public void close() {
     filling.close();

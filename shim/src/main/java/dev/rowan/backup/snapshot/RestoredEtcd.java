@@ -21,11 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A data directory that {@code etcdutl snapshot restore} wrote, and on which no etcd has served.
- * Its log has one entry for each member, in term 1, and a snapshot at the last of them. An etcd
- * that finds a leader adds an entry of a later term.
+ * A data directory that {@code etcdutl snapshot restore} wrote, and from which etcd has never
+ * served requests. Its log contains one entry for each member, all in term 1, and a snapshot at the
+ * last of these entries. In contrast, an etcd server that has found a leader adds an entry with a
+ * later term.
  *
- * @param memberId the member for which it was restored
+ * @param memberId the member for which the directory was restored
  */
 public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
 
@@ -33,10 +34,13 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
 
   private static final String FIRST_LOG = "0000000000000000-0000000000000000.wal";
 
-  /** More than a member's entry takes. */
+  /** An upper bound for the size of a member's log entry. */
   private static final int RECORD_BYTES_MAX = 1 << 16;
 
-  /** The kinds of the log's records that matter here, and the type of a member's entry. */
+  /**
+   * These constants are the two relevant kinds of log record, and the entry type that adds a
+   * member.
+   */
   private static final int METADATA = 1;
 
   private static final int ENTRY = 2;
@@ -56,14 +60,20 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
     }
   }
 
-  /** Whether a directory has the snapshot of term 1 that a restore leaves. Opens no file. */
+  /**
+   * Returns whether a directory contains the term 1 snapshot that a restore leaves behind. This
+   * check doesn't open any file.
+   */
   public static boolean mayBeAt(Path folder) {
     String[] names = folder.resolve(EtcdFolder.STORE).resolveSibling("").toFile().list();
     return names != null
         && Stream.of(names).anyMatch(name -> name.startsWith("%016x-".formatted(1)));
   }
 
-  /** Returns null for any other directory, also for an unreadable one. */
+  /**
+   * Reads a freshly restored directory. Returns null for any other directory, including an
+   * unreadable one.
+   */
   public static @Nullable RestoredEtcd at(Path folder) {
     Path log = folder.resolve(EtcdFolder.LOG).resolve(FIRST_LOG);
     if (!Files.isReadable(log)) {
@@ -82,12 +92,12 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
           ? new RestoredEtcd(folder, reading.memberId, List.copyOf(reading.members))
           : null;
     } catch (IOException | JsonParseException | IllegalStateException e) {
-      LOG.debug("an etcd's directory is not one that was just restored", e);
+      LOG.debug("the etcd data directory is not a freshly restored one", e);
       return null;
     }
   }
 
-  /** Collects the members, and stops at any other entry. */
+  /** Collects the members from the log, and stops at the first entry of any other kind. */
   private static final class Reading implements EtcdLog.Visitor {
     private final List<Member> members = new ArrayList<>();
     private long memberId;
@@ -111,7 +121,7 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
     private static Member member(UnknownFieldSet change) throws IOException {
       Member member = Member.parse(number(change, 3), bytes(change, 4));
       if (member == null) {
-        throw new IOException("a member without a name or a URL");
+        throw new IOException("a member has no name or no URL");
       }
       return member;
     }
@@ -131,7 +141,10 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
     }
   }
 
-  /** Identifies the content. Each member's restore lays the same content out in its own way. */
+  /**
+   * Returns a number that identifies the content. The entries are hashed instead of the file,
+   * because each member's restore lays out the same content differently.
+   */
   long token() throws IOException {
     MessageDigest sha256 = Digests.sha256();
     BoltReader.Visitor<IOException> hashing =

@@ -10,9 +10,10 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.proto.mvccpb.KeyValue;
 
 /**
- * Checks and restores the changes of keys in a snapshot, in revision order. Above the compact
- * revision, no revision may be missing. Below it, any may: an unfinished compaction leaves garbage,
- * which the pruner deletes after the next start.
+ * Validates and restores the key changes in a snapshot, in revision order. Above the compact
+ * revision, no revision may be missing. Below it, any revision may be present or missing, because
+ * an unfinished compaction leaves obsolete rows behind. The pruner deletes those after the next
+ * startup.
  */
 final class RestoredHistory implements BoltReader.Visitor<LogException> {
   private final long compactRevision;
@@ -27,12 +28,15 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     this.newestRevision = Math.max(1, compactRevision);
   }
 
-  /** The newest revision: that of the newest change, or the compact revision if it is newer. */
+  /**
+   * Returns the latest revision, which is the revision of the last change or the compact revision,
+   * whichever is higher.
+   */
   long revision() {
     return newestRevision;
   }
 
-  /** Whether rows that aren't keys were left out. */
+  /** Returns whether any placeholder rows without a key were skipped. */
   boolean rowsLeftOut() {
     return rowsLeftOut;
   }
@@ -44,14 +48,15 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     checkOrder(place.revision());
     KeyValue kv = keyValue(place, value);
     if (kv.getKey().isEmpty() && place.revision() <= compactRevision) {
-      // etcd's tool adds such rows to raise the revision (--bump-revision). They aren't keys.
+      // etcd's tool adds rows with an empty key to raise the revision (--bump-revision). They
+      // aren't real keys.
       rowsLeftOut = true;
       return;
     }
     check(place, kv);
     long id = RowId.of(place.revision(), (int) place.sub());
     if (id <= newestId) {
-      throw damaged(place, "is there twice");
+      throw damaged(place, "appears twice");
     }
     newestId = id;
 
@@ -72,7 +77,7 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     }
     if (place.revision() > RowId.REVISION_MAX) {
       throw new DamagedException(
-          "it has revision " + place.revision() + "; Rowan's go up to " + RowId.REVISION_MAX);
+          "it has revision " + place.revision() + "; the highest revision that Rowan supports is " + RowId.REVISION_MAX);
     }
     if (place.sub() > RowId.SUB_MAX) {
       throw new DamagedException(
@@ -80,7 +85,7 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
               + place.revision()
               + " changes more than "
               + (RowId.SUB_MAX + 1)
-              + " keys, which is more than Rowan can hold");
+              + " keys, which is more than Rowan supports");
     }
   }
 
@@ -89,7 +94,8 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
       throw new DamagedException(
           "it has no revision "
               + (newestRevision + 1)
-              + ", but later ones: Rowan's revisions have no gaps");
+              + ", although it has later ones: Rowan does not support gaps between "
+                  + "revisions");
     }
     newestRevision = Math.max(newestRevision, revision);
   }
@@ -109,7 +115,7 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     boolean created = kv.getCreateRevision() >= 1 && kv.getCreateRevision() <= place.revision();
     boolean put = kv.getModRevision() == place.revision() && created && kv.getVersion() >= 1;
     if (!place.deletion() && !put) {
-      throw damaged(place, "is of another revision");
+      throw damaged(place, "belongs to another revision");
     }
   }
 

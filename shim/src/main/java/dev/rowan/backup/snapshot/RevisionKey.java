@@ -6,8 +6,9 @@ import dev.rowan.dialects.RowId;
 import java.nio.ByteBuffer;
 
 /**
- * The key of a change in etcd's store: revision and sub as eight bytes each in big endian, with
- * {@code _} between them. A {@code t} follows if the change is a deletion.
+ * The key of a change in etcd's store. It consists of the revision and the sub-revision as eight
+ * big-endian bytes each, separated by {@code _}. A {@code t} is appended if the change is a
+ * deletion.
  */
 record RevisionKey(long revision, long sub, boolean deletion) {
   private static final int BYTES = 2 * Long.BYTES + 1;
@@ -18,7 +19,7 @@ record RevisionKey(long revision, long sub, boolean deletion) {
     return new RevisionKey(RowId.revision(id), RowId.sub(id), deletion);
   }
 
-  /** Whether a key of that bucket belongs to a put. */
+  /** Returns whether an encoded revision key belongs to a put rather than a deletion. */
   static boolean isPut(ByteString key) {
     return key.size() == BYTES;
   }
@@ -27,9 +28,9 @@ record RevisionKey(long revision, long sub, boolean deletion) {
     boolean deletion = key.size() == BYTES + 1 && key.byteAt(BYTES) == DELETION;
     boolean whole = key.size() == BYTES || deletion;
     if (!whole || key.byteAt(Long.BYTES) != BETWEEN) {
-      throw new DamagedException("it is damaged: a key of bucket key is no revision");
+      throw new DamagedException("it is damaged: the key bucket contains a key that is not a revision");
     }
-    // The slice makes positions start at the key.
+    // Slice the buffer so that offsets are relative to the start of the key.
     ByteBuffer bytes = key.asReadOnlyByteBuffer().slice();
     return new RevisionKey(bytes.getLong(0), bytes.getLong(Long.BYTES + 1), deletion);
   }

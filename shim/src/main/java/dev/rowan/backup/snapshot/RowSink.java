@@ -3,7 +3,7 @@ package dev.rowan.backup.snapshot;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 
-/** Takes rows in id order. */
+/** Receives rows in ID order. */
 public interface RowSink {
   void add(LogRow row) throws LogException;
 }

@@ -12,8 +12,8 @@ import dev.rowan.store.model.LeaseRows;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bucket of meta rows that snapshots include. Bucket names and ids are etcd's. The methods
- * convert a row's content where it differs from etcd's.
+ * A bucket of meta rows that is included in snapshots. Bucket names and row IDs are the same as in
+ * etcd. The methods convert a row's content where Rowan's format differs from etcd's.
  */
 public enum SnapshotBucket {
   LEASE(LeaseRows.BUCKET) {
@@ -26,7 +26,7 @@ public enum SnapshotBucket {
     ByteString imported(ByteString id, ByteString value) throws DamagedException {
       StoredLease lease = StoredLease.decode(value);
       if (id.size() != Long.BYTES || LeaseRows.leaseId(id) != lease.leaseId()) {
-        throw new DamagedException("it is damaged: a lease has another id than its key");
+        throw new DamagedException("it is damaged: a lease's id does not match its key");
       }
       return LeaseRows.blob(lease.leaseId(), lease.ttlSeconds());
     }
@@ -47,7 +47,7 @@ public enum SnapshotBucket {
     @Override
     ByteString imported(ByteString id, ByteString value) throws DamagedException {
       if (value.size() != 1 && value.size() != Long.BYTES) {
-        throw new DamagedException("it is damaged: the state of users and roles");
+        throw new DamagedException("it is damaged: the state of users and roles is invalid");
       }
       return value;
     }
@@ -67,7 +67,7 @@ public enum SnapshotBucket {
     }
   };
 
-  /** Parses a message. */
+  /** Parses a protobuf message. */
   private interface Reading {
     Object read() throws InvalidProtocolBufferException;
   }
@@ -86,7 +86,7 @@ public enum SnapshotBucket {
     this.bucket = bucket;
   }
 
-  /** Finds a bucket by its name; null if snapshots don't include it. */
+  /** Returns the bucket with the given name, or null if snapshots don't include that bucket. */
   public static @Nullable SnapshotBucket of(String bucket) {
     for (SnapshotBucket kept : values()) {
       if (kept.bucket.equals(bucket)) {
@@ -96,12 +96,12 @@ public enum SnapshotBucket {
     return null;
   }
 
-  /** Converts a meta row's content to etcd's. */
+  /** Converts a meta row's content to etcd's format. */
   ByteString exported(ByteString id, ByteString blob) {
     return blob;
   }
 
-  /** Converts etcd's content to a meta row's. */
+  /** Converts a value in etcd's format to the content of a meta row. */
   ByteString imported(ByteString id, ByteString value) throws DamagedException {
     return value;
   }

@@ -8,23 +8,28 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 
 /**
- * The call of one client that receives a snapshot. One thread sends, and waits while the client
- * takes nothing. An event loop reports when the client is ready or cancels.
+ * The gRPC call through which one client receives a snapshot. One thread sends the messages, and
+ * blocks while the client isn't reading. An event loop signals that thread when the client becomes
+ * ready or cancels the call.
  */
 final class SnapshotCall {
   /**
-   * The longest time for which a client may take nothing. Its snapshot occupies a file as large as
-   * the store, and one of the few threads.
+   * The maximum time for which a client may stop reading. It is limited because each snapshot
+   * occupies a file as large as the store, and one of only a few threads.
    */
   private static final Duration STALL_MAX = Duration.ofMinutes(5);
 
   /**
-   * The lowest average speed of a client, which gets {@link #STALL_MAX} on top. Without it, a
-   * client could keep file and thread by taking a little now and then. 2 GiB may take 2.3 hours.
+   * The minimum average speed of a client, which is also allowed {@link #STALL_MAX} of extra time.
+   * Without this limit, a client could occupy the file and the thread indefinitely by reading a
+   * little now and then. At this speed, 2 GiB take 2.3 hours.
    */
   private static final long BYTES_PER_SECOND_MIN = 256L << 10;
 
-  /** With gRPC's default of 32 KiB, each message would wait until the one before it is sent. */
+  /**
+   * The maximum number of buffered bytes. With gRPC's default of 32 KiB, each message would have to
+   * wait until the previous one has been sent.
+   */
   private static final int UNSENT_BYTES_MAX = 1 << 20;
 
   private final ServerCallStreamObserver<SnapshotResponse> call;
@@ -32,10 +37,13 @@ final class SnapshotCall {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
 
-  /** When the client must have taken the whole file. */
+  /** The deadline by which the client must have received the whole file. */
   private long deadlineNanos;
 
-  /** Wraps a call. gRPC requires this before the called method returns. */
+  /**
+   * Wraps a call and registers its handlers. gRPC requires this to happen before the service method
+   * returns.
+   */
   SnapshotCall(ServerCallStreamObserver<SnapshotResponse> call, LongSupplier nanoTime) {
     this.call = call;
     this.nanoTime = nanoTime;
@@ -53,13 +61,16 @@ final class SnapshotCall {
     }
   }
 
-  /** Starts the client's time for this many bytes. */
+  /** Sets the deadline by which the client must have received the given number of bytes. */
   void startTimeFor(long bytes) {
     Duration time = STALL_MAX.plusSeconds(bytes / BYTES_PER_SECOND_MIN);
     deadlineNanos = nanoTime.getAsLong() + time.toNanos();
   }
 
-  /** Waits until the client takes more. Returns false if it has gone or is too slow. */
+  /**
+   * Waits until the client is ready for more data. Returns false if the client has cancelled the
+   * call or is too slow.
+   */
   boolean awaitRoom() throws InterruptedException {
     long left = deadlineNanos - nanoTime.getAsLong();
     if (left <= 0) {

@@ -19,14 +19,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The difference between a copy and a later snapshot of its source, which was compacted past the
- * copy. Not thread safe.
+ * The difference between a mirror and a later snapshot of its source, for the case that the source
+ * was compacted past the mirror's revision. Not thread-safe.
  *
- * <p>The snapshot's rows keep their revisions. The compaction has removed every trace of some keys,
- * so their deletions get the first free ids of the gap.
+ * <p>The snapshot's rows keep their revisions. The compaction has removed every trace of some
+ * deleted keys, so their deletions are assigned the first free IDs in the gap between the mirror's
+ * revision and the compact revision.
  *
  * <pre>
- * copy at 5                  a put at 2, b put at 3, c put at 4
+ * mirror at 5                a put at 2, b put at 3, c put at 4
  * snapshot, compacted at 20  a put at 2, c put at 12, b put at 21
  * difference                 b deleted at 6, c put at 12, b put at 21
  * </pre>
@@ -39,7 +40,10 @@ public final class SnapshotDelta {
   private final long revision;
   private final List<ByteString> deleted;
 
-  /** The snapshot is not of the store that the copy was made from, or that was restored since. */
+  /**
+   * Thrown if the snapshot comes from a different store than the mirror's source, or if the source
+   * has been restored in the meantime.
+   */
   public static final class Diverged extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -64,11 +68,13 @@ public final class SnapshotDelta {
   }
 
   /**
-   * Compares a snapshot with a copy. Blocks.
+   * Compares a snapshot with a mirror. This method blocks.
    *
-   * @param content ends with its SHA-256, and must stay open until the difference is written
-   * @param name the file's, for messages
-   * @throws CommandException if the snapshot is damaged, or isn't compacted past the copy
+   * @param content the snapshot file, which ends with its SHA-256 and must stay open until the
+   *     difference has been written
+   * @param name the name of the file, for use in messages
+   * @throws CommandException if the snapshot is damaged, or isn't compacted past the mirror's
+   *     revision
    */
   public static SnapshotDelta between(StoreView copy, FileChannel content, String name)
       throws IOException, CommandException, LogException, Diverged {
@@ -85,14 +91,17 @@ public final class SnapshotDelta {
         content, bytes, copy.revision(), compactRevision, rows.revision(), keys.deleted());
   }
 
-  /** Finds the keys of the copy that the snapshot accounts for at its compact revision. */
+  /** Finds which of the mirror's keys the snapshot accounts for at its compact revision. */
   private static final class KeptKeys {
     private final StoreView copy;
     private final long compactRevision;
     private final long[] liveIds;
     private final BitSet kept = new BitSet();
 
-    /** Keys whose newest row so far is older than the copy, and is not the copy's. */
+    /**
+     * The keys whose latest snapshot row so far is at or below the mirror's revision, but doesn't
+     * match the mirror's row.
+     */
     private final Set<ByteString> differing = new HashSet<>();
 
     KeptKeys(StoreView copy, long compactRevision) {
@@ -109,7 +118,8 @@ public final class SnapshotDelta {
       boolean later = row.revision() > copy.revision();
       boolean same = row.deleted() ? live <= 0 : live > 0 && RowId.revision(live) == row.revision();
       if (!later && !same) {
-        // An unfinished compaction leaves such rows too, but a later row then follows.
+        // This doesn't prove a divergence yet: an unfinished compaction also leaves such rows, but
+        // they are followed by a later row.
         differing.add(ByteString.copyFrom(row.key().toByteArray()));
         return;
       }
@@ -122,7 +132,8 @@ public final class SnapshotDelta {
     List<ByteString> deleted() throws Diverged {
       if (!differing.isEmpty()) {
         throw new Diverged(
-            "%d keys of the source had other changes up to revision %d than the copy has"
+            ("%d keys have different changes in the source and in the mirror up to "
+                + "revision %d")
                 .formatted(differing.size(), copy.revision()));
       }
       List<ByteString> deleted = new ArrayList<>();
@@ -135,25 +146,25 @@ public final class SnapshotDelta {
     }
   }
 
-  /** The revision of the copy. */
+  /** Returns the mirror's revision, after which the difference starts. */
   public long afterRevision() {
     return afterRevision;
   }
 
-  /** The first revision after the gap. */
+  /** Returns the snapshot's compact revision, which is the first revision after the gap. */
   public long compactRevision() {
     return compactRevision;
   }
 
-  /** The snapshot's newest revision. */
+  /** Returns the snapshot's latest revision. */
   public long revision() {
     return revision;
   }
 
   /**
-   * Writes the rows and the snapshot's leases, and finishes the filling. Blocks.
+   * Writes the rows and the snapshot's leases, and finishes the bulk load. This method blocks.
    *
-   * @param more meta rows to store with them
+   * @param more additional meta rows to store with them
    */
   public void write(Filling filling, List<MetaRow> more) throws LogException {
     var target = new Writer(new Batching(filling));
@@ -161,7 +172,8 @@ public final class SnapshotDelta {
       BoltReader file = BoltReader.of(content, bytes);
       file.forEach(EtcdBuckets.KEY, new RestoredHistory(compactRevision, target::add));
       target.addDeletionsBefore(RowId.first(compactRevision + 1));
-      // Meta rows come last, because other instances wait for their locks.
+      // Meta rows are written last, because other instances have to wait for the locks on those
+      // rows.
       SnapshotBucket leases = SnapshotBucket.LEASE;
       file.<LogException>forEach(
           leases.bucket, (key, value) -> target.batching.add(leases.row(key, value)));
@@ -175,7 +187,7 @@ public final class SnapshotDelta {
     var _ = filling.finish(revision, compactRevision, compactRevision);
   }
 
-  /** Merges the deletions into the snapshot's later rows. */
+  /** Merges the deletions into the snapshot's rows that are newer than the mirror. */
   private final class Writer {
     private final Batching batching;
     private final Iterator<ByteString> deletions = deleted.iterator();

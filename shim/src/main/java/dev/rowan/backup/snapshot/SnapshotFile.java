@@ -18,15 +18,19 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a scanned log as a file of etcd's store, with the content that etcd would have after the
- * same history and a finished compaction.
+ * Writes a scan of the log as an etcd store file, with the content that etcd would have after the
+ * same writes and a finished compaction.
  *
- * <p>The scan shows one state of the database, while compaction and pruning go on (T-4). The file
- * omits rows that the compaction made unreadable, as far as the index view knows them. They would
- * only matter for a store without live keys: its HashKV includes all rows.
+ * <p>The scan sees one consistent state of the database, while compaction and pruning continue
+ * (T-4). The file omits the rows that the compaction made unreadable, to the extent that the index
+ * view can identify them. Such rows would only matter for a store without live keys, whose HashKV
+ * includes all rows.
  */
 final class SnapshotFile implements LogScans.ScanVisitor {
-  /** etcd 3.6 and 3.7 have the same schema, but 3.6 doesn't start on a file that says 3.7. */
+  /**
+   * etcd 3.6 and 3.7 have the same schema, but 3.6 refuses to start with a file that is marked as
+   * 3.7.
+   */
   private static final ByteString FILE_VERSION = ByteString.copyFromUtf8("3.6.0");
 
   private final @Nullable StoreView view;
@@ -35,18 +39,20 @@ final class SnapshotFile implements LogScans.ScanVisitor {
   private final BoltWriter file;
   private final BoltBucket keys;
 
-  /** The compact revision up to which the view is able to find garbage. */
+  /** The compact revision up to which the view can identify unreadable rows. */
   private long prunedTo = -1;
 
-  /** The newest revision if it is compacted and no row of it was written; otherwise 0. */
+  /**
+   * The latest revision if it is compacted and none of its rows has been written yet; otherwise 0.
+   */
   private long revisionWithoutRow;
 
   private ExpectedRows expected = ExpectedRows.NONE;
 
   /**
-   * Creates a file.
+   * Creates a snapshot file.
    *
-   * @param view published before the scan begins; null to keep all rows
+   * @param view an index view that was published before the scan starts, or null to keep all rows
    */
   SnapshotFile(TempFile temp, @Nullable StoreView view, Identity identity) throws IOException {
     this.view = view;
@@ -122,12 +128,12 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     }
   }
 
-  /** Writes to the file. */
+  /** An operation that writes to the file. */
   private interface Write {
     void run() throws IOException;
   }
 
-  /** A visitor can't throw an IOException, so it is wrapped. */
+  /** Runs a write and wraps any IOException, because a visitor can't throw one. */
   private static void unchecked(Write write) {
     try {
       write.run();
@@ -136,7 +142,10 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     }
   }
 
-  /** Whether the compaction made a row unreadable: only each key's newest put stays readable. */
+  /**
+   * Returns whether the compaction made a row unreadable. Of the compacted rows, only each key's
+   * latest put remains readable.
+   */
   private boolean garbage(LogRow row) {
     if (view == null || row.revision() > prunedTo) {
       return false;
@@ -145,13 +154,15 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     if (visible < 0) {
       return true;
     }
-    // A deletion at the compact revision itself stays, for watches that start there.
+    // A deletion at the compact revision itself is retained for watches that start at that
+    // revision.
     return row.deleted() ? visible != 0 || row.revision() < prunedTo : visible != row.id();
   }
 
   /**
-   * Completes the file. A store that was restored with --bump-revision may have no row of its
-   * newest revision. etcd then has an empty row, from which the next --bump-revision counts.
+   * Completes the file. A store that was restored with --bump-revision may have no row at its
+   * latest revision. In that case an empty row is added, as in etcd, so that the next
+   * --bump-revision starts from that revision.
    */
   void finish() throws IOException, LogException {
     expected.check();
@@ -161,7 +172,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     file.finish();
   }
 
-  /** Checks that a scan has the row of each key that is live in the index. Not thread safe. */
+  /** Checks that a scan returns the row of every key that is live in the index. Not thread-safe. */
   private static final class ExpectedRows {
 
     static final ExpectedRows NONE = new ExpectedRows(new long[0]);
@@ -174,8 +185,10 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     }
 
     /**
-     * @param view published before the scan began
-     * @param head of the scan
+     * Returns the rows that a scan must contain.
+     *
+     * @param view an index view that was published before the scan started
+     * @param head the head of the scan
      */
     static ExpectedRows of(StoreView view, Head head) {
       if (head.compactRevision() > view.revision()) {
@@ -187,7 +200,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
       return new ExpectedRows(view.liveRows().filter(id -> id <= last).sorted().toArray());
     }
 
-    /** Takes the ids of the scan, which ascend. */
+    /** Records a row ID from the scan. IDs must arrive in ascending order. */
     void row(long id) {
       if (found < ids.length && ids[found] == id) {
         found++;
@@ -197,7 +210,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
     void check() throws LogException {
       if (found < ids.length) {
         String message =
-            "the database did not return the row of a live key, of revision "
+            "the database did not return the row of a live key at revision "
                 + RowId.revision(ids[found]);
         throw new LogException.Corrupt(message, null);
       }

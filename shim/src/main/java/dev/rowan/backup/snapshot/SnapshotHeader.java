@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 /**
  * The settings of a snapshot that a restore needs.
  *
- * @param compactRevision -1 if the store was never compacted
+ * @param compactRevision the compact revision, or -1 if the store was never compacted
  */
 record SnapshotHeader(long compactRevision) {
   private static final Pattern VERSION = Pattern.compile("(\\d{1,6})\\.(\\d{1,6})\\..*");
@@ -19,11 +19,12 @@ record SnapshotHeader(long compactRevision) {
   /**
    * Reads the settings, and checks that the file can be restored.
    *
-   * @throws CommandException if the file is of another program or of a newer etcd
+   * @throws CommandException if the file was written by another program or by a newer version of
+   *     etcd
    */
   static SnapshotHeader read(BoltReader file) throws IOException, CommandException {
     if (!file.has(EtcdBuckets.KEY) || !file.has(EtcdBuckets.META)) {
-      throw new CommandException("it is not a store of etcd's: it has no bucket key, or no meta");
+      throw new CommandException("it is not an etcd store: the key bucket or the meta bucket is missing");
     }
     Reading reading = new Reading();
     file.forEach(EtcdBuckets.META, reading);
@@ -33,7 +34,10 @@ record SnapshotHeader(long compactRevision) {
   private static final class Reading implements BoltReader.Visitor<CommandException> {
     private long compactRevision = -1;
 
-    /** A scheduled compaction counts too, even if it hasn't deleted everything yet. */
+    /**
+     * Treats a scheduled compaction like a finished one, even if it hasn't deleted all its rows
+     * yet.
+     */
     @Override
     public void entry(ByteString key, ByteString value) throws DamagedException, CommandException {
       if (key.equals(EtcdBuckets.FINISHED_COMPACT) || key.equals(EtcdBuckets.SCHEDULED_COMPACT)) {
@@ -50,9 +54,10 @@ record SnapshotHeader(long compactRevision) {
         throw new CommandException(
             "it has storage version "
                 + version
-                + ", which may hold what this Rowan doesn't know; versions up to "
+                + ", which may contain data that this version of Rowan does not support; "
+                    + "versions up to "
                 + Version.ETCD_STORAGE
-                + " are restored");
+                + " can be restored");
       }
     }
 

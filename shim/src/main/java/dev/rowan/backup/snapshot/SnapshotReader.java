@@ -7,13 +7,13 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.function.Consumer;
 
-/** Reads the rows of a snapshot file whose checksum is verified. Not thread safe. */
+/** Reads the rows of a snapshot file whose checksum has already been verified. Not thread-safe. */
 public final class SnapshotReader {
   private final BoltReader file;
   private final long compactRevision;
 
   /**
-   * Reads the file's settings. The caller closes the file.
+   * Reads the file's settings. The caller remains responsible for closing the file.
    *
    * @param bytes the size without the checksum
    */
@@ -26,7 +26,7 @@ public final class SnapshotReader {
     }
   }
 
-  /** -1 if the store was never compacted. */
+  /** Returns the compact revision, or -1 if the store was never compacted. */
   public long compactRevision() {
     return compactRevision;
   }
@@ -38,7 +38,7 @@ public final class SnapshotReader {
     }
   }
 
-  /** Reads the changes of keys, and returns the newest revision. */
+  /** Reads the key changes, and returns the latest revision. */
   public long rows(RowSink rows) throws IOException, LogException {
     RestoredHistory history = new RestoredHistory(compactRevision, rows);
     file.forEach(EtcdBuckets.KEY, history);

@@ -27,19 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends snapshots to clients. It first writes the store to a temporary file in etcd's format, so
- * that the size is known and the database is released early. Then it streams the file as fast as
- * the client takes it.
+ * Sends snapshots to clients. The store is first written to a temporary file in etcd's format, so
+ * that the size is known and the database is released early. The file is then streamed as fast as
+ * the client reads it.
  *
- * <p>Event loops call {@link #send}. Each snapshot has a thread of its own, which may block.
+ * <p>Event loops call {@link #send}. Each snapshot has its own thread, which may block.
  */
 public final class Snapshots {
   private static final Logger log = LoggerFactory.getLogger(Snapshots.class);
 
-  /** Bytes of the file in one message. etcd's. */
+  /** The number of file bytes in each message, which is the same as in etcd. */
   private static final int BLOB_BYTES = 32 << 10;
 
-  /** Longest time for which writing a snapshot delays pruning. */
+  /** The maximum time for which writing a snapshot may delay pruning. */
   private static final Duration HOLD_MAX = Duration.ofHours(1);
 
   private final Store store;
@@ -49,7 +49,7 @@ public final class Snapshots {
   /**
    * Creates the sender.
    *
-   * @param folder for the temporary files, each as large as the store
+   * @param folder the directory for the temporary files, each of which is as large as the store
    */
   public Snapshots(Store store, Path folder) {
     this.store = store;
@@ -57,7 +57,7 @@ public final class Snapshots {
     this.threads = store.threads().snapshots;
   }
 
-  /** M-6. */
+  /** Streams a snapshot of the store to a client (M-6). */
   public void send(StreamObserver<SnapshotResponse> reply) {
     SnapshotCall call =
         new SnapshotCall((ServerCallStreamObserver<SnapshotResponse>) reply, System::nanoTime);
@@ -93,9 +93,9 @@ public final class Snapshots {
   }
 
   /**
-   * Writes a running store to a file, without the checksum at its end.
+   * Writes a running store to a file, without the trailing checksum.
    *
-   * @param began receives the head of the snapshot, before its rows are read
+   * @param began receives the head of the snapshot before its rows are read
    */
   public static void write(Store store, TempFile temp, Consumer<Head> began)
       throws LogException, IOException {
@@ -146,7 +146,7 @@ public final class Snapshots {
     ByteBuffer bytes = ByteBuffer.wrap(blob);
     while (bytes.hasRemaining()) {
       if (file.read(bytes, position + bytes.position()) < 0) {
-        throw new IOException("the file ends before its end");
+        throw new IOException("unexpected end of file");
       }
     }
   }

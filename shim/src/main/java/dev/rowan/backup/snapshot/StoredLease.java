@@ -10,9 +10,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /**
- * A lease as etcd stores it: {@code leasepb.Lease}, with the id in field 1 and the time to live in
- * field 2. Field 3, the remaining time at the last checkpoint, is ignored: after a restore, every
- * lease starts with its full time (L-8), as in etcd by default.
+ * A lease as etcd stores it: {@code leasepb.Lease}, with the ID in field 1 and the TTL in field 2.
+ * Field 3, the remaining time at the last checkpoint, is ignored because every lease starts with
+ * its full TTL after a restore (L-8), as it does in etcd by default.
  */
 record StoredLease(long leaseId, long ttlSeconds) {
   private static final int ID = 1;
@@ -46,7 +46,7 @@ record StoredLease(long leaseId, long ttlSeconds) {
           case TTL -> ttlSeconds = in.readInt64();
           default -> {
             if (!in.skipField(tag)) {
-              throw new InvalidProtocolBufferException("an end without a start");
+              throw new InvalidProtocolBufferException("an end-group tag has no matching start-group tag");
             }
           }
         }

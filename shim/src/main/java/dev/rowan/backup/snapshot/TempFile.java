@@ -12,25 +12,31 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A temporary file without a name. It is deleted right after it is opened, so its space is freed
+ * An anonymous temporary file. It is unlinked right after it is opened, so that its space is freed
  * when it is closed, even if the process is killed. Only its owner can read it.
  *
- * <p>It leaves some space on the disk for the database. Not thread safe.
+ * <p>The file always leaves some disk space free for the database. Not thread-safe.
  */
 public final class TempFile implements AutoCloseable {
-  /** Bytes that stay free on the disk, for a minute of writes of a busy database. */
+  /**
+   * The disk space that must remain free, which is enough for a minute of writes to a busy
+   * database.
+   */
   static final long FREE_BYTES_MIN = 64L << 20;
 
   /**
-   * Bytes after which the file is synced. Writing back more at once would delay the commits of a
-   * database on the same disk.
+   * The file is synced each time this many bytes have been written. Flushing more in one go would
+   * delay the commits of a database on the same disk.
    */
   private static final long UNSYNCED_BYTES = 1L << 20;
 
-  /** Bytes of a short-lived file that need not reach the disk: it is deleted first. */
+  /**
+   * A short-lived file isn't synced up to this size, because it is usually deleted before its data
+   * has to reach the disk.
+   */
   private static final long SHORT_LIVED_BYTES = 256L << 20;
 
-  /** Bytes to free at a time. */
+  /** The number of bytes that are freed in each step when the file is closed. */
   private static final long FREED_BYTES = 32L << 20;
 
   private final FileChannel channel;
@@ -38,7 +44,7 @@ public final class TempFile implements AutoCloseable {
   private final Path folder;
   private long written;
 
-  /** Size up to which the file is not synced. */
+  /** The size up to which the file is not synced. */
   private long syncedFrom;
 
   private TempFile(FileChannel channel, FileStore disk, Path folder) {
@@ -47,7 +53,7 @@ public final class TempFile implements AutoCloseable {
     this.folder = folder;
   }
 
-  /** The disk has no space for the file. */
+  /** Thrown if the disk doesn't have enough space for the file. */
   static final class FullException extends IOException {
     private static final long serialVersionUID = 1;
 
@@ -60,15 +66,15 @@ public final class TempFile implements AutoCloseable {
               + needed
               + " are needed, of which "
               + FREE_BYTES_MIN
-              + " stay free");
+              + " must remain free");
     }
   }
 
   /**
-   * Opens a file.
+   * Creates and opens a temporary file.
    *
    * @param bytes the expected size
-   * @throws FullException if the disk has no space for that
+   * @throws FullException if the disk doesn't have enough space for a file of that size
    */
   public static TempFile open(Path folder, long bytes) throws IOException {
     FileStore disk = Files.getFileStore(folder);
@@ -83,7 +89,7 @@ public final class TempFile implements AutoCloseable {
     }
   }
 
-  /** The directory itself, or its nearest ancestor that exists. */
+  /** Returns the directory if it exists, and otherwise its nearest existing ancestor. */
   public static Path existing(Path folder) {
     Path found = folder.toAbsolutePath();
     while (!Files.isDirectory(found) && found.getParent() != null) {
@@ -99,7 +105,7 @@ public final class TempFile implements AutoCloseable {
     return file;
   }
 
-  /** Rejects a directory whose disk has no space for this many bytes. */
+  /** Fails if the directory's disk doesn't have enough space for the given number of bytes. */
   public static void checkSpace(Path folder, long bytes) throws IOException {
     check(Files.getFileStore(folder), folder, bytes);
   }
@@ -128,7 +134,7 @@ public final class TempFile implements AutoCloseable {
     written(size);
   }
 
-  /** A stream that appends. Closing it leaves the file open. */
+  /** Returns a stream that appends to the file. Closing the stream leaves the file open. */
   public OutputStream appending() {
     return new OutputStream() {
       @Override
@@ -143,13 +149,13 @@ public final class TempFile implements AutoCloseable {
     };
   }
 
-  /** The bytes that the file has now. They can be read until the file is closed. */
+  /** Returns the current content of the file, which can be read until the file is closed. */
   public ByteSource content() throws IOException {
     return new FileRegion(channel, 0, channel.size());
   }
 
   /**
-   * Counts bytes that were written to the channel, and syncs the file from time to time.
+   * Records that bytes were written to the channel, and syncs the file periodically.
    *
    * @throws FullException if the disk has become too full
    */
@@ -165,8 +171,8 @@ public final class TempFile implements AutoCloseable {
   }
 
   /**
-   * Frees the space in pieces. The file system may discard each on the disk, which delays commits
-   * meanwhile.
+   * Closes the file, freeing its space in several steps. The file system may discard the freed
+   * blocks on the disk, and commits are delayed while it does so.
    */
   @Override
   public void close() throws IOException {
@@ -179,7 +185,8 @@ public final class TempFile implements AutoCloseable {
   }
 
   /**
-   * A part of an open file. Each stream has its own position, and closing it leaves the file open.
+   * A region of an open file. Each stream has its own position, and closing a stream leaves the
+   * file open.
    */
   private static final class FileRegion extends ByteSource {
     private final FileChannel file;

@@ -13,7 +13,10 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 
-/** A ZIP archive with one snapshot, as K3s writes it with {@code --etcd-snapshot-compress}. */
+/**
+ * A ZIP archive that contains one snapshot, as written by K3s with {@code
+ * --etcd-snapshot-compress}.
+ */
 final class ZippedSnapshot {
   private static final byte[] MAGIC = {'P', 'K', 3, 4};
 
@@ -26,30 +29,32 @@ final class ZippedSnapshot {
   }
 
   /**
-   * Unpacks the snapshot into a temporary file on the disk of a directory, which may be missing.
+   * Unpacks the snapshot into a temporary file on the same disk as the given directory, which
+   * doesn't have to exist.
    */
   static TempFile unpack(Path file, Path directory) throws IOException, CommandException {
     try (var zip = new ZipFile(file.toFile())) {
-      // The Finder adds metadata under __MACOSX.
+      // The macOS Finder adds metadata files under __MACOSX.
       List<? extends ZipEntry> files =
           zip.stream()
               .filter(entry -> !entry.isDirectory() && !entry.getName().startsWith("__MACOSX/"))
               .toList();
       if (files.size() != 1) {
         throw new CommandException(
-            "%s is a ZIP archive with %d files: unpack it, and name the snapshot"
+            "%s is a ZIP archive with %d files: unpack it, and specify the snapshot file"
                 .formatted(file, files.size()));
       }
       return unpack(zip, files.getFirst(), TempFile.existing(directory));
     } catch (ZipException | EOFException e) {
       throw new CommandException(
-          file + " is a ZIP archive that is cut off or damaged: " + e.getMessage(), e);
+          file + " is a ZIP archive that is truncated or damaged: " + e.getMessage(), e);
     }
   }
 
   private static TempFile unpack(ZipFile zip, ZipEntry entry, Path directory) throws IOException {
     TempFile temp = TempFile.open(directory, Math.max(0, entry.getSize()));
-    // ZipFile doesn't verify the checksum, and --skip-hash-check skips the snapshot's own.
+    // Verify the CRC here, because ZipFile doesn't, and --skip-hash-check disables the snapshot's
+    // own checksum.
     try (var in = new CheckedInputStream(zip.getInputStream(entry), new CRC32())) {
       in.transferTo(temp.appending());
       if (in.getChecksum().getValue() != entry.getCrc()) {

@@ -1,4 +1,4 @@
-/** etcd's snapshot file: sending, exporting and restoring it. */
+/** Sends, exports and restores snapshot files in etcd's format. */
 @NullMarked
 package dev.rowan.backup.snapshot;
 

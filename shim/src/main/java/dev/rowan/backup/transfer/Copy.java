@@ -21,8 +21,9 @@ import io.grpc.StatusRuntimeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies a store of Rowan from one database into another: all revisions, leases, users, roles and
- * alarms. The source is read in one snapshot. If it isn't a file, servers may use it meanwhile.
+ * Copies a Rowan store from one database into another, including all revisions, leases, users,
+ * roles and alarms. The source is read from a single consistent snapshot. Unless the source is a
+ * file, servers may keep using it during the copy.
  */
 public final class Copy {
   private Copy() {}
@@ -30,9 +31,9 @@ public final class Copy {
   /**
    * Copies a store.
    *
-   * @param at copies it as it was then, without earlier revisions; null for all of them
-   * @throws CommandException if the source doesn't exist, the target isn't empty, or anything
-   *     fails. The target stays empty then, unless the message says otherwise
+   * @param at the point in time to copy, without earlier revisions; null to copy all revisions
+   * @throws CommandException if the source doesn't exist, the target isn't empty, or any step
+   *     fails. In that case the target stays empty, unless the message says otherwise
    */
   public static RestoreReport copy(
       Endpoint from, Endpoint to, @Nullable Moment at, Progress progress) throws CommandException {
@@ -48,7 +49,7 @@ public final class Copy {
       }
       Head head = reading.head;
       if (head == null) {
-        throw new IllegalStateException("a scan without a head");
+        throw new IllegalStateException("the scan did not report a head");
       }
       return target.finish(head.revision(), head.compactRevision());
     } catch (Unwritten e) {
@@ -61,7 +62,8 @@ public final class Copy {
   }
 
   /**
-   * Writing to the target failed. Ends the scan of the source, which allows no checked exception.
+   * Thrown to abort the scan of the source when writing to the target fails. It is unchecked
+   * because a scan visitor can't throw checked exceptions.
    */
   private static final class Unwritten extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -106,7 +108,7 @@ public final class Copy {
     }
   }
 
-  /** Writes to the target. */
+  /** An operation that writes to the target. */
   private interface Write {
     void run() throws LogException;
   }

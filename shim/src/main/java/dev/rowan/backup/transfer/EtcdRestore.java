@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes etcd's own restore: {@code etcdutl snapshot restore}, and then a start on that
- * directory. Rowan imports the directory, and leaves its files as they are.
+ * Supports etcd's own restore procedure, in which {@code etcdutl snapshot restore} creates a data
+ * directory and the server is then started on it. Rowan imports the directory, and leaves its files
+ * unchanged.
  */
 public final class EtcdRestore {
 
@@ -34,13 +35,13 @@ public final class EtcdRestore {
   /**
    * Imports a restored directory into an empty store.
    *
-   * @param member null for a single server
+   * @param member the quorum configuration, or null for a single server
    */
   public static void complete(
       RestoredEtcd restored, Endpoint.Sqlite store, @Nullable QuorumConfig member)
       throws StartException {
     Path file = store.file();
-    LOG.atInfo().addKeyValue("etcd", restored.folder()).log("importing a restored etcd's data");
+    LOG.atInfo().addKeyValue("etcd", restored.folder()).log("importing a restored etcd data directory");
     try {
       RestoreReport report =
           member == null
@@ -53,15 +54,17 @@ public final class EtcdRestore {
       LOG.atInfo()
           .addKeyValue("revision", report.head().revision())
           .log(
-              "imported a restored etcd's data; its files are no longer used, and stay as they are");
+              "imported a restored etcd data directory; its files are no longer used, and"
+                  + " are left unchanged");
     } catch (CommandException | IllegalArgumentException e) {
       throw new StartException("importing " + restored.folder() + ": " + e.getMessage(), e);
     }
   }
 
   /**
-   * Leaves an empty file with etcd's data, and then one with the store. Another restore of the same
-   * snapshot differs only in that it lacks the first.
+   * Records the import with two empty marker files: first one in etcd's directory, then one next to
+   * the store. The missing first marker is the only way to recognize a later restore of the same
+   * snapshot.
    */
   private static void mark(RestoredEtcd restored, Path store) {
     try {
@@ -70,7 +73,7 @@ public final class EtcdRestore {
           markOf(restored), new byte[0], StandardOpenOption.CREATE, StandardOpenOption.SYNC);
       Files.createFile(markOf(store));
     } catch (IOException e) {
-      LOG.debug("a restored etcd's directory cannot be marked", e);
+      LOG.debug("could not mark the restored etcd data directory as imported", e);
     }
   }
 
@@ -91,7 +94,10 @@ public final class EtcdRestore {
     return members;
   }
 
-  /** Whether a directory replaces another restored one, which was imported into a store. */
+  /**
+   * Returns whether this directory is a new restore that has replaced a directory that was already
+   * imported into the store.
+   */
   public static boolean isRepeated(RestoredEtcd restored, Path store) {
     return Files.exists(markOf(store)) && Files.notExists(markOf(restored));
   }

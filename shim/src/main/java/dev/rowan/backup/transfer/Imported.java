@@ -3,15 +3,15 @@ package dev.rowan.backup.transfer;
 import dev.rowan.backup.snapshot.RestoreReport;
 
 /**
- * The result of an import from a running etcd.
+ * The result of an import from a running etcd cluster.
  *
- * @param note a sentence on what was compared, or what is missing
+ * @param note a sentence that describes what was compared, or what is missing
  */
 public record Imported(RestoreReport report, String note) {
-  /** The note of an import whose hash equals the source's begins with this. */
+  /** The prefix of the note if the hash of the imported keys matches the source's hash. */
   static final String EQUAL_HASH = "HashKV at revision ";
 
-  /** Whether the source has confirmed the hash of the imported keys. */
+  /** Returns whether the source has confirmed the hash of the imported keys. */
   public boolean isVerified() {
     return note.startsWith(EQUAL_HASH);
   }

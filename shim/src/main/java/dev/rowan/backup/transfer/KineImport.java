@@ -27,21 +27,27 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Imports kine's current keys from its database, with the revisions at which they were created and
- * last changed. The new store is compacted at kine's newest revision.
+ * last modified. The new store is compacted at kine's latest revision.
  *
- * <p>The id of a lease in kine is its time to live. The import grants a lease with the same id, so
- * that its keys live for that time from the import on, and clients can use the id as before.
+ * <p>In kine, the ID of a lease is its TTL. The import grants a lease with the same ID, so that its
+ * keys expire one TTL after the import, and clients can keep using the ID.
  */
 public final class KineImport {
   private static final Logger LOG = LoggerFactory.getLogger(KineImport.class);
 
-  /** kube-apiserver's controllers write every two seconds. */
+  /**
+   * How long kine's table must stay unchanged to be considered idle. kube-apiserver's controllers
+   * write every two seconds.
+   */
   private static final Duration QUIET = Duration.ofSeconds(3);
 
-  /** Another kine on a database server may have only a kube-apiserver, which renews its lease. */
+  /**
+   * The longer idle period for a database server that contains leases. Another kine server on that
+   * database may serve only a kube-apiserver, whose only writes are lease renewals.
+   */
   private static final Duration QUIET_WITH_LEASES = Duration.ofSeconds(11);
 
-  /** The warning after an import that leaves kine's table where it is. */
+  /** The warning that is shown after an import that leaves kine's table in the database. */
   public static final String BACKUPS =
       "kine's table is no longer updated: a job that backs up only that table must now back up"
           + " Rowan's store";
@@ -52,31 +58,34 @@ public final class KineImport {
   public sealed interface Takeover {
     record Imported() implements Takeover {}
 
-    /** A database failed, or the store wasn't empty. */
+    /** A database failed, or the target store wasn't empty. */
     record DatabaseFailed(String message, LogException cause) implements Takeover {}
 
-    /** A kine still writes, or the store doesn't hold what was written. */
+    /** A kine server is still writing, or the store doesn't contain what was written to it. */
     record Rejected(String message) implements Takeover {}
   }
 
   /**
-   * Moves the data of a kine that this process replaces into a new store. Its table stays as it is.
-   * Several instances may do so at once: the first one fills the store.
+   * Imports the data of the kine server that this process replaces into a new store. kine's table
+   * is left unchanged. Several instances may do this concurrently, in which case the first one
+   * loads the store.
    *
-   * @param requestBytesMax of the server; the import names the keys that exceed it
-   * @param stopAsked ends the wait for a silent kine, and the import is then rejected
+   * @param requestBytesMax the server's request size limit; the import reports the keys that exceed
+   *     it
+   * @param stopAsked completes to abort the wait for kine to be idle, in which case the import is
+   *     rejected
    */
   public static Takeover takeOver(
       Endpoint kine, Endpoint to, long requestBytesMax, Future<?> stopAsked) {
-    LOG.atInfo().addKeyValue("kine", kine).log("importing the data of kine");
-    String doing = "importing the data of kine: ";
+    LOG.atInfo().addKeyValue("kine", kine).log("importing kine's data");
+    String doing = "importing kine's data: ";
     try {
       RestoreReport report = readIdle(kine, to, requestBytesMax, stopAsked);
       LOG.atInfo()
           .addKeyValue("kine", kine)
           .addKeyValue("revision", report.head().revision())
           .addKeyValue("keys", report.rows())
-          .log("imported the data of kine; its table is no longer used, and stays as it is");
+          .log("imported kine's data; its table is no longer used, and is left unchanged");
       if (!report.oversized().isEmpty()) {
         LOG.atWarn()
             .addKeyValue("keys", report.oversized())
@@ -95,9 +104,9 @@ public final class KineImport {
   /**
    * Imports kine's keys.
    *
-   * @param from the database with kine's table
-   * @throws CommandException if there is no table, the target isn't empty, or anything fails. The
-   *     target stays empty then, unless the message says otherwise
+   * @param from the database that contains kine's table
+   * @throws CommandException if there is no table, the target isn't empty, or any step fails. In
+   *     that case the target stays empty, unless the message says otherwise
    */
   public static RestoreReport read(Endpoint from, Endpoint to, Progress progress)
       throws CommandException {
@@ -109,14 +118,16 @@ public final class KineImport {
   }
 
   /**
-   * The same, but rejects a kine that still writes: what it wrote after the import would be lost.
+   * Imports kine's keys, but fails if a kine server is still writing, because its writes after the
+   * import would be lost.
    */
   private static RestoreReport readIdle(
       Endpoint from, Endpoint to, long requestBytesMax, Future<?> stopAsked)
       throws LogException, CommandException {
     long began = System.nanoTime();
     long first = revisionOf(from);
-    // The long wait comes first, because a server may limit how long a transaction idles.
+    // The long wait happens before the transaction starts, because the database may limit how long
+    // a transaction can be idle.
     if (from instanceof Endpoint.Server && hasLeases(from)) {
       pause(QUIET_WITH_LEASES.minusNanos(System.nanoTime() - began), stopAsked);
       checkUnchanged(from, first);
@@ -136,11 +147,11 @@ public final class KineImport {
       throws LogException, CommandException {
     if (revisionOf(kine) != revision) {
       throw new CommandException(
-          "a kine still writes to " + kine + ": stop every kine on it, and start Rowan again");
+          "a kine server is still writing to " + kine + ": stop every kine server that uses it, and start Rowan again");
     }
   }
 
-  /** Whether any key has a lease, or is one of Kubernetes' Lease objects. */
+  /** Returns whether any key is attached to a lease or is a Kubernetes Lease object. */
   private static boolean hasLeases(Endpoint kine) throws LogException {
     var found = new AtomicBoolean();
     try (KineTable table = kine.openKine()) {
@@ -153,7 +164,10 @@ public final class KineImport {
     return found.get();
   }
 
-  /** Whether a kine has written since an import. A database server may have several. */
+  /**
+   * Returns whether kine has written since the import. Several kine servers may share a database
+   * server.
+   */
   public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
     try {
       if (kine instanceof Endpoint.Server) {
@@ -161,16 +175,16 @@ public final class KineImport {
       }
       return revisionOf(kine) != imported.head().revision();
     } catch (LogException e) {
-      return false; // the import itself has succeeded
+      return false; // the import itself has already succeeded
     }
   }
 
   private static void pause(Duration time, Future<?> stopAsked) throws CommandException {
     try {
       var _ = stopAsked.get(time.toNanos(), TimeUnit.NANOSECONDS);
-      throw new CommandException("asked to stop");
+      throw new CommandException("shutdown was requested");
     } catch (TimeoutException e) {
-      LOG.trace("the pause is over");
+      LOG.trace("the wait has finished");
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     } catch (InterruptedException e) {
@@ -179,7 +193,7 @@ public final class KineImport {
     }
   }
 
-  /** Runs after everything was written, and before it is committed. */
+  /** A check that runs after all data has been written, just before the commit. */
   private interface LastCheck {
     void check() throws LogException, CommandException;
   }
@@ -190,7 +204,8 @@ public final class KineImport {
     if (revisionOf(from) < 1) {
       throw new CommandException("kine's table in " + from + " is empty");
     }
-    // Two connections must do, and creating the target's tables needs both.
+    // Open the target before kine's table, because the import must work with only two connections
+    // and creating the target's tables needs both.
     try (RestoreTarget target = RestoreTarget.open(to)) {
       target.limitRequests(requestBytesMax);
       long revision = copy(from, target, progress);
@@ -206,7 +221,7 @@ public final class KineImport {
     }
   }
 
-  /** Returns kine's revision. */
+  /** Copies kine's keys and leases into the target, and returns kine's revision. */
   private static long copy(Endpoint from, RestoreTarget target, Progress progress)
       throws LogException {
     Set<Long> leases = new TreeSet<>();
@@ -226,7 +241,10 @@ public final class KineImport {
     }
   }
 
-  /** The origin of a store that has replaced kine's table at these revisions of both. */
+  /**
+   * Returns the origin record for a store that replaced kine's table when the table and the store
+   * had the given revisions.
+   */
   public static Origin origin(Endpoint from, long revision, long storeRevision) {
     String place =
         from instanceof Endpoint.Sqlite(Path file) ? file.toAbsolutePath().toString() : "";

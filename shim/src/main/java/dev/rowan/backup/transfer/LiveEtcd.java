@@ -40,26 +40,29 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** A connection to a running etcd or Rowan. Safe for any thread. */
+/** A connection to a running etcd or Rowan server. Thread-safe. */
 public final class LiveEtcd implements AutoCloseable {
   private static final Metadata.Key<String> TOKEN =
       Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
 
-  /** Timeout of a call that doesn't read the whole store. */
+  /** The timeout for calls that don't read the whole store. */
   private static final int CALL_SECONDS = 60;
 
-  /** Time for a server to show that it is there. */
+  /** The timeout for checking whether a server is reachable. */
   private static final int ANSWER_SECONDS = 5;
 
   private static final int HASH_MINUTES = 30;
 
-  /** Pings notice a lost connection. etcd allows one every five seconds. */
+  /**
+   * The interval between keepalive pings, which detect a lost connection. etcd allows at most one
+   * ping every five seconds.
+   */
   private static final int PING_SECONDS = 30;
 
   private final LiveSource source;
   private final ManagedChannel connection;
 
-  /** Sends the user's token with each call, if there is a user. */
+  /** The channel for calls. If a user is configured, it adds the user's token to each call. */
   private volatile Channel channel;
 
   private LiveEtcd(LiveSource source, ManagedChannel connection, Channel channel) {
@@ -68,7 +71,7 @@ public final class LiveEtcd implements AutoCloseable {
     this.channel = channel;
   }
 
-  /** Connects, and logs in if there is a user. */
+  /** Connects, and logs in if a user is configured. */
   public static LiveEtcd connect(LiveSource source) throws CommandException {
     ManagedChannel connection =
         HostChannels.to(new HostPort(source.host(), source.port()), credentials(source))
@@ -83,9 +86,9 @@ public final class LiveEtcd implements AutoCloseable {
     }
   }
 
-  /** Connects to the first of some servers that answers. */
+  /** Connects to the first of the given servers that responds. */
   public static LiveEtcd connectAny(List<LiveSource> servers) throws CommandException {
-    CommandException failure = new CommandException("no server is named");
+    CommandException failure = new CommandException("no server was specified");
     for (LiveSource server : servers) {
       try {
         LiveEtcd connected = connect(server);
@@ -93,7 +96,7 @@ public final class LiveEtcd implements AutoCloseable {
           return connected;
         }
         connected.close();
-        failure = new CommandException(server + " doesn't answer");
+        failure = new CommandException(server + " does not respond");
       } catch (CommandException e) {
         failure = e;
       }
@@ -101,7 +104,7 @@ public final class LiveEtcd implements AutoCloseable {
     throw failure;
   }
 
-  /** Uses a connection that needs no login, such as one within the process. */
+  /** Wraps an existing connection that needs no login, such as an in-process connection. */
   public static LiveEtcd over(LiveSource source, ManagedChannel connection) {
     return new LiveEtcd(source, connection, connection);
   }
@@ -149,12 +152,12 @@ public final class LiveEtcd implements AutoCloseable {
     return source.endpoint();
   }
 
-  /** The channel with the newest token. Any thread may call this method. */
+  /** Returns the channel with the current token. May be called from any thread. */
   public Channel channel() {
     return channel;
   }
 
-  /** Whether the server answers soon. */
+  /** Returns whether the server responds within a short timeout. */
   public boolean answers() {
     try {
       var _ =
@@ -163,13 +166,16 @@ public final class LiveEtcd implements AutoCloseable {
               .status(StatusRequest.getDefaultInstance());
       return true;
     } catch (StatusRuntimeException e) {
-      // Without permission it is an answer too.
+      // An error such as "permission denied" also shows that the server is reachable.
       return e.getStatus().getCode() != Status.Code.UNAVAILABLE
           && e.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED;
     }
   }
 
-  /** Whether the connection is open, so that a call is sent at once. Any thread. */
+  /**
+   * Returns whether the connection is established, so that a call would be sent immediately. May be
+   * called from any thread.
+   */
   public boolean isConnected() {
     return connection.getState(false) == ConnectivityState.READY;
   }
@@ -189,13 +195,13 @@ public final class LiveEtcd implements AutoCloseable {
             .leaseTimeToLive(request));
   }
 
-  /** Requests a snapshot. The caller reads it in parts. */
+  /** Requests a snapshot, which the caller then reads in chunks. */
   BlockingClientCall<?, SnapshotResponse> snapshot() {
     return MaintenanceGrpc.newBlockingV2Stub(channel)
         .snapshot(SnapshotRequest.getDefaultInstance());
   }
 
-  /** Requests HashKV, for which etcd reads its whole store. */
+  /** Calls HashKV, which makes etcd read its whole store. */
   public HashKVResponse hash(long revision) {
     HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
     return call(on ->
@@ -204,7 +210,10 @@ public final class LiveEtcd implements AutoCloseable {
             .hashKV(request));
   }
 
-  /** Makes a call. Logs in again if the token has expired, since an import may take hours. */
+  /**
+   * Runs a call. If the token has expired, logs in again and retries, because an import may take
+   * hours.
+   */
   public <R> R call(Function<Channel, R> call) {
     try {
       return call.apply(channel);
@@ -217,7 +226,10 @@ public final class LiveEtcd implements AutoCloseable {
     }
   }
 
-  /** Whether the token is invalid: it expired, or users have changed since. As in etcd's client. */
+  /**
+   * Returns whether the status means that the token is invalid, because it has expired or the users
+   * have changed. etcd's client uses the same test.
+   */
   private static boolean asksForLogin(Status status) {
     String text = String.valueOf(status.getDescription());
     return status.getCode() == Status.Code.UNAUTHENTICATED
@@ -225,21 +237,24 @@ public final class LiveEtcd implements AutoCloseable {
         || text.equals(EtcdError.USER_EMPTY.text());
   }
 
-  /** Whether the server doesn't support a call. kine has no code of its own for that. */
+  /**
+   * Returns whether the status means that the server doesn't support the call. kine has no
+   * dedicated status code for this, so the message is checked too.
+   */
   public static boolean notServed(Status status) {
     String text = String.valueOf(status.getDescription());
     return status.getCode() == Status.Code.UNIMPLEMENTED
         || (status.getCode() == Status.Code.UNKNOWN && text.contains("not supported"));
   }
 
-  /** Describes a failure for the user. */
+  /** Returns an exception that describes a failure to the user. */
   public CommandException failed(String doing, Exception e) {
     return failed(source, doing, e);
   }
 
   private static CommandException failed(LiveSource source, String doing, Exception e) {
     String why = describe(e);
-    String advice = why.equals(EtcdError.USER_EMPTY.text()) ? ". Name a user with --user" : "";
+    String advice = why.equals(EtcdError.USER_EMPTY.text()) ? ". Specify a user with --user" : "";
     return new CommandException(doing + " at " + source + ": " + why + advice, e);
   }
 
@@ -257,7 +272,7 @@ public final class LiveEtcd implements AutoCloseable {
     return source.toString();
   }
 
-  /** Takes no more calls, and closes the connection once the running ones have ended. */
+  /** Rejects new calls, and closes the connection once the calls in progress have finished. */
   public void closeWhenIdle() {
     connection.shutdown();
   }

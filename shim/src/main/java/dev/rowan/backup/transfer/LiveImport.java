@@ -25,15 +25,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Imports from a running etcd, by a snapshot that has all revisions, leases, users and roles.
- * Afterwards it compares etcd's HashKV with that of the imported store. If the user may not take
- * snapshots, or wants only some keys, it reads the current keys instead ({@link RangeImport}).
+ * Imports from a running etcd cluster by downloading a snapshot, which contains all revisions,
+ * leases, users and roles. Afterwards, etcd's HashKV is compared with that of the imported store.
+ * If the user isn't allowed to take snapshots, or wants only some of the keys, the current keys are
+ * read instead ({@link RangeImport}).
  */
 public final class LiveImport {
-  /** The longest time to wait for the next part of a snapshot. */
+  /** The maximum time to wait for the next chunk of a snapshot. */
   private static final int PART_SECONDS = 120;
 
-  /** Silence after which a download asks whether its server has failed. */
+  /**
+   * How long a download waits for data before it checks whether the server is known to have failed.
+   */
   private static final int CHECK_SECONDS = 3;
 
   private LiveImport() {}
@@ -41,8 +44,8 @@ public final class LiveImport {
   /**
    * Imports from etcd.
    *
-   * @throws CommandException if the target isn't empty, or anything fails. The target stays empty
-   *     then, unless the message says otherwise
+   * @throws CommandException if the target isn't empty, or any step fails. In that case the target
+   *     stays empty, unless the message says otherwise
    */
   public static Imported read(LiveSource from, Endpoint to, Progress progress)
       throws CommandException {
@@ -63,18 +66,20 @@ public final class LiveImport {
   }
 
   /**
-   * Makes the first copy of a follower.
+   * Loads the initial data of a mirror from a snapshot of its source.
    *
-   * @param ownership stored in the same transaction
-   * @throws CommandException as for an import
+   * @param ownership the ownership row, which is stored in the same transaction
+   * @throws CommandException in the same cases as an import
    */
   public static Imported follow(LiveEtcd etcd, Endpoint to, MetaRow ownership, Progress progress)
       throws CommandException {
     return bySnapshot(etcd, to, ownership, progress)
-        .orElseThrow(() -> new CommandException(etcd + " denies a snapshot"));
+        .orElseThrow(() -> new CommandException(etcd + " denied the request for a snapshot"));
   }
 
-  /** Returns empty if the user may not take snapshots. */
+  /**
+   * Imports from a snapshot. Returns an empty result if the user isn't allowed to take snapshots.
+   */
   private static Optional<Imported> bySnapshot(
       LiveEtcd etcd, Endpoint to, @Nullable MetaRow ownership, Progress progress)
       throws CommandException {
@@ -92,10 +97,10 @@ public final class LiveImport {
   }
 
   /**
-   * Downloads a snapshot. Returns false if the user may not take one.
+   * Downloads a snapshot. Returns false if the user isn't allowed to take one.
    *
-   * @param failed whether the server is known to have failed, so that its silence ends the download
-   *     early
+   * @param failed reports whether the server is known to have failed, in which case a stalled
+   *     download is aborted early
    */
   public static boolean download(
       LiveEtcd etcd, TempFile temp, Progress progress, BooleanSupplier failed)
@@ -119,7 +124,7 @@ public final class LiveImport {
       Thread.currentThread().interrupt();
       throw new CommandException("interrupted", e);
     } finally {
-      parts.cancel("no more is wanted", null);
+      parts.cancel("the download has ended", null);
     }
   }
 
@@ -132,28 +137,31 @@ public final class LiveImport {
       } catch (TimeoutException e) {
         if (silentSeconds >= PART_SECONDS || failed.getAsBoolean()) {
           throw new CommandException(
-              "a snapshot at " + etcd + ": nothing came for " + silentSeconds + " s", e);
+              "downloading a snapshot from " + etcd + ": received no data for " + silentSeconds + " s", e);
         }
       }
     }
   }
 
-  /** Returns false if the user may not take snapshots, but perhaps read keys. Else throws. */
+  /**
+   * Handles a failed snapshot request. Returns false if permission was denied, because the user may
+   * still be allowed to read keys. Throws for any other failure.
+   */
   private static boolean rejected(LiveEtcd etcd, StatusException e) throws CommandException {
     if (LiveEtcd.notServed(e.getStatus())) {
       throw new CommandException(
           etcd
-              + " serves no snapshots. If it is a kine, name its database: --from kine:ENDPOINT."
-              + " Else name the keys that are wanted: --prefix",
+              + " does not support snapshots. If it is a kine server, specify its database:"
+                  + " --from kine:ENDPOINT. Otherwise specify the keys to import: --prefix",
           e);
     }
     if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED) {
       return false;
     }
-    throw etcd.failed("a snapshot", e);
+    throw etcd.failed("taking a snapshot", e);
   }
 
-  /** Compares etcd's hash of its keys with that of the imported ones. */
+  /** Compares etcd's hash of its keys with the hash of the imported keys. */
   private static String compare(LiveEtcd etcd, RestoreReport report) throws CommandException {
     KvHash ours = report.hash();
     if (ours == null) {
@@ -166,17 +174,18 @@ public final class LiveImport {
       return notCompared(e.getStatus().getCode() + ": " + e.getStatus().getDescription());
     }
     if (theirs.getCompactRevision() != ours.compactRevision()) {
-      return notCompared("it was compacted meanwhile");
+      return notCompared("the source was compacted in the meantime");
     }
     if (theirs.getHash() != ours.hash()) {
       throw new CommandException(
-          "%s has another HashKV at revision %d (%08x) than its source (%08x): delete what is there"
+          ("%s has a different HashKV at revision %d (%08x) than its source (%08x): delete"
+              + " the imported store")
               .formatted(report.target(), ours.revision(), ours.hash(), theirs.getHash()));
     }
-    return Imported.EQUAL_HASH + "%d is the source's: %08x".formatted(ours.revision(), ours.hash());
+    return Imported.EQUAL_HASH + "%d matches the source: %08x".formatted(ours.revision(), ours.hash());
   }
 
   private static String notCompared(String why) {
-    return "the snapshot's SHA-256 was right; not compared by HashKV too: " + why;
+    return "the snapshot's SHA-256 was correct, but HashKV was not compared: " + why;
   }
 }

@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running etcd, and the credentials for it.
+ * The address of a running etcd server, and the credentials for it.
  *
  * @param endpoint {@code http://host:port} or {@code https://host:port}
- * @param caCert the CA certificates to trust; null for those that Java trusts
- * @param cert the client certificate, which needs {@code key}; null for none
- * @param user as {@code name:password}; null for none
- * @param prefix of the keys to import; empty for all
+ * @param caCert the CA certificates to trust, or null to use Java's default trust store
+ * @param cert the client certificate, which requires {@code key}; null for none
+ * @param user the credentials as {@code name:password}; null for none
+ * @param prefix the prefix of the keys to import; empty to import all keys
  */
 public record LiveSource(
     URI endpoint,
@@ -33,7 +33,7 @@ public record LiveSource(
     return port < 0 ? DEFAULT_PORT : port;
   }
 
-  /** Omits the password. */
+  /** Returns only the endpoint, so that the password is never printed. */
   @Override
   public String toString() {
     return endpoint.toString();

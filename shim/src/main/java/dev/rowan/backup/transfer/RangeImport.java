@@ -27,17 +27,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Imports keys as they are at one revision, with their revisions, versions and leases. The new
- * store is compacted at that revision. etcd returns keys in key order, while the store takes them
- * in revision order. So they wait in a temporary file. Not thread safe.
+ * Imports keys as of one revision, with their revisions, versions and leases. The new store is
+ * compacted at that revision. The keys are buffered in a temporary file, because etcd returns them
+ * in key order while the store requires revision order. Not thread-safe.
  */
 final class RangeImport {
   private static final ByteString LOWEST_KEY = ByteString.copyFrom(new byte[] {0});
 
-  /** Keys in a page. With the largest values that etcd accepts by default, they take 150 MB. */
+  /**
+   * The number of keys per page. With the largest values that etcd accepts by default, a page is
+   * 150 MB.
+   */
   private static final int PAGE_KEYS = 100;
 
-  /** The place of a key in the temporary file. */
+  /** The location of a key in the temporary file. */
   private record Waiting(long modRevision, long position, int bytes) {}
 
   private final LiveEtcd etcd;
@@ -60,15 +63,15 @@ final class RangeImport {
       ranges.collect(prefix);
       return new Imported(
           ranges.write(to),
-          "these are keys as they were at revision "
+          "the keys were imported as of revision "
               + ranges.revision
-              + ", with their revisions; older revisions, users and roles were not taken over");
+              + ", with their revisions; older revisions, users and roles were not imported");
     } catch (StatusRuntimeException e) {
       throw etcd.failed("reading keys", e);
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     } catch (IOException e) {
-      throw new CommandException("keeping keys in a file: " + e, e);
+      throw new CommandException("writing keys to a temporary file: " + e, e);
     }
   }
 
@@ -120,7 +123,7 @@ final class RangeImport {
         last = next.modRevision();
         if (sub > RowId.SUB_MAX || last > RowId.REVISION_MAX) {
           throw new CommandException(
-              "revision " + last + ", or the number of its keys, is more than Rowan can hold");
+              "revision " + last + ", or the number of its keys, exceeds what Rowan supports");
         }
         target.add(row(RowId.of(last, sub), KeyValue.parseFrom(read(next))));
       }
@@ -139,7 +142,7 @@ final class RangeImport {
     ByteBuffer bytes = ByteBuffer.allocate(key.bytes());
     while (bytes.hasRemaining()) {
       if (temp.channel().read(bytes, key.position() + bytes.position()) < 0) {
-        throw new IOException("the file became shorter");
+        throw new IOException("the temporary file was truncated");
       }
     }
     return bytes.array();
@@ -151,12 +154,15 @@ final class RangeImport {
         kv.getKey(),
         kv.getValue(),
         kv.getCreateRevision(),
-        // kine reports no versions.
+        // kine doesn't report versions, so the version is at least 1.
         Math.max(1, kv.getVersion()),
         kv.getLease());
   }
 
-  /** The time to live of a lease. kine doesn't serve leases; there, it is the id. */
+  /**
+   * Returns the TTL of a lease. kine doesn't support lease queries, but its lease IDs are their
+   * TTLs.
+   */
   private long ttlSeconds(long lease) {
     try {
       // etcd returns -1 if the lease has expired since its keys were read.

@@ -1,4 +1,4 @@
-/** Copies whole stores: from a running etcd, from kine's table, and between databases. */
+/** Copies whole stores: from a running etcd cluster, from kine's table, and between databases. */
 @NullMarked
 package dev.rowan.backup.transfer;
 

@@ -5,10 +5,10 @@ import java.util.regex.Pattern;
 
 /** Checks the target version of a downgrade as etcd does (M-8). */
 public final class DowngradeVersion {
-  /** The cluster's version: that of the etcd whose API Rowan serves. */
+  /** The cluster version, which is the etcd version whose API Rowan serves. */
   public static final String CLUSTER = "3.7";
 
-  /** The only possible target: one minor version below. */
+  /** The only valid downgrade target, which is the previous minor version. */
   private static final String TARGET = "3.6";
 
   private static final Pattern TWO = Pattern.compile("([0-9]{1,18})\\.([0-9]{1,18})");

@@ -5,10 +5,10 @@ import io.grpc.Status.Code;
 import java.util.Locale;
 
 /**
- * The errors of etcd's API. Clients recognise them by their text, so text and code are exactly
- * etcd's (docs/dev/contract.md, "Table of errors").
+ * The errors of etcd's API. Clients recognise them by their message, so both the message and the
+ * code are exactly the same as in etcd (docs/dev/contract.md, "Table of errors").
  */
-// Status and the exception have no setters; their classes only lack the annotation.
+// Status and EtcdException have no setters; they just aren't annotated as immutable.
 @SuppressWarnings("ImmutableEnumChecker")
 public enum EtcdError {
   EMPTY_KEY(Code.INVALID_ARGUMENT, "etcdserver: key is not provided"),
@@ -26,7 +26,7 @@ public enum EtcdError {
   COMPACTED(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision has been compacted"),
   FUTURE_REVISION(Code.OUT_OF_RANGE, "etcdserver: mvcc: required revision is a future revision"),
   NO_SPACE(Code.RESOURCE_EXHAUSTED, "etcdserver: mvcc: database space exceeded"),
-  /** Declared as ResourceExhausted by etcd, which then sends it as Unknown (C-12). */
+  /** etcd declares this error as ResourceExhausted, but sends it as Unknown (C-12). */
   TOO_MANY_REQUESTS(Code.UNKNOWN, "etcdserver: too many requests"),
   LEASE_NOT_FOUND(Code.NOT_FOUND, "etcdserver: requested lease not found"),
   LEASE_EXISTS(Code.FAILED_PRECONDITION, "etcdserver: lease already exists"),
@@ -44,7 +44,7 @@ public enum EtcdError {
   BAD_TRANSFEREE(Code.FAILED_PRECONDITION, "etcdserver: bad leader transferee"),
   DOWNGRADE_IN_PROGRESS(
       Code.FAILED_PRECONDITION, "etcdserver: cluster has a downgrade job in progress"),
-  /** Declared as FailedPrecondition by etcd, which then sends it as Unknown (C-12). */
+  /** etcd declares this error as FailedPrecondition, but sends it as Unknown (C-12). */
   TOO_FEW_MEMBERS(
       Code.UNKNOWN, "etcdserver: re-configuration failed due to not enough started members"),
   UNHEALTHY(Code.UNAVAILABLE, "etcdserver: unhealthy cluster"),
@@ -57,7 +57,7 @@ public enum EtcdError {
       Code.UNAVAILABLE, "etcdserver: request timed out, possibly due to previous leader failure"),
   TIMED_OUT_CONNECTION_LOST(
       Code.UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
-  /** There was no leader, and nothing was done. etcd's clients retry at once. */
+  /** The request wasn't executed because there was no leader. etcd's clients retry immediately. */
   NO_LEADER_IN_TIME(Code.DEADLINE_EXCEEDED, "context deadline exceeded"),
   CORRUPT(Code.DATA_LOSS, "etcdserver: corrupt cluster"),
   STREAM_SORTED(Code.UNIMPLEMENTED, "RangeStream does not support custom sort orders"),
@@ -81,44 +81,52 @@ public enum EtcdError {
   AUTH_NOT_ENABLED(Code.FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
   PERMISSION_DENIED(Code.PERMISSION_DENIED, "etcdserver: permission denied"),
   INVALID_AUTH_TOKEN(Code.UNAUTHENTICATED, "etcdserver: invalid auth token"),
-  /** etcd sends these three without a code of their own (C-12). */
+  /**
+   * etcd has no specific status code for this error and the next two, and sends them as Unknown
+   * (C-12).
+   */
   NO_PASSWORD_USER(
       Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
   PASSWORD_TOO_LONG(Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
   VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
-  /** Rowan's own: such a request crashes an etcd (M-2). */
+  /** Specific to Rowan: such a request crashes etcd (M-2). */
   UNKNOWN_ALARM_ACTION(Code.INVALID_ARGUMENT, "rowan: unknown action of an alarm request"),
-  /** Rowan's own: etcd would add the member. */
+  /** Specific to Rowan: etcd would add the member. */
   NO_PEERS(
       Code.FAILED_PRECONDITION,
       "rowan: this server has no peers. On SQLite, restart it once with --initial-cluster"
           + " NAME=PEER_URL and --listen-peer-urls, with the same --data-dir; then add members."
           + " On PostgreSQL, MySQL or MariaDB, start more servers with the same --endpoint"),
-  /** Rowan's own: etcd sends its file directly and needs no space. */
+  /** Specific to Rowan: etcd streams its database file directly, and needs no extra disk space. */
   SNAPSHOT_NO_SPACE(
       Code.RESOURCE_EXHAUSTED,
       "rowan: no room on the server's disk for the snapshot, which is written there first"),
-  /** Rowan's own: databases limit the length of indexed values, etcd doesn't. */
+  /** Specific to Rowan: SQL databases limit the length of indexed values, whereas etcd doesn't. */
   NAME_TOO_LONG(
       Code.INVALID_ARGUMENT, "rowan: the name of a user or role is longer than 2500 bytes"),
-  /** Rowan's own: an answer of the gateway doesn't fit into memory. */
+  /** Specific to Rowan: a response of the JSON gateway doesn't fit into memory. */
   JSON_TOO_LARGE(
       Code.RESOURCE_EXHAUSTED,
       "rowan: the answer is too large for JSON: ask for less, or use gRPC"),
-  /** Rowan's own: etcd serves the pages of every origin. */
+  /** Specific to Rowan: etcd accepts requests from web pages of any origin. */
   OTHER_ORIGIN(
       Code.PERMISSION_DENIED, "rowan: the page's origin is neither this server's nor in --cors"),
-  /** Rowan's own: the database can't store a value of the request. */
+  /** Specific to Rowan: the database can't store a value that the request contains. */
   REFUSED(
       Code.INVALID_ARGUMENT,
       "rowan: the database refuses what the request contains, see the server's log"),
-  /** Rowan's own: a follower's users and version stay those of its source. */
+  /**
+   * Specific to Rowan: a mirror's users and version must remain the same as those of its source.
+   */
   NOT_OWNER(
       Code.FAILED_PRECONDITION,
       "rowan: this store follows another one, or is frozen. Change this after rowan switch"),
-  /** Rowan's own: a command had no effect, and a follower routes it again. No client gets it. */
+  /**
+   * Specific to Rowan: the command had no effect, and the mirror routes it again. This error is
+   * never sent to a client.
+   */
   OWNER_CHANGED(Code.UNAVAILABLE, "rowan: the store's owner has changed"),
-  /** A bug in Rowan. The log has the details. */
+  /** Indicates a bug in Rowan. The server's log contains the details. */
   INTERNAL(Code.INTERNAL, "rowan: internal error, see the server's log");
 
   private final Status status;
@@ -133,7 +141,7 @@ public enum EtcdError {
     return status;
   }
 
-  /** The single exception for this error. It has no stack trace. */
+  /** Returns the shared exception instance for this error, which has no stack trace. */
   public EtcdException exception() {
     return exception;
   }
@@ -142,7 +150,10 @@ public enum EtcdError {
     return String.valueOf(status.getDescription());
   }
 
-  /** Code and text as Go's gRPC library prints a status. Some clients parse it (W-5). */
+  /**
+   * Returns the code and the message in the format in which Go's gRPC library prints a status. Some
+   * clients parse this text (W-5).
+   */
   public String goText() {
     StringBuilder code = new StringBuilder();
     for (String word : status.getCode().name().split("_", -1)) {

@@ -25,16 +25,16 @@ public final class EtcdException extends StatusRuntimeException {
   }
 
   /**
-   * The same error with an explanation after etcd's text. Clients that compare the whole text don't
-   * recognise it.
+   * Returns the same error with an explanation appended to etcd's message. Clients that compare the
+   * whole message won't recognise it.
    *
-   * @param isTemporary whether the server tries the request again before it answers with the error
+   * @param isTemporary whether the server retries the request before it responds with the error
    */
   public EtcdException with(String explanation, boolean isTemporary) {
     return new EtcdException(error, explanation, isTemporary);
   }
 
-  /** Empty if the text is etcd's. */
+  /** Returns the appended explanation, or an empty string if the message is exactly etcd's. */
   public String detail() {
     return detail;
   }
@@ -47,7 +47,10 @@ public final class EtcdException extends StatusRuntimeException {
     return error;
   }
 
-  /** Skips the stack trace: a rejection is a normal answer, and there may be many a second. */
+  /**
+   * Omits the stack trace, because a rejection is a normal response and there may be many per
+   * second.
+   */
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;

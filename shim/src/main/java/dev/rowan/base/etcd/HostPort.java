@@ -6,11 +6,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The host and the port of a URL, as Go reads them. {@link URI} has neither if the host has an
- * underscore or its last label begins with a digit, as names of Docker Compose and Istio do.
+ * The host and the port of a URL, parsed in the same way as in Go. {@link URI} reports neither if
+ * the host contains an underscore or its last label starts with a digit, which happens with names
+ * in Docker Compose and Istio.
  *
  * @param host a name, an IPv4 address, or an IPv6 address in brackets
- * @param port -1 if the URL has none
+ * @param port the port, or -1 if the URL has none
  */
 public record HostPort(String host, int port) {
   private static final Pattern AUTHORITY =
@@ -18,7 +19,7 @@ public record HostPort(String host, int port) {
 
   private static final int PORT_MAX = 65_535;
 
-  /** Reads a URL; null if it has no host, or a port that is none. */
+  /** Returns the host and port of a URL, or null if the URL has no host or an invalid port. */
   public static @Nullable HostPort find(URI url) {
     Matcher parts = AUTHORITY.matcher(url.getRawAuthority() == null ? "" : url.getRawAuthority());
     if (!parts.matches()) {
@@ -28,7 +29,7 @@ public record HostPort(String host, int port) {
     return port > PORT_MAX ? null : new HostPort(parts.group(1), port);
   }
 
-  /** Reads a URL that is known to have a host. */
+  /** Returns the host and port of a URL that is known to have a host. */
   public static HostPort of(URI url) {
     HostPort found = find(url);
     if (found == null) {

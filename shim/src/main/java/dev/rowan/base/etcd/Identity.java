@@ -8,8 +8,9 @@ import java.security.MessageDigest;
 import java.util.function.LongSupplier;
 
 /**
- * The ids and the term in the header of every response (C-5, C-6). The ids survive restarts. An
- * instance's term grows by one at each start; a quorum member's term is Raft's.
+ * The cluster ID, member ID and term in the header of every response (C-5, C-6). The IDs survive
+ * restarts. An instance's term increases by one at each startup, whereas a quorum member reports
+ * its Raft term.
  */
 public final class Identity {
   private final long clusterId;
@@ -23,29 +24,29 @@ public final class Identity {
   }
 
   /**
-   * Identifies an instance of a store.
+   * Returns the identity of an instance of a store.
    *
-   * @param clusterId random, chosen when the store was created
-   * @param memberId as {@link #memberId} gives it
-   * @param term at least 2
+   * @param clusterId a random ID that was chosen when the store was created
+   * @param memberId the ID returned by {@link #memberId}
+   * @param term the term, which is at least 2
    */
   public static Identity of(long clusterId, long memberId, long term) {
     return new Identity(clusterId, memberId, () -> term);
   }
 
   /**
-   * Identifies a member of a quorum.
+   * Returns the identity of a quorum member.
    *
-   * @param term supplies Raft's current term
+   * @param term supplies the current Raft term
    */
   public static Identity of(long clusterId, long memberId, LongSupplier term) {
     return new Identity(clusterId, memberId, term);
   }
 
   /**
-   * Derives the id of an instance.
+   * Derives the member ID of an instance.
    *
-   * @param name unique among the store's instances
+   * @param name the instance's name, which is unique among the store's instances
    */
   public static long memberId(long clusterId, String name) {
     MessageDigest sha1 = Digests.sha1();
@@ -62,7 +63,7 @@ public final class Identity {
     return term.getAsLong();
   }
 
-  /** Creates the header of a response at a revision. */
+  /** Creates a response header with the given revision. */
   public ResponseHeader header(long revision) {
     return ResponseHeader.newBuilder()
         .setClusterId(clusterId)

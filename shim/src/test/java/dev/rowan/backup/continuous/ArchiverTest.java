@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is archived, also while the bucket fails. */
+/** Tests what is archived, both in normal operation and while the bucket is failing. */
 @Suite.Seeds
 final class ArchiverTest extends BackedUpStores {
   @Test
-  void restoreHasTheRevisionsAndLeasesOfTheStore() throws Exception {
+  void restorePreservesRevisionsAndLeases() throws Exception {
     Machine machine = open("a");
     machine.grant(1);
     machine.put("before", "1", 1);
@@ -48,7 +48,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void pagesOfOneRoundMakeOneSegment() throws Exception {
+  void changesSpanningSeveralPagesAreUploadedAsOneSegment() throws Exception {
     Machine machine = start("a");
     machine.grant(1);
     for (int i = 0; i < 2 * Segments.PAGE_ROWS + 1; i++) {
@@ -62,7 +62,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void idleStoreUploadsOnlyPulsesAndListsOnceAMinute() throws Exception {
+  void idleStoreUploadsOnlyHeartbeatsAndListsBucketOnceAMinute() throws Exception {
     Machine machine = start("a");
     machine.tick(12);
     machine.bucket.calls.clear();
@@ -79,7 +79,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void snapshotHasTheRevisionOfItsRowsWhileClientsWrite() throws Exception {
+  void snapshotIsConsistentDespiteConcurrentWrites() throws Exception {
     Machine machine = open("a");
     CompletableFuture<Void> writes =
         CompletableFuture.runAsync(() -> {
@@ -97,7 +97,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void outageIsReportedHoldsPruningAndLosesNothing() throws Exception {
+  void bucketOutageIsReportedDelaysPruningAndLosesNoWrites() throws Exception {
     Machine machine = start("a");
     machine.bucket.refused = _ -> true;
     for (int i = 0; i < 9; i++) {
@@ -120,7 +120,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void uploadThatArrivedWithoutAnAnswerIsRepeatedUnchanged() throws Exception {
+  void uploadWhoseResponseWasLostIsRetriedUnchanged() throws Exception {
     Machine machine = start("a");
     machine.put("a", "1");
     machine.bucket.unanswered = call -> call.startsWith("put");
@@ -184,7 +184,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void eachMissingPermissionIsNamedAtTheStart() throws Exception {
+  void everyMissingPermissionIsReportedAtStartup() throws Exception {
     Machine machine = open("a");
     machine.bucket.refused = call -> call.startsWith("delete") || call.startsWith("abort");
 
@@ -199,7 +199,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void dailyGenerationLeavesNoRevisionOut() throws Exception {
+  void dailyGenerationRolloverKeepsEveryRevisionRestorable() throws Exception {
     Machine machine = start("a");
     pass(Duration.ofDays(1));
     machine.put("a", "1");
@@ -228,7 +228,7 @@ final class ArchiverTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void emptiedBucketGetsANewGeneration(boolean restart) throws Exception {
+  void newGenerationStartsAfterBucketIsEmptied(boolean restart) throws Exception {
     Machine machine = start("a");
     machine.tick();
     for (String name : objects(".*")) {
@@ -248,7 +248,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void folderOfAKnownArchiveIsNeverCreatedAgain() throws Exception {
+  void missingDirectoryOfExistingArchiveIsNotRecreated() throws Exception {
     start("a").kill();
     Files.move(root(), folder.resolve("unmounted"));
 
@@ -259,7 +259,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void followerReportsALeaderThatWritesNoArchive() throws Exception {
+  void followerReportsErrorWhenLeaderStopsArchiving() throws Exception {
     Machine leader = start("a");
     Archiver follower =
         new Archiver(
@@ -284,7 +284,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void clockThatGoesBackStopsNothing() throws Exception {
+  void backupContinuesAfterClockIsSetBack() throws Exception {
     Machine machine = start("a");
     machine.put("a", "1");
     machine.tick();
@@ -297,7 +297,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void everyRestoreEqualsTheStoreThroughRandomKillsAndFaults() throws Exception {
+  void restoreMatchesStoreDespiteRandomKillsAndFaults() throws Exception {
     long seed = Seed.get();
     Random random = new Random(seed);
     String disk = "first";

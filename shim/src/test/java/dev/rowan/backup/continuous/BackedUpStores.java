@@ -50,7 +50,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stores with one archive and a manual clock. The tests call the archiver's steps themselves. */
+/**
+ * The base class for tests whose stores share one archive and a manual clock. The tests call the
+ * archiver's steps directly.
+ */
 abstract class BackedUpStores {
   static final Duration INTERVAL = Duration.ofSeconds(10);
   static final Duration RETENTION = Duration.ofDays(7);
@@ -92,7 +95,10 @@ abstract class BackedUpStores {
     return new BackupConfig(archive(), INTERVAL, RETENTION, disk.spoolFolder(), false);
   }
 
-  /** Runs {@code --restore-if-empty} for a minute, and returns whether the server may start. */
+  /**
+   * Retries {@code --restore-if-empty} for up to a minute of simulated time, and returns whether
+   * the server may start.
+   */
   boolean restoreIfEmpty(String disk) throws StartException, LogException {
     var restore = new EmptyStoreRestore(config(disk(disk)), archive()::open, clocks, () -> false);
     for (int i = 0; i < 6; i++) {
@@ -104,21 +110,24 @@ abstract class BackedUpStores {
     return false;
   }
 
-  /** Opens a store on a disk, without a step of its archiver. */
+  /** Opens a store on a disk, without running any step of its archiver. */
   Machine open(String disk) throws LogException {
     Machine machine = new Machine(disk(disk));
     machines.add(machine);
     return machine;
   }
 
-  /** Opens a store, and lets it begin a generation. */
+  /** Opens a store, and runs its archiver once so that it starts a generation. */
   Machine start(String disk) throws LogException {
     Machine machine = open(disk);
     machine.tick();
     return machine;
   }
 
-  /** Opens a store, and lets it outlast the silence of a writer in another place. */
+  /**
+   * Opens a store, and runs its archiver until a previous writer on another disk has missed enough
+   * heartbeats to be presumed dead.
+   */
   Machine succeed(String disk) throws LogException {
     Machine machine = open(disk);
     machine.tick(4);
@@ -131,7 +140,7 @@ abstract class BackedUpStores {
     Files.copy(disk(from).file(), disk(to).file());
   }
 
-  /** The archive's files whose names match, in order. */
+  /** Returns the sorted names of the archive's files that match the pattern. */
   List<String> objects(String pattern) throws IOException {
     try (Stream<Path> files = Files.walk(root())) {
       return files
@@ -147,7 +156,7 @@ abstract class BackedUpStores {
     return objects(".*/\\d{8}-.*");
   }
 
-  /** The numbers of the generations that are ready. */
+  /** Returns the numbers of the generations that are ready. */
   List<Long> generations() throws IOException {
     return objects(".*/ready").stream().map(Generation::number).toList();
   }
@@ -165,7 +174,7 @@ abstract class BackedUpStores {
     var _ = ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
   }
 
-  /** Restores a moment into a new store, and reads that. */
+  /** Restores a point in time into a new store, and returns the content of that store. */
   Content restored(@Nullable Moment at) throws CommandException, LogException {
     String disk = "restored" + restores++;
     restoreInto(disk, at);
@@ -200,11 +209,11 @@ abstract class BackedUpStores {
     }
   }
 
-  /** One run of a server. */
+  /** One run of a server, from startup until it is killed. */
   final class Machine {
     static final long LEASE_SECONDS = 900;
 
-    /** How far the store's clock was moved ahead. */
+    /** How far the store's clock has been advanced. */
     private final AtomicLong nanos = new AtomicLong();
 
     final Store store;
@@ -225,7 +234,7 @@ abstract class BackedUpStores {
       run(new Command.BeginTerm(store.identity().term()));
     }
 
-    /** Lets an interval pass, with all steps. */
+    /** Advances the clock by one backup interval, and runs every step of the archiver. */
     void tick() {
       pass(INTERVAL);
       var _ = archiver.archiveChanges();
@@ -274,7 +283,7 @@ abstract class BackedUpStores {
               LeaseGrantRequest.newBuilder().setID(lease).setTTL(seconds).build()));
     }
 
-    /** Lets time pass in the store until a lease expires. */
+    /** Advances the store's clock until a lease expires. */
     void expireLeases() {
       long before = revision();
       await()
@@ -305,7 +314,7 @@ abstract class BackedUpStores {
       return Content.of(store.log());
     }
 
-    /** Stops without a last upload. */
+    /** Stops the server without a final upload. */
     void kill() {
       if (!killed) {
         killed = true;

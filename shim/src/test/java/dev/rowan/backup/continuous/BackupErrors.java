@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
-/** The current errors of a backup's tasks, for the report of a failed test. */
+/** Collects the current errors of a backup's tasks, for use in the message of a failed test. */
 public final class BackupErrors {
   private BackupErrors() {}
 

@@ -22,44 +22,50 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the four promises of docs/backup.md against what clients wrote. Each has its number. */
+/**
+ * Checks the four guarantees in docs/backup.md against what clients wrote. Each assertion is
+ * labelled with the number of its guarantee.
+ */
 final class BackupPromises {
 
   private record State(long millis, Map<String, String> keys) {}
 
   /**
-   * What a restore gives.
+   * The result of a restore.
    *
-   * @param keys null if it fails
-   * @param says an error or a warning; empty for none
+   * @param keys the restored keys, or null if the restore failed
+   * @param says the error or warning, or an empty string if there was none
    */
   private record Result(@Nullable Map<String, String> keys, String says) {}
 
   private final World world;
   private final Path folder;
 
-  /** The states of the store that clients use, oldest first. */
+  /** The successive states of the store that clients are using, oldest first. */
   private final List<State> states = new ArrayList<>(List.of(new State(-1, Map.of())));
 
-  /** Every state that any such store had. */
+  /** Every state of the current store and of the stores that it replaced. */
   private final Set<Map<String, String>> past = new HashSet<>(Set.of(Map.of()));
 
-  /** The newest of the states that the metrics have called archived; -1 for none. */
+  /**
+   * The index of the latest state that the metrics have reported as archived, or -1 if there is
+   * none.
+   */
   private int archived = -1;
 
-  /** When each generation became ready, by its number. */
+  /** The time at which each generation became ready, keyed by generation number. */
   private final TreeMap<Long, Long> readyMillis = new TreeMap<>();
 
   private final List<String> claims = new ArrayList<>();
   private final List<String> earlyDeletions = new ArrayList<>();
 
-  /** Whether the newest generation has lost something. */
+  /** Whether an object of the latest generation has been lost. */
   private boolean harmed;
 
-  /** Whether the writer may still be unaware of that. */
+  /** Whether the writer may not have noticed the loss yet. */
   private boolean unnoticed;
 
-  /** Whether the loss has left a trace. */
+  /** Whether the archive still contains evidence of the loss. */
   private boolean traced;
 
   ArchiveKeys savedKeys = ArchiveKeys.NONE;
@@ -101,7 +107,9 @@ final class BackupPromises {
   }
 
   /**
-   * @param value null for a deletion
+   * Records a client's write.
+   *
+   * @param value the new value, or null for a deletion
    */
   void written(String key, @Nullable String value) {
     Map<String, String> keys = new TreeMap<>(states.getLast().keys);
@@ -110,12 +118,12 @@ final class BackupPromises {
     past.add(keys);
   }
 
-  /** The store has stopped in order. */
+  /** Records that the store was shut down cleanly, so that every write must be in the archive. */
   void archivedAll() {
     archived = states.size() - 1;
   }
 
-  /** A restored store takes the place of the old one. */
+  /** Records that a restored store has replaced the old one, and checks the restored state. */
   void replaced(SimulatedServer server, boolean newest) throws LogException {
     Map<String, String> keys = keys(server);
     assertThat(past).as("2: a restore gives a state of the store").contains(keys);
@@ -125,7 +133,7 @@ final class BackupPromises {
     begin(keys);
   }
 
-  /** Another store begins an empty archive. */
+  /** Records that another store has started over with an empty archive. */
   void beganAgain(SimulatedServer server) throws LogException {
     readyMillis.clear();
     past.add(keys(server));
@@ -154,19 +162,19 @@ final class BackupPromises {
     unnoticed = harmed;
     traced = world.bucket.objects.containsKey("alive");
     if (world.bucket.names("claims/.*").isEmpty()) {
-      // The numbers may begin again.
+      // Without any claims, generation numbers may be reused.
       readyMillis
           .keySet()
           .removeIf(number -> world.bucket.names("%06d-.*".formatted(number)).isEmpty());
     }
   }
 
-  /** The writer has had the time to notice a loss. */
+  /** Records that the writer has had enough time to notice a loss. */
   void mustBeNoticed() {
     unnoticed = false;
   }
 
-  /** Whether the metrics say that the archive has every write. */
+  /** Returns whether the metrics report that the archive contains every write. */
   boolean isCurrent(SimulatedServer server) {
     return !harmed && archived == states.size() - 1 && isArchiving(server.state());
   }

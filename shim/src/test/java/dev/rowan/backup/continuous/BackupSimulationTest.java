@@ -17,27 +17,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Drawn histories keep the promises of a continuous backup. */
+/** Checks the guarantees of a continuous backup in randomly generated scenarios. */
 @Suite.Ci
 final class BackupSimulationTest {
 
   @TempDir Path folder;
 
   @Test
-  void noHistoryBreaksAPromise() throws InterruptedException {
+  void backupGuaranteesHoldInRandomScenarios() throws InterruptedException {
     check(60);
   }
 
   @Test
   @Suite.Backup
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void noneOfManyHistoriesBreaksAPromise() throws InterruptedException {
+  void backupGuaranteesHoldInManyRandomScenarios() throws InterruptedException {
     check(Integer.getInteger("rowan.backup.histories", 500));
   }
 
-  /** In this history, the bucket refuses one listing of the first audit. */
+  /** In the scenario with this seed, the bucket rejects one listing during the first audit. */
   @Test
-  void anAuditWithoutAResultIsRepeatedSoon() throws Exception {
+  void auditInterruptedByBucketErrorIsRetriedSoon() throws Exception {
     SimulatedBackup.run(2257, folder);
   }
 

@@ -33,7 +33,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void drillPassesOnceADayAndLeavesNoFile() throws Exception {
+  void drillRunsOnceADayAndLeavesNoScratchFiles() throws Exception {
     Machine machine = withChanges();
 
     machine.tick(6);
@@ -49,7 +49,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void restartKnowsTheLastDrillAndRunsNoOther() throws Exception {
+  void recentDrillIsNotRepeatedAfterRestart() throws Exception {
     Machine machine = withChanges();
     machine.tick(6);
     machine.kill();
@@ -61,7 +61,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void missingSegmentFailsTheDrillAndBeginsANewGeneration() throws Exception {
+  void missingSegmentFailsDrillAndStartsNewGeneration() throws Exception {
     Machine machine = withChanges();
     Files.delete(root().resolve(segments().getFirst()));
 
@@ -83,7 +83,7 @@ final class DrillTest extends BackedUpStores {
         "UPDATE log SET value = x'00' WHERE version > 0 | its keys",
         "DELETE FROM meta WHERE bucket = 'lease' | its leases"
       })
-  void storeThatDiffersFromItsArchiveFailsTheDrill(String damage, String found) throws Exception {
+  void drillFailsWhenStoreDiffersFromArchive(String damage, String found) throws Exception {
     Machine machine = withChanges();
     await().until(() -> !machine.has(2) && !machine.has(3));
     try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + disk("a").file());
@@ -98,7 +98,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void downloadThatBreaksOffIsNotTakenForDamage() throws Exception {
+  void interruptedDownloadIsNotTreatedAsDamage() throws Exception {
     Machine machine = withChanges();
     machine.bucket.unanswered = call -> call.matches("get .*/snapshot");
 

@@ -22,7 +22,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void wholeRetentionStaysRestorableAndNothingOlderIsLeft() throws Exception {
+  void retentionPeriodStaysRestorableAndOlderGenerationsAreDeleted() throws Exception {
     Machine machine = start("a");
 
     passDays(machine, 10);
@@ -69,7 +69,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void newestTwoAndTheLastDrilledOutliveTheRetention() throws Exception {
+  void latestTwoGenerationsAndLastVerifiedGenerationNeverExpire() throws Exception {
     Machine drilled = start("a");
     drilled.tick(7);
     drilled.kill();
@@ -86,7 +86,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void clockThatJumpsAheadDeletesNothing() throws Exception {
+  void forwardClockJumpDoesNotExpireGenerations() throws Exception {
     Machine machine = start("a");
     passDays(machine, 4);
     now = now.plus(Duration.ofDays(30));
@@ -97,7 +97,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void crashLoopWithWritesKeepsEveryMoment() throws Exception {
+  void crashLoopWithWritesRetainsEveryGeneration() throws Exception {
     for (int i = 0; i < 15; i++) {
       Machine machine = start("a");
       machine.put("key", "" + i);
@@ -108,7 +108,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void halfDeletedGenerationIsNoDamage() throws Exception {
+  void partlyDeletedGenerationIsNotReportedAsDamaged() throws Exception {
     Machine machine = start("a");
     machine.bucket.refused = call -> call.matches("delete 000001-.*/0.*");
     passDays(machine, 9);
@@ -117,7 +117,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void damagedReadyKeepsItsGenerationAndIsReported() throws Exception {
+  void generationWithDamagedReadyFileIsRetainedAndReported() throws Exception {
     Machine machine = start("a");
     passDays(machine, 3);
     Files.writeString(root().resolve(objects(".*/ready").getFirst()), "damaged");
@@ -127,7 +127,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void refusedDeletesAreReportedAndBackupsGoOn() throws Exception {
+  void refusedDeletesAreReportedAndBackupContinues() throws Exception {
     Machine machine = start("a");
     machine.bucket.refused = call -> call.startsWith("delete");
 
@@ -138,7 +138,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void filesOfOtherProgramsStay() throws Exception {
+  void unrelatedFilesInBucketAreNotDeleted() throws Exception {
     Machine machine = start("a");
     String generation = objects(".*/ready").getFirst().replace("ready", "");
     List<String> others =
@@ -155,7 +155,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void deletedFolderThatStaysListedDoesNotRepeatTheRetentionWithoutAPause() throws Exception {
+  void deletedDirectoryThatIsStillListedDoesNotCauseBusyLoop() throws Exception {
     Machine machine = start("a");
     String first = objects(".*/ready").getFirst().replace("ready", "");
     passDays(machine, 10);

@@ -12,22 +12,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real bucket whose calls can be made to fail. A call is named like {@code put claims/000001}.
+ * Wraps a real bucket so that its calls can be made to fail. Each call is identified by a string
+ * such as {@code put claims/000001}.
  */
 final class FaultyBucket implements Bucket {
   private final Bucket bucket;
   final List<String> calls = Collections.synchronizedList(new ArrayList<>());
 
-  /** These calls fail, and do nothing. */
+  /** Selects the calls that fail without taking effect. */
   volatile Predicate<String> refused = _ -> false;
 
-  /** These calls take effect, and then fail. A download breaks off. */
+  /** Selects the calls that take effect and then fail. A selected download is truncated. */
   volatile Predicate<String> unanswered = _ -> false;
 
-  /** Whether putIfAbsent replaces objects, as on some servers. */
+  /** Whether putIfAbsent overwrites existing objects, as it does on some servers. */
   volatile boolean unconditional;
 
-  /** Deleted directories that the root's listing still has, as in a versioned bucket of MinIO. */
+  /**
+   * Deleted directories that still appear in the root listing, as they do in a versioned MinIO
+   * bucket.
+   */
   volatile List<Entry> deletedFolders = List.of();
 
   FaultyBucket(Bucket bucket) {

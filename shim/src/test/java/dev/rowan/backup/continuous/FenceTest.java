@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which store may write to an archive. */
+/** Tests which store is allowed to write to an archive. */
 final class FenceTest extends BackedUpStores {
   private Content archiveSome(String disk) throws Exception {
     Machine machine = start(disk);
@@ -71,7 +71,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void staleStoreThatCaughtUpWithoutTheBucketIsRecognisedByItsRows() throws Exception {
+  void staleStoreThatPassedArchiveRevisionOfflineIsRefused() throws Exception {
     var _ = archiveSome("a");
     copyDisk("a", "stale");
     Content archived = archiveSome("a");
@@ -133,7 +133,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredCopyDoesNotTakeOverFromAStoreThatStillWrites() throws Exception {
+  void restoredCopyCannotClaimArchiveOfActiveStore() throws Exception {
     Machine live = start("live");
     restoreInto("copy", null);
     live.put("a", "1");
@@ -148,7 +148,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredStoreThatDiedBeforeItsSnapshotBlocksNoLaterOne() throws Exception {
+  void restoredStoreKilledBeforeFirstSnapshotDoesNotBlockNextRestore() throws Exception {
     var _ = archiveSome("old");
     restoreInto("first", null);
     Machine first = open("first");
@@ -164,7 +164,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredCopyDoesNotTakeOverFromAnIdleStore() throws Exception {
+  void restoredCopyCannotClaimArchiveOfIdleRunningStore() throws Exception {
     Machine live = start("live");
     restoreInto("copy", null);
     Machine copy = open("copy");
@@ -181,10 +181,10 @@ final class FenceTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(copy.content());
   }
 
-  /** The survivor may have reached the archive's revision with other changes. */
+  /** The surviving member may have reached the archive's revision with different writes. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void forcedMemberContinuesAnArchiveThatIsAheadOfIt(boolean sameRevision) throws Exception {
+  void forceNewClusterContinuesArchiveThatIsAheadOfTheMember(boolean sameRevision) throws Exception {
     roles = _ -> new WriterRole(() -> true, true, 0);
     var _ = archiveSome("leader");
     copyDisk("leader", "survivor");
@@ -201,7 +201,7 @@ final class FenceTest extends BackedUpStores {
     roles = _ -> new WriterRole(() -> true, true, 0, true);
 
     Machine forced = start("survivor");
-    forced.kill(); // before the former writer has been silent for long enough
+    forced.kill(); // before the former writer's heartbeat has timed out
     roles = _ -> new WriterRole(() -> true, true, 0);
 
     Machine survivor = open("survivor");
@@ -230,7 +230,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void leaderThatHasYieldedWritesNoSegmentAfterAnotherClaim() throws Exception {
+  void formerLeaderWritesNoSegmentAfterNewLeaderClaimsArchive() throws Exception {
     start("a").kill();
     copyDisk("a", "b");
     var leads = new AtomicBoolean(true);
@@ -253,7 +253,10 @@ final class FenceTest extends BackedUpStores {
     assertThat(former.error(BackupTask.SEGMENT)).contains("another process has begun generation");
   }
 
-  /** Starts a store with three leased keys that expire one after the other, and stops it. */
+  /**
+   * Starts a store, archives three keys whose leases expire at different times, and kills the
+   * store.
+   */
   private void archiveLeases(String disk) throws Exception {
     Machine live = start(disk);
     for (long lease = 1; lease <= 3; lease++) {
@@ -266,7 +269,7 @@ final class FenceTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void liveStoreGetsItsArchiveBackUnlessAClientHasWrittenToTheSpare(boolean written)
+  void liveStoreReclaimsArchiveUnlessClientWroteToReplacement(boolean written)
       throws Exception {
     archiveLeases("live");
     assertThat(restoreIfEmpty("spare")).isTrue();
@@ -277,7 +280,7 @@ final class FenceTest extends BackedUpStores {
       spare.put("client", "of the spare");
     }
     spare.expireLeases();
-    spare.kill(); // before it has uploaded that
+    spare.kill(); // before it has uploaded the expiration
     spare = start("spare");
     spare.expireLeases();
     spare.tick();
@@ -290,7 +293,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void expiredLeaseDoesNotMakeAReplacedStoreLookAhead() throws Exception {
+  void leaseExpiryDoesNotLetReplacedStoreReclaimArchive() throws Exception {
     archiveLeases("replaced");
     assertThat(restoreIfEmpty("new")).isTrue();
     Machine replacement = start("new");
@@ -306,7 +309,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void keyFileThatWasReplacedUnderARunningServerIsReported() throws Exception {
+  void keyFileReplacedWhileServerIsRunningIsReported() throws Exception {
     Path file = Files.writeString(folder.resolve("key"), "11".repeat(32));
     keys = ArchiveKeys.read(file);
     Machine machine = start("a");
@@ -319,9 +322,12 @@ final class FenceTest extends BackedUpStores {
     assertThat(machine.error(BackupTask.KEY)).contains("add that key");
   }
 
-  /** Commit 937e1c2c wrote no pulse, no note in the store, and fewer fields. */
+  /**
+   * The older version (commit 937e1c2c) wrote no heartbeat, no archive note in the store, and fewer
+   * fields.
+   */
   @Test
-  void storeContinuesTheArchiveOfAnOlderVersionAtOnce() throws Exception {
+  void archiveWrittenByOlderVersionIsContinuedImmediately() throws Exception {
     Content archived = archiveSome("a");
     Files.delete(root().resolve("alive"));
     for (String name : objects("claims/.*|.*/ready")) {
@@ -343,7 +349,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void damagedSegmentDoesNotStopTheNextStart() throws Exception {
+  void damagedSegmentDoesNotPreventBackupAfterRestart() throws Exception {
     Content archived = archiveSome("a");
     Files.writeString(root().resolve(segments().getLast()), "damaged");
 
@@ -352,7 +358,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void anUnreadablePulseDoesNotStopTheFileThatWroteIt() throws Exception {
+  void unreadableHeartbeatDoesNotBlockRestartOnSameFile() throws Exception {
     Content archived = archiveSome("a");
     Machine again = open("a");
     again.bucket.refused = call -> call.equals("get alive");
@@ -364,7 +370,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void aFullBucketDoesNotEndTheWaitForAWriterThatRan() throws Exception {
+  void restoreKeepsWaitingForLiveWriterWhenBucketIsFull() throws Exception {
     Machine live = start("a");
     var restore =
         new EmptyStoreRestore(
@@ -385,7 +391,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void anUnreadableGenerationGetsItsChangesAndASuccessor() throws Exception {
+  void unreadableGenerationReceivesSegmentsUntilItIsReplaced() throws Exception {
     Machine live = start("a");
     live.bucket.refused = call -> call.matches("get 000001-.*/ready");
     live.tick(7);
@@ -398,7 +404,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void unreadableSegmentIsReportedUntilItCanBeReadAndHoldsUpNoDrill() throws Exception {
+  void unreadableSegmentIsReportedUntilReadableAndDoesNotBlockDrills() throws Exception {
     var _ = archiveSome("a");
     Machine again = open("a");
     again.bucket.refused = call -> call.matches("get 000001-.*/00000001-.*");
@@ -418,7 +424,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void theLostEndOfAnOlderGenerationIsReported() throws Exception {
+  void missingLastSegmentOfOlderGenerationIsReported() throws Exception {
     var _ = archiveSome("a");
     Machine again = start("a");
     Files.delete(root().resolve(segments().getLast()));
@@ -430,7 +436,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void anIdleStoreReportsNoLossAfterAnExpiry() throws Exception {
+  void idleStoreReportsNoLossAfterGenerationsExpire() throws Exception {
     Machine live = start("a");
     for (int day = 0; day < 10; day++) {
       pass(Duration.ofDays(1));

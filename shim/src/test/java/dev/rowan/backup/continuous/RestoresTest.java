@@ -50,7 +50,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Restores, exports, lists and checks of archives that a store has written. */
+/** Tests restoring, exporting, listing and verifying archives that a store has written. */
 final class RestoresTest extends BackedUpStores {
   private static final String OLD_KEY = Base64.getEncoder().encodeToString(key(1));
   private static final String NEW_KEY = Base64.getEncoder().encodeToString(key(2));
@@ -65,7 +65,7 @@ final class RestoresTest extends BackedUpStores {
     keys = ArchiveKeys.read(Files.writeString(folder.resolve("keys"), text));
   }
 
-  /** Makes a generation with three segments, which end at the revisions 2, 3 and 4. */
+  /** Creates a generation with three segments, which end at revisions 2, 3 and 4. */
   private Machine threeSegments() throws Exception {
     Machine machine = start("a");
     for (int i = 1; i <= 3; i++) {
@@ -83,7 +83,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void timeRestoresTheLastStateBeforeIt() throws Exception {
+  void restoreToTimestampUsesLastStateAtOrBeforeIt() throws Exception {
     var _ = threeSegments();
 
     assertThat(restored(time(now)).revision()).isEqualTo(4);
@@ -95,7 +95,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void revisionWithinASegmentHasTheLeasesOfItsKeys() throws Exception {
+  void restoreToRevisionInsideSegmentIncludesLeasesOfItsKeys() throws Exception {
     Machine machine = start("a");
     machine.grant(2);
     machine.put("short", "1", 2);
@@ -115,7 +115,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void restoreLeavesOutWhatACompactionMadeUnreadable() throws Exception {
+  void restoreOmitsCompactedRevisions() throws Exception {
     Machine machine = open("a");
     machine.put("key", "in the snapshot");
     machine.put("gone", "in the snapshot");
@@ -135,7 +135,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void missingSegmentNamesTheLastMomentWhichRestores() throws Exception {
+  void errorForMissingSegmentNamesLastRestorablePoint() throws Exception {
     var _ = threeSegments();
     Files.delete(root().resolve(segments().get(1)));
 
@@ -148,7 +148,7 @@ final class RestoresTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void noDamageOfASegmentIsRestored(boolean encrypted) throws Exception {
+  void restoreRejectsCorruptTruncatedOrSwappedSegment(boolean encrypted) throws Exception {
     if (encrypted) {
       useKeys(OLD_KEY);
     }
@@ -156,7 +156,7 @@ final class RestoresTest extends BackedUpStores {
     Path segment = root().resolve(segments().getLast());
     byte[] whole = Files.readAllBytes(segment);
 
-    // The first ten bytes of gzip have fields without a meaning.
+    // Skip the ten-byte gzip header, because some of its fields are ignored.
     for (int at = 10; at < whole.length; at += 7) {
       byte[] flipped = whole.clone();
       flipped[at] ^= 0x55;
@@ -171,7 +171,7 @@ final class RestoresTest extends BackedUpStores {
 
   @ParameterizedTest
   @CsvSource({"snapshot,missing", "snapshot,damaged", "ready,missing", "ready,damaged"})
-  void newestGenerationIsNeverSkippedSilently(String object, String fault) throws Exception {
+  void restoreFailsIfLatestGenerationIsIncompleteOrDamaged(String object, String fault) throws Exception {
     threeSegments().kill();
     var _ = threeSegments();
     Path file = root().resolve(objects(".*/" + object).getLast());
@@ -184,9 +184,12 @@ final class RestoresTest extends BackedUpStores {
     assertRefused("/" + object + " is " + fault, "(revision 4)");
   }
 
-  /** The archive was written by commit 62fb2d69: one generation without a key, and one with it. */
+  /**
+   * The archive was written by commit 62fb2d69, and contains one unencrypted and one encrypted
+   * generation.
+   */
   @Test
-  void archiveOfTheFirstFormatRestores() throws Exception {
+  void archiveInFormatVersion1CanBeRestored() throws Exception {
     try (var zip = new ZipInputStream(getClass().getResourceAsStream("/archive-1.zip"))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         if (!entry.isDirectory()) {
@@ -208,7 +211,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void generationThatIsGoneIsMentioned() throws Exception {
+  void deletedGenerationIsReportedByRestoreListAndVerify() throws Exception {
     threeSegments().kill();
     threeSegments().kill();
     for (String name : objects("000002-.*")) {
@@ -225,7 +228,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void restoreOfATimeMentionsAMissingNewestSegment() throws Exception {
+  void restoreToTimestampWarnsIfLatestSegmentIsMissing() throws Exception {
     threeSegments().kill();
     String newest = segments().getLast();
     Files.delete(root().resolve(newest));
@@ -236,7 +239,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void lateMemberOfARunningQuorumIsRestoredOnlyToAPinnedMoment() throws Exception {
+  void restoringMemberOfRunningQuorumRequiresExplicitPointInTime() throws Exception {
     threeSegments().kill();
     Moment pinned = time(now);
     var _ = restoreMember("first", null);
@@ -265,7 +268,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void serverThatForgotItsKeyWritesNoPlainText() throws Exception {
+  void serverWithoutKeyRefusesToWriteToEncryptedArchive() throws Exception {
     useKeys(OLD_KEY);
     threeSegments().kill();
     keys = ArchiveKeys.NONE;
@@ -285,14 +288,14 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void storeWithDataIsNotRestoredInto() throws Exception {
+  void restoreIntoNonEmptyStoreFails() throws Exception {
     threeSegments().kill();
 
     assertThatThrownBy(() -> restoreInto("a", null)).hasMessageContaining("is not empty");
   }
 
   @Test
-  void exportIsAPlainSnapshot() throws Exception {
+  void exportOfEncryptedArchiveIsAnUnencryptedSnapshot() throws Exception {
     useKeys(OLD_KEY);
     Machine machine = threeSegments();
     machine.grant(5);
@@ -306,7 +309,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void snapshotOfAGenerationIsAGzippedSnapshotOfEtcd() throws Exception {
+  void generationSnapshotIsAGzippedEtcdSnapshot() throws Exception {
     Machine machine = open("a");
     byte[] noise = new byte[600_000];
     new Random(1).nextBytes(noise);
@@ -326,7 +329,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void oldKeysStillDecryptAndAMissingOneIsNamed() throws Exception {
+  void oldKeysStillDecryptAndMissingKeyIsNamedInError() throws Exception {
     useKeys(OLD_KEY);
     String old = keys.current();
     threeSegments().kill();
@@ -352,7 +355,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void keyFileWorksAsPeopleSaveIt() throws Exception {
+  void keyFileAcceptsBomCommentsHexAndUtf16() throws Exception {
     useKeys(OLD_KEY);
     String fingerprint = keys.current();
     Path file = folder.resolve("keys");
@@ -373,7 +376,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void emptyStoreIsRestoredAboveEveryRevisionThatClientsMayKnow() throws Exception {
+  void restoreIfEmptySkipsPastEveryRevisionClientsMayHaveSeen() throws Exception {
 
     Machine machine = threeSegments();
 
@@ -391,7 +394,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void emptyStoreDoesNotBeginWhereABackupWasDeleted() throws Exception {
+  void restoreIfEmptyFailsIfBackupWasDeleted() throws Exception {
     threeSegments().kill();
     for (String name : objects("0.*")) {
       Files.delete(root().resolve(name));
@@ -400,7 +403,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void unattendedRestoreLeavesOutTheAlarmOfAFullStore() throws Exception {
+  void restoreIfEmptyOmitsNoSpaceAlarm() throws Exception {
     Machine machine = threeSegments();
     AlarmMember alarm = AlarmMember.newBuilder().setMemberID(1).setAlarm(AlarmType.NOSPACE).build();
     machine.run(
@@ -422,7 +425,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void emptyStoreBeginsOnlyIfTheBucketAnswersAndHasNoBackup() throws Exception {
+  void emptyStoreStartsOnlyIfBucketIsReachableAndHasNoBackup() throws Exception {
 
     assertThat(restoreIfEmpty("b")).isFalse();
     Files.createDirectory(root());

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Backups through the real S3 client, to servers that answer differently from AWS. */
+/**
+ * Tests backups through the real S3 client against servers whose responses differ from those of
+ * AWS.
+ */
 @Suite.Backup
 final class S3DialectsTest extends BackedUpStores {
   private static final Map<String, String> CREDENTIALS =
@@ -60,7 +63,7 @@ final class S3DialectsTest extends BackedUpStores {
 
   @ParameterizedTest
   @CsvSource({"403, RetentionPolicyNotMet", "409, ObjectLockedByBucketPolicy"})
-  void lockedBucketTakesBackupsWithoutAnAlertAndIsCleanedUpOnceItsLockEnds(int status, String code)
+  void lockedBucketAcceptsBackupsAndIsCleanedUpAfterLockExpires(int status, String code)
       throws Exception {
     lock(status, code);
     Machine first = start("a");
@@ -85,7 +88,7 @@ final class S3DialectsTest extends BackedUpStores {
   }
 
   @Test
-  void writerInALockedBucketIsReplacedOnlyOnceItIsSilent() throws Exception {
+  void writerOfLockedBucketIsReplacedOnlyAfterHeartbeatsStop() throws Exception {
     lock(409, "ObjectLockedByBucketPolicy");
     Machine live = start("live");
     restoreInto("spare", null);
@@ -104,7 +107,7 @@ final class S3DialectsTest extends BackedUpStores {
   }
 
   @Test
-  void limitOfVersionsStopsNoGeneration() throws Exception {
+  void backupContinuesWhenObjectVersionLimitIsReached() throws Exception {
     start("a").kill();
     s3.refusals =
         call ->
@@ -139,9 +142,9 @@ final class S3DialectsTest extends BackedUpStores {
   }
 
   @Test
-  void restoreOutlastsThrottling() throws Exception {
+  void restoreSucceedsDespiteThrottling() throws Exception {
     Machine machine = start("a");
-    // More than the client's own retries.
+    // Five refusals are more than the S3 client's own retries can absorb.
     var refused = new AtomicInteger(5);
     s3.refusals =
         call ->
@@ -153,7 +156,7 @@ final class S3DialectsTest extends BackedUpStores {
   }
 
   @Test
-  void commandOutlastsThrottledListings() throws Exception {
+  void listCommandSucceedsDespiteThrottling() throws Exception {
     var _ = start("a");
     var refused = new AtomicInteger(5);
     s3.refusals = _ -> refused.getAndDecrement() > 0 ? new Refusal(429, "SlowDown") : null;
@@ -182,7 +185,7 @@ final class S3DialectsTest extends BackedUpStores {
   }
 
   @Test
-  void truncatedListingIsNotTakenForAWholeOne() throws Exception {
+  void restoreFailsOnTruncatedListing() throws Exception {
     Machine machine = start("a");
     for (int i = 0; i < 6; i++) {
       machine.put("key" + i, "");

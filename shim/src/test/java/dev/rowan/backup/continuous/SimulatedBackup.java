@@ -27,8 +27,9 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One drawn history of a store, its archive and an operator. {@link BackupPromises} checks each
- * step. After each fault has ended, the backup must work again without anybody's help.
+ * One randomly generated scenario with a store, its archive and an operator. {@link BackupPromises}
+ * checks every step. After each fault is over, the backup must recover without operator
+ * intervention.
  */
 final class SimulatedBackup {
 
@@ -43,10 +44,10 @@ final class SimulatedBackup {
   private final List<String> steps = new ArrayList<>();
   private final List<String> keyLines = new ArrayList<>();
 
-  /** The store that clients use; null while it is down. */
+  /** The store that clients use, or null while it is down. */
   private @Nullable SimulatedServer main;
 
-  /** Another store with the same flags. */
+  /** A second store that was started with the same flags. */
   private @Nullable SimulatedServer other;
 
   private int disks;
@@ -154,7 +155,7 @@ final class SimulatedBackup {
     promises.check(main);
   }
 
-  /** Lets clients write while some intervals pass. */
+  /** Runs a few random steps, in which clients write and backup intervals elapse. */
   private void work() throws Exception {
     for (int left = 1 + random.nextInt(6); left > 0; left--) {
       switch (random.nextInt(leases ? 8 : 6)) {
@@ -209,7 +210,7 @@ final class SimulatedBackup {
     }
   }
 
-  /** The leader leaves and returns while it uploads a snapshot. */
+  /** Makes the leader lose and regain its leadership while it uploads a snapshot. */
   private void flapLeader() throws Exception {
     steps.add("the leader leaves during its snapshot");
     restart();
@@ -226,7 +227,10 @@ final class SimulatedBackup {
     startClone();
   }
 
-  /** Generations become ready without their writer's knowledge, so it continues the old one. */
+  /**
+   * Drops the responses to uploads of the ready object. New generations then become ready without
+   * the writer knowing, so it keeps writing to the old generation.
+   */
   private void loseAnswers() throws Exception {
     steps.add("no answer to ready");
     main().link.unanswered = call -> call.matches("put .*/ready");
@@ -256,7 +260,7 @@ final class SimulatedBackup {
     promises.replaced(main(), true);
   }
 
-  /** An empty server starts with the same flags. */
+  /** Starts an empty server with the same flags as the main store. */
   private void startClone() throws Exception {
     steps.add("start a clone");
     if (leases) {
@@ -304,7 +308,10 @@ final class SimulatedBackup {
     }
   }
 
-  /** A copy of the file runs. Once it is stale, it must not take even a free archive. */
+  /**
+   * Starts a server on a copy of the store's file. Once the copy is stale, it must not claim the
+   * archive, even if no other writer is running.
+   */
   private void startCopy() throws Exception {
     if (world.shared) {
       changeLeader();
@@ -345,7 +352,10 @@ final class SimulatedBackup {
     }
   }
 
-  /** The operator chooses the refused copy, and moves the archive away. */
+  /**
+   * Simulates an operator who decides to keep the copy that was refused, and moves the old archive
+   * elsewhere.
+   */
   private void succeedByCopy(Endpoint.Sqlite copy) throws Exception {
     steps.add("move the archive away");
     world.bucket.objects.clear();
@@ -459,7 +469,7 @@ final class SimulatedBackup {
     promises.mustBeNoticed();
   }
 
-  /** The size stays, so only a drill can find it. */
+  /** Corrupts an object without changing its size, so that only a drill can detect the damage. */
   private void damageObject() throws Exception {
     ticks(7);
     settle();

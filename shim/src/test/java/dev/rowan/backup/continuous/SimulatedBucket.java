@@ -16,20 +16,23 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket in memory, with the faults of a whole bucket or mount. Any thread. */
+/** An in-memory bucket that simulates faults of an entire bucket or mount. Thread-safe. */
 final class SimulatedBucket implements Bucket {
 
   /** The objects on the archive's own disk. */
   final ConcurrentSkipListMap<String, byte[]> objects;
 
-  /** The objects below the mount point while the disk is missing; null without a directory there. */
+  /**
+   * The objects under the mount point while the disk isn't mounted, or null if no directory exists
+   * there.
+   */
   private volatile @Nullable ConcurrentSkipListMap<String, byte[]> local;
 
   final Set<String> unreadable;
   volatile boolean mounted = true;
   volatile boolean full;
 
-  /** The bytes after which each download of data breaks off. */
+  /** The number of bytes after which each download of a snapshot or segment is cut off. */
   volatile int breaksAfter = Integer.MAX_VALUE;
 
   volatile Consumer<String> stored = _ -> {};
@@ -44,7 +47,7 @@ final class SimulatedBucket implements Bucket {
     this.unreadable = unreadable;
   }
 
-  /** The same disk, as another machine reaches it. */
+  /** Returns a view of the same disk from another host. */
   SimulatedBucket elsewhere() {
     SimulatedBucket other = new SimulatedBucket(objects, unreadable);
     other.breaksAfter = breaksAfter;

@@ -20,9 +20,12 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** S3's API on loopback, over a real directory, with the errors that a test injects. */
+/**
+ * An S3 server on the loopback interface that is backed by a real directory and returns the errors
+ * that a test injects.
+ */
 final class SimulatedS3 implements AutoCloseable {
-  /** A call, and whether its object exists. A listing has the method LIST. */
+  /** A request, and whether the object that it names exists. Listings use the method LIST. */
   record Call(String method, String name, boolean exists) {}
 
   record Refusal(int status, String code) {}
@@ -30,7 +33,8 @@ final class SimulatedS3 implements AutoCloseable {
   volatile Function<Call, @Nullable Refusal> refusals = _ -> null;
 
   /**
-   * Entries after which a listing ends without a continuation token, as in old versions of Ceph.
+   * The number of entries after which a listing is truncated without a continuation token, as in
+   * old versions of Ceph.
    */
   volatile int truncatedAfter = Integer.MAX_VALUE;
 

@@ -31,19 +31,22 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A whole server in a {@link SimulatedBackup}. The history calls the steps of its backup, so that
- * days pass at once. A shared store has two backups, of which one leads.
+ * A complete server in a {@link SimulatedBackup}. The scenario calls the backup's steps directly,
+ * so that days can pass instantly. A shared store has two archivers, one of which is the leader.
  */
 final class SimulatedServer {
 
   static final Duration INTERVAL = Duration.ofSeconds(10);
 
-  /** The key that has a lease, like kube-apiserver's. It isn't part of the checked states. */
+  /**
+   * The key that is attached to a lease, like kube-apiserver's key. It is excluded from the states
+   * that are checked.
+   */
   static final String LEASED = "leased";
 
   private static final Duration LEASE_TTL = Duration.ofHours(1);
 
-  /** What all servers of a history have in common. Not thread-safe. */
+  /** The environment that all servers of a scenario share. Not thread-safe. */
   static final class World {
     final SimulatedBucket bucket = new SimulatedBucket();
     long millis;
@@ -72,7 +75,7 @@ final class SimulatedServer {
     }
   }
 
-  /** One attempt of {@code --restore-if-empty}. Returns whether the server may start. */
+  /** Runs one attempt of {@code --restore-if-empty}, and returns whether the server may start. */
   interface Restoring {
     boolean attempt() throws StartException, LogException;
   }
@@ -85,7 +88,10 @@ final class SimulatedServer {
   private final List<Archiver> instances = new ArrayList<>();
   private int leader;
 
-  /** Added to the store's clock, so that leases expire only when a history draws that. */
+  /**
+   * An offset that is added to the store's clock, so that leases expire only when the scenario
+   * chooses.
+   */
   private final AtomicLong skippedNanos = new AtomicLong();
 
   SimulatedServer(World world, Endpoint.Sqlite disk) throws Exception {
@@ -133,7 +139,10 @@ final class SimulatedServer {
     }
   }
 
-  /** Another instance leads. The leader may have crashed and started again. */
+  /**
+   * Makes the next instance the leader, optionally after crashing and restarting the current
+   * leader.
+   */
   void changeLeader(boolean crash) {
     int before = leader;
     leader = (leader + 1) % instances.size();
@@ -142,7 +151,7 @@ final class SimulatedServer {
     }
   }
 
-  /** The pulses' thread finds that the leader of a shared store doesn't lead. */
+  /** Revokes the leadership of a shared store's leader for the duration of one heartbeat. */
   void leaveAndReturn() {
     if (world.shared) {
       int before = leader;
@@ -180,9 +189,10 @@ final class SimulatedServer {
     run(new Command.Put(SmallStore.request(LEASED, "").setLease(lease).build()));
   }
 
-  /** The store deletes the leased key by itself. */
+  /** Expires all leases, so that the store deletes the leased key without a client request. */
   void expireLeases() {
-    // The first check starts the time of the leases that the store has read from its file.
+    // Two rounds are needed, because the first check only starts the timers of the leases that the
+    // store loaded from its file.
     for (int i = 0; i < 2; i++) {
       run(new Command.ExpireLeases(Integer.MAX_VALUE, Duration.ZERO));
       skippedNanos.addAndGet(LEASE_TTL.multipliedBy(2).toNanos());

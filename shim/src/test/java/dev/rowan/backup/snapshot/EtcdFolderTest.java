@@ -11,13 +11,19 @@ import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** PredecessorIT reads the directories of real etcds. */
+/**
+ * Tests with a synthetic etcd data directory. PredecessorIT covers the directories of real etcd
+ * servers.
+ */
 class EtcdFolderTest {
   @TempDir Path folder;
 
-  /** Without the log, nobody knows whether the store has every change. */
+  /**
+   * Without the write-ahead log, it is impossible to tell whether the store file contains every
+   * change.
+   */
   @Test
-  void theLogMayBeElsewhereButNotMissing() throws Exception {
+  void walInSeparateDirectoryIsAcceptedButMissingWalIsRejected() throws Exception {
     Path store = Files.createDirectories(folder.resolve("member/snap")).resolve("db");
     try (FileChannel channel =
         FileChannel.open(store, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {

@@ -16,7 +16,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void eachPercentIsDrawnOnceOverTheLast() {
+  void barIsRedrawnOnlyWhenPercentageChanges() {
     ProgressBar bar = new ProgressBar(out, true);
 
     bar.at(0, 1000);
@@ -41,7 +41,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void nothingIsDrawnWhereNobodyLooks() {
+  void nothingIsPrintedWhenOutputIsNotATerminal() {
     ProgressBar bar = new ProgressBar(out, false);
 
     bar.at(500, 1000);
@@ -51,7 +51,7 @@ class ProgressBarTest {
   }
 
   @Test
-  void anUnknownEndIsNoPercent() {
+  void unknownTotalIsShownAsZeroPercent() {
     ProgressBar bar = new ProgressBar(out, true);
 
     bar.at(500, 0);

@@ -39,7 +39,7 @@ class RestoreTargetTest {
         0);
   }
 
-  /** A database that loses all meta rows. */
+  /** A bulk load that silently drops all meta rows. */
   private record Forgetful(Filling filling) implements Filling {
     @Override
     public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
@@ -59,7 +59,7 @@ class RestoreTargetTest {
   }
 
   @Test
-  void whatIsMissingAfterwardsIsFound() throws Exception {
+  void verificationDetectsRowsThatWereNotStored() throws Exception {
     RevisionLog log = endpoint().open(false);
     try (RestoreTarget restoreTarget = new RestoreTarget("there", new Forgetful(log.fill()), log)) {
       restoreTarget.add(put(2, "1"));
@@ -73,7 +73,7 @@ class RestoreTargetTest {
   }
 
   @Test
-  void emptyIsWhatIsNotThereOrWasNeverWritten() throws Exception {
+  void checkEmptyAcceptsOnlyMissingOrUnwrittenStore() throws Exception {
     RestoreTarget.checkEmpty(endpoint());
     assertThat(Files.exists(folder.resolve("rowan.db"))).isFalse();
 
@@ -90,9 +90,9 @@ class RestoreTargetTest {
         .isInstanceOf(LogException.Conflict.class);
   }
 
-  /** The table holds garbage of a compaction, which counts for nothing. */
+  /** The table contains rows that a compaction made unreadable, which must not affect the hash. */
   @Test
-  void theHashOfWhatWasWrittenIsThatOfTheStore() throws Exception {
+  void reportedHashMatchesHashKvOfRestoredStore() throws Exception {
     KeyIndex index = new KeyIndex();
     KvHash hash;
     try (RestoreTarget target = RestoreTarget.openHashed(endpoint())) {
@@ -111,7 +111,7 @@ class RestoreTargetTest {
   }
 
   @Test
-  void checksumsTellContentsApart() {
+  void checksumsDifferWhenRowsOrMetaRowsDiffer() {
     ContentChecksum one = new ContentChecksum();
     ContentChecksum other = new ContentChecksum();
     one.row(put(2, "1"));

@@ -110,7 +110,7 @@ class RestoreTest {
     return found;
   }
 
-  /** Otherwise Rowan couldn't start with the restored store. */
+  /** If the restore accepted these rows, Rowan couldn't start with the restored store. */
   @ParameterizedTest
   @ValueSource(strings = {"authUsers", "authRoles", "auth"})
   void usersAndRolesThatCannotBeReadAreRejected(String bucket) throws Exception {
@@ -159,7 +159,7 @@ class RestoreTest {
   }
 
   @Test
-  void gapsBelowTheCompactRevisionAreNone() throws Exception {
+  void revisionGapsBelowCompactRevisionAreAccepted() throws Exception {
     put(5, 0, A);
     put(41, 0, A);
     compacted(40);
@@ -170,9 +170,9 @@ class RestoreTest {
     assertThat(head.compactRevision()).isEqualTo(40);
   }
 
-  /** As etcdutl snapshot restore --bump-revision --mark-compacted. */
+  /** The result is the same as with etcdutl snapshot restore --bump-revision --mark-compacted. */
   @Test
-  void theRevisionMayBeIncreased() throws Exception {
+  void bumpRevisionRaisesRevisionAndCompactRevision() throws Exception {
     put(2, 0, A);
     put(3, 0, A);
     writer.finish();
@@ -191,9 +191,9 @@ class RestoreTest {
         .hasMessageContaining("--bump-revision is too large");
   }
 
-  /** T-4: the newest rows may all be deletions that were compacted away. */
+  /** T-4: the latest rows may all have been deletions that the compaction removed. */
   @Test
-  void theCompactRevisionMayBeNewerThanEveryRow() throws Exception {
+  void compactRevisionAboveEveryRowBecomesTheStoreRevision() throws Exception {
     put(5, 0, A);
     compacted(40);
 
@@ -204,7 +204,7 @@ class RestoreTest {
   }
 
   @Test
-  void raisedRevisionIsTakenOverWithoutItsRow() throws Exception {
+  void bumpedRevisionIsRestoredWithoutItsPlaceholderRow() throws Exception {
     put(2, 0, A);
     keys.put(new RevisionKey(1_000_000, 0, false).encode(), ByteString.EMPTY);
     compacted(1_000_000);
@@ -224,7 +224,7 @@ class RestoreTest {
   }
 
   @Test
-  void moreChangesThanARevisionHoldsAreRejected() throws Exception {
+  void revisionWithTooManyChangesIsRejected() throws Exception {
     put(2, RowId.SUB_MAX, A);
     put(3, RowId.SUB_MAX + 1L, A);
 
@@ -232,14 +232,14 @@ class RestoreTest {
   }
 
   @Test
-  void revisionBeyondRowansIsRejected() throws Exception {
+  void revisionAboveSupportedMaximumIsRejected() throws Exception {
     put(RowId.REVISION_MAX + 1, 0, A);
 
     assertRejected("2199023255552");
   }
 
   @Test
-  void changeOfAnotherRevisionIsRejected() throws Exception {
+  void changeWithMismatchedModRevisionIsRejected() throws Exception {
     keys.put(
         new RevisionKey(2, 0, false).encode(),
         KeyValue.newBuilder().setKey(A).setModRevision(3).build().toByteString());
@@ -248,7 +248,7 @@ class RestoreTest {
   }
 
   @Test
-  void storageOfANewerEtcdIsRejected() throws Exception {
+  void newerStorageVersionIsRejected() throws Exception {
     writer
         .bucket(EtcdBuckets.META)
         .put(EtcdBuckets.STORAGE_VERSION, ByteString.copyFromUtf8("3.8.0"));
@@ -257,7 +257,7 @@ class RestoreTest {
   }
 
   @Test
-  void otherProgramsFileIsRejected() throws Exception {
+  void missingOrNonSnapshotFileIsRejected() throws Exception {
     Files.writeString(file(), "x".repeat(9000));
 
     assertThatThrownBy(
@@ -273,7 +273,7 @@ class RestoreTest {
   }
 
   @Test
-  void storeThatIsNotEmptyIsRejected() throws Exception {
+  void restoreIntoNonEmptyStoreIsRejected() throws Exception {
     put(2, 0, A);
     Head first = restore().head();
 
@@ -294,7 +294,7 @@ class RestoreTest {
   }
 
   @Test
-  void membersThatAreGivenTheSameSnapshotBeginTheSame() throws Exception {
+  void membersRestoredFromSameSnapshotHaveIdenticalHeads() throws Exception {
     put(2, 0, A);
     writer.finish();
     channel.close();
@@ -329,7 +329,7 @@ class RestoreTest {
   }
 
   @Test
-  void memberThatHasRunIsNotRestored() throws Exception {
+  void restoreIntoExistingMemberDirectoryIsRejected() throws Exception {
     put(2, 0, A);
     writer.finish();
     channel.close();

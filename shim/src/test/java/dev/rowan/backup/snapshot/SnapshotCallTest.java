@@ -6,7 +6,7 @@ import dev.rowan.net.grpc.TestCall;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** A slow client must not occupy its file indefinitely. */
+/** Tests that a slow client can't occupy its snapshot file indefinitely. */
 final class SnapshotCallTest {
   private static final long FILE_BYTES = 256L << 20;
 
@@ -14,7 +14,7 @@ final class SnapshotCallTest {
   private final SnapshotCall call = new SnapshotCall(new TestCall<>(), () -> now);
 
   @Test
-  void clientHasFiveMinutesAndASecondForEach256KiB() throws InterruptedException {
+  void clientDeadlineIsFiveMinutesPlusOneSecondPer256KiB() throws InterruptedException {
     call.startTimeFor(FILE_BYTES);
     Duration time = Duration.ofSeconds(300 + 1024);
 

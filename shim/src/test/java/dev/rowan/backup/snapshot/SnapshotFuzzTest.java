@@ -27,13 +27,16 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 
 /**
- * Damaged snapshots: a small one of etcd 3.7, with changed, deleted and compacted keys, a lease, a
- * user, a role and an alarm.
+ * Fuzzes the restore with damaged snapshots. The sample is a small etcd 3.7 snapshot with changed,
+ * deleted and compacted keys, a lease, a user, a role and an alarm.
  */
 class SnapshotFuzzTest extends FuzzContract {
   private static final int PAGE_BYTES = 4096;
 
-  /** Positions of a meta page's checksum and of the bytes that it covers. */
+  /**
+   * The offset and the length of the bytes that a meta page's checksum covers. The checksum
+   * directly follows them.
+   */
   private static final int META = 16;
 
   private static final int CHECKED_BYTES = 56;
@@ -89,7 +92,7 @@ class SnapshotFuzzTest extends FuzzContract {
     }
   }
 
-  /** Corrects the checksums of changed meta pages. Returns false if they were right. */
+  /** Corrects the checksums of modified meta pages. Returns false if they were already correct. */
   private static boolean withChecksums(byte[] input) {
     boolean changed = false;
     ByteBuffer bytes = ByteBuffer.wrap(input).order(ByteOrder.LITTLE_ENDIAN);
@@ -106,7 +109,7 @@ class SnapshotFuzzTest extends FuzzContract {
     return changed;
   }
 
-  /** A store that checks what it receives, and keeps nothing. */
+  /** A bulk load that validates the rows it receives, and then discards them. */
   private static final class Checked implements Filling {
     private final Set<String> meta = new HashSet<>();
     private long newestId;

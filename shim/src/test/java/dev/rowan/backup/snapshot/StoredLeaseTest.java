@@ -14,19 +14,19 @@ class StoredLeaseTest {
   }
 
   @Test
-  void itIsEncodedAsEtcdsMessage() throws DamagedException {
+  void leaseIsEncodedInEtcdProtobufFormat() throws DamagedException {
     assertThat(StoredLease.encode(7, 100)).isEqualTo(bytes("08071064"));
     assertThat(StoredLease.encode(0, 0)).isEmpty();
     assertThat(StoredLease.decode(StoredLease.encode(-7, 100))).isEqualTo(new StoredLease(-7, 100));
   }
 
   @Test
-  void theRemainingTimeIsIgnored() throws DamagedException {
+  void remainingTtlIsIgnoredWhenDecoding() throws DamagedException {
     assertThat(StoredLease.decode(bytes("080710641832"))).isEqualTo(new StoredLease(7, 100));
   }
 
   @Test
-  void damageIsRejected() {
+  void truncatedLeaseIsRejected() {
     assertThatThrownBy(() -> StoredLease.decode(bytes("0807108080")))
         .isInstanceOf(DamagedException.class);
   }

@@ -61,14 +61,14 @@ class ZippedSnapshotTest {
   }
 
   @Test
-  void snapshotIsRestoredFromItsArchive() throws Exception {
+  void snapshotIsRestoredFromZipArchive() throws Exception {
     compress("on-demand-server-1", "__MACOSX/._on-demand-server-1");
 
     assertThat(restore().rows()).isEqualTo(2);
   }
 
   @Test
-  void membersGetTheSameStateFromTheZippedAndThePlainFile() throws Exception {
+  void zippedAndPlainSnapshotRestoreTheSameMemberState() throws Exception {
     compress("on-demand-server-1");
 
     assertThat(restoreMember(zip, "zipped")).isEqualTo(restoreMember(snapshot, "plain"));

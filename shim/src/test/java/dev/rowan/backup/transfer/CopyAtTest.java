@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Copies and exports of a store as it was. */
+/** Tests copying and exporting a store as of an earlier revision. */
 class CopyAtTest {
   private static final long LEASE = 7;
 
@@ -34,7 +34,10 @@ class CopyAtTest {
     return Moment.newBuilder().setRevision(revision).build();
   }
 
-  /** At revision 4 there are a=1, b=1 and leased=x; all of it is overwritten and pruned since. */
+  /**
+   * Creates a store that contains a=1, b=1 and leased=x at revision 4. All three keys are then
+   * overwritten or deleted, and their old rows are pruned.
+   */
   @BeforeEach
   void fill() throws Exception {
     from = Endpoint.parse("", folder);
@@ -64,14 +67,14 @@ class CopyAtTest {
   }
 
   @Test
-  void aCopyHoldsTheStoreAsItWas() throws Exception {
+  void copyAtRevisionContainsStateOfThatRevision() throws Exception {
     var _ = Copy.copy(from, endpoint("copy.db"), revision(4), Progress.IGNORED);
 
     check(endpoint("copy.db"));
   }
 
   @Test
-  void anExportHoldsTheStoreAsItWas() throws Exception {
+  void exportAtRevisionContainsStateOfThatRevision() throws Exception {
     Path file = folder.resolve("snapshot.db");
 
     assertThat(Export.write(from, file, revision(4), Progress.IGNORED).revision()).isEqualTo(4);
@@ -82,9 +85,9 @@ class CopyAtTest {
     check(endpoint("restored.db"));
   }
 
-  /** A snapshot file needs its leases in the order of their ids. */
+  /** A snapshot file requires its leases to be sorted by ID. */
   @Test
-  void endedLeaseIsExportedTogetherWithALiveOne() throws Exception {
+  void exportAtRevisionIncludesBothRevokedAndLiveLeases() throws Exception {
     Endpoint store = Endpoint.parse("", folder.resolve("leases"));
     try (SmallStore small = SmallStore.keeping(folder.resolve("leases"))) {
       for (long lease = 1; lease <= 2; lease++) {
@@ -105,7 +108,7 @@ class CopyAtTest {
   }
 
   @Test
-  void aMomentThatIsNotThereIsRejected() {
+  void copyAtFutureRevisionIsRejected() {
     assertThatThrownBy(() -> Copy.copy(from, endpoint("copy.db"), revision(99), Progress.IGNORED))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("future revision");

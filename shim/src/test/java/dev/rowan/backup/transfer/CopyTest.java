@@ -45,7 +45,7 @@ class CopyTest {
         RowId.of(revision, 0), ByteString.copyFromUtf8(key), ByteString.EMPTY, 0, 0, 0);
   }
 
-  /** What clients see of a store. */
+  /** Returns the content of a store that is visible to clients. */
   static List<Object> content(Endpoint endpoint) throws Exception {
     List<Object> content = new ArrayList<>();
     try (RevisionLog log = endpoint.openExisting()) {
@@ -91,7 +91,7 @@ class CopyTest {
   }
 
   @Test
-  void everyRevisionAndLeaseComesAlong() throws Exception {
+  void copyIncludesEveryRevisionAndLease() throws Exception {
     Endpoint from = filled();
     List<Long> told = new ArrayList<>();
 
@@ -104,7 +104,7 @@ class CopyTest {
   }
 
   @Test
-  void aTargetThatIsNotEmptyIsLeftAsItIs() throws Exception {
+  void copyIntoNonEmptyTargetFailsAndLeavesItUnchanged() throws Exception {
     Endpoint from = filled();
     RestoreReport first = Copy.copy(from, endpoint("to.db"), null, (done, all) -> {});
 
@@ -116,7 +116,7 @@ class CopyTest {
   }
 
   @Test
-  void aSourceThatIsNotThereIsNotMade() {
+  void copyFromMissingSourceFailsWithoutCreatingFiles() {
     assertThatThrownBy(
             () -> Copy.copy(endpoint("from.db"), endpoint("to.db"), null, (done, all) -> {}))
         .isInstanceOf(CommandException.class)
@@ -126,7 +126,7 @@ class CopyTest {
   }
 
   @Test
-  void aSourceThatIsServedIsRejected() throws Exception {
+  void copyFromFileInUseIsRejected() throws Exception {
     Endpoint from = filled();
     try (RevisionLog served = from.open(false)) {
       assertThat(served.head().revision()).isEqualTo(4);

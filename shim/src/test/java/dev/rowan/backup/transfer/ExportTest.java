@@ -27,7 +27,7 @@ class ExportTest {
   }
 
   @Test
-  void whatIsExportedIsRestored() throws Exception {
+  void exportedSnapshotRestoresToIdenticalStore() throws Exception {
     Endpoint from = endpoint("from.db");
     try (RevisionLog log = from.open(false);
         Filling filling = log.fill()) {
@@ -50,7 +50,7 @@ class ExportTest {
   }
 
   @Test
-  void aFileThatIsThereIsLeftAsItIs() throws Exception {
+  void exportRefusesToOverwriteExistingFileOrSymlink() throws Exception {
     Path file = Files.writeString(folder.resolve("snapshot.db"), "mine");
     try (RevisionLog log = endpoint("from.db").open(false)) {
       assertThat(log.head().revision()).isEqualTo(1);
@@ -69,7 +69,7 @@ class ExportTest {
   }
 
   @Test
-  void nothingIsWrittenOfWhatIsNotThere() {
+  void exportOfMissingStoreFailsWithoutCreatingFile() {
     Path file = folder.resolve("snapshot.db");
 
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))

@@ -83,7 +83,7 @@ class KineImportTest {
   }
 
   @Test
-  void liveKeysComeWithTheirRevisions() throws Exception {
+  void liveKeysAreImportedWithTheirRevisions() throws Exception {
     makeTable();
     row(1, "compact_rev_key", true, false, 0, 0);
     row(2, "/a", true, false, 0, 0);
@@ -105,7 +105,7 @@ class KineImportTest {
   }
 
   @Test
-  void anEmptyTableIsNamed() throws Exception {
+  void importOfEmptyTableFails() throws Exception {
     makeTable();
 
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
@@ -115,7 +115,7 @@ class KineImportTest {
   }
 
   @Test
-  void whatIsNoDatabaseOfKinesIsNamed() throws Exception {
+  void importFromDatabaseWithoutKineTableFails() throws Exception {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE TABLE other (id INTEGER)");
@@ -127,7 +127,7 @@ class KineImportTest {
   }
 
   @Test
-  void aFileThatIsNotThereIsNotMade() {
+  void importFromMissingFileFailsWithoutCreatingIt() {
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("state.db");
@@ -135,7 +135,7 @@ class KineImportTest {
   }
 
   @Test
-  void stopDuringTheWaitForKineLeavesNoStore() throws Exception {
+  void shutdownWhileWaitingForIdleKineLeavesNoStore() throws Exception {
     makeTable();
     row(1, "/a", true, false, 0, 0);
     var stopAsked = CompletableFuture.completedFuture(true);
@@ -146,14 +146,14 @@ class KineImportTest {
   }
 
   @Test
-  void aKineIsTakenOver() throws Exception {
+  void idleKineDatabaseIsImportedOnlyOnce() throws Exception {
     makeTable();
     row(1, "compact_rev_key", true, false, 0, 0);
     row(2, "/a", true, false, 0, 0);
 
     assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isEqualTo(new KineImport.Takeover.Imported());
-    // Another instance came later.
+    // A second instance that starts later finds that the store isn't empty.
     assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isInstanceOfSatisfying(
             KineImport.Takeover.DatabaseFailed.class,
@@ -165,7 +165,7 @@ class KineImportTest {
   }
 
   @Test
-  void aKineThatStillWritesIsNotTakenOver() throws Exception {
+  void importIsRejectedWhileKineIsStillWriting() throws Exception {
     makeTable();
     row(1, "/a", true, false, 0, 0);
     AtomicLong next = new AtomicLong(1);
@@ -188,7 +188,7 @@ class KineImportTest {
   }
 
   @Test
-  void writeAfterAnImportIsNoticed() throws Exception {
+  void kineWriteAfterImportIsDetected() throws Exception {
     makeTable();
     write(1);
     RestoreReport imported = KineImport.read(kine(), target(), Progress.IGNORED);
@@ -208,7 +208,7 @@ class KineImportTest {
   }
 
   @Test
-  void importNamesTheKeysThatExceedTheRequestLimit() throws Exception {
+  void importReportsKeysThatExceedTheRequestLimit() throws Exception {
     makeTable();
     row(1, "/small", true, false, 0, 0);
     row(2, "/large", true, false, 0, 0);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Follow
 class LiveImportTest {
   @Test
-  void downloadFromASilentServerEndsOnceThatIsKnownToHaveFailed(@TempDir Path folder)
+  void stalledDownloadIsAbortedWhenServerIsKnownToHaveFailed(@TempDir Path folder)
       throws Exception {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         LiveEtcd etcd =

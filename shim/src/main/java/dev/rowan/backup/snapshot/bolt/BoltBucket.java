@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/** A bucket that is being written, with keys in unsigned byte order. Not thread safe. */
+/** A bucket that is being written, with keys in unsigned byte order. Not thread-safe. */
 public final class BoltBucket {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -17,14 +17,14 @@ public final class BoltBucket {
     this.leaves = Level.ofLeaves(pages);
   }
 
-  /** Writes an entry. Keys must ascend. */
+  /** Writes an entry. Keys must be written in ascending order. */
   public void put(ByteString key, ByteString value) throws IOException {
     put(key, value, 0);
   }
 
   void put(ByteString key, ByteString value, int flags) throws IOException {
     if (newest != null && ORDER.compare(newest, key) >= 0) {
-      throw new IllegalArgumentException("a key does not follow the one before");
+      throw new IllegalArgumentException("keys are not in ascending order");
     }
     newest = key;
     leaves.add(Element.leaf(key, value, flags));

@@ -15,20 +15,26 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a bbolt file that nobody is writing to. Pages have no checksums. So the reader notices a
- * damaged structure, such as a page behind the end, a page that is used twice, or unsorted keys,
- * but not a changed value. Not thread safe.
+ * Reads a bbolt file that isn't being written. Because pages have no checksums, the reader can't
+ * detect a corrupted value. It does detect structural damage, such as a page beyond the end of the
+ * file, a page that is used twice, or unsorted keys. Not thread-safe.
  */
 public final class BoltReader implements AutoCloseable {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /** If the first meta page is damaged, the second is searched behind a page of these sizes. */
+  /**
+   * The range of page sizes to try when looking for the second meta page, if the first one is
+   * damaged.
+   */
   private static final int PAGE_BYTES_FIRST = 1 << 10;
 
   private static final int PAGE_BYTES_LAST = 1 << 20;
 
-  /** The most pages from a root to a leaf. With two children a branch, no file has more. */
+  /**
+   * The maximum depth of a tree. No valid file exceeds it, because every branch has at least two
+   * children.
+   */
   private static final int DEPTH_MAX = 64;
 
   private static final int BUCKET_BYTES = 2 * Long.BYTES;
@@ -41,7 +47,7 @@ public final class BoltReader implements AutoCloseable {
   /**
    * Receives the entries of a bucket.
    *
-   * @param <E> the exception that it may throw
+   * @param <E> the exception that the visitor may throw
    */
   public interface Visitor<E extends Exception> {
     void entry(ByteString key, ByteString value) throws IOException, E;
@@ -56,7 +62,7 @@ public final class BoltReader implements AutoCloseable {
    * Opens a file, and reads its list of buckets.
    *
    * @param bytes the size of the bbolt file; other data may follow
-   * @throws DamagedException if the file is not one of bbolt, or incomplete, or damaged
+   * @throws DamagedException if the file is not a bbolt file, or is incomplete or damaged
    */
   public static BoltReader open(Path path, long bytes) throws IOException {
     FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
@@ -68,7 +74,7 @@ public final class BoltReader implements AutoCloseable {
     }
   }
 
-  /** Reads an open file, which {@link #close} closes. */
+  /** Creates a reader for a file that is already open. {@link #close} closes that file. */
   public static BoltReader of(FileChannel file, long bytes) throws IOException {
     BoltReader reader = new BoltReader(file, meta(file, bytes));
     reader.readBuckets();
@@ -90,7 +96,7 @@ public final class BoltReader implements AutoCloseable {
     }
     if (newest.pages() * newest.pageBytes() > bytes) {
       throw new DamagedException(
-          "it is cut off: it has "
+          "it is truncated: it has "
               + bytes
               + " bytes, and should have "
               + newest.pages() * newest.pageBytes());
@@ -113,7 +119,7 @@ public final class BoltReader implements AutoCloseable {
         page(meta.root()),
         (page, index) -> {
           if (!page.bucket(index) || page.value(index).size() < BUCKET_BYTES) {
-            throw new DamagedException("it is damaged: its root holds something besides buckets");
+            throw new DamagedException("it is damaged: its root contains something other than buckets");
           }
           buckets.put(page.key(index).toStringUtf8(), page.value(index));
         });
@@ -124,7 +130,8 @@ public final class BoltReader implements AutoCloseable {
   }
 
   /**
-   * Reads a bucket in key order. Call it once a bucket. A missing bucket is empty.
+   * Reads a bucket in key order. May be called only once per bucket. A missing bucket is treated as
+   * empty.
    *
    * @throws DamagedException if the file is damaged
    */
@@ -138,18 +145,19 @@ public final class BoltReader implements AutoCloseable {
         root(bucket, place),
         (page, index) -> {
           if (page.bucket(index)) {
-            throw new DamagedException("it is damaged: bucket " + bucket + " holds another bucket");
+            throw new DamagedException("it is damaged: bucket " + bucket + " contains another bucket");
           }
           visitor.entry(page.key(index), page.value(index));
         });
   }
 
   /**
-   * Finds the last key of a kind in a bucket. Reads backwards from the end, so it takes no time in
-   * a large file if there is one near the end. Call it instead of {@link #forEach}.
+   * Finds the last key in a bucket that matches a predicate. The bucket is read backwards, so this
+   * is fast even in a large file if there is a match near the end. A bucket can be read either with
+   * this method or with {@link #forEach}, but not with both.
    *
-   * @return null if there is none
-   * @throws DamagedException if a page on the way is damaged
+   * @return the key, or null if no key matches
+   * @throws DamagedException if one of the pages that are read is damaged
    */
   public @Nullable ByteString lastKey(String bucket, Predicate<ByteString> kind)
       throws IOException {
@@ -160,7 +168,7 @@ public final class BoltReader implements AutoCloseable {
   private @Nullable ByteString lastKey(Page page, Predicate<ByteString> kind, int depth)
       throws IOException {
     if (depth > DEPTH_MAX) {
-      throw new DamagedException("it is damaged: its pages form a circle");
+      throw new DamagedException("it is damaged: its pages form a cycle");
     }
     for (int i = page.count() - 1; i >= 0; i--) {
       ByteString found = page.leaf() ? page.key(i) : lastKey(page(page.child(i)), kind, depth + 1);
@@ -172,7 +180,8 @@ public final class BoltReader implements AutoCloseable {
   }
 
   /**
-   * Finds a bucket's root page: its number is in the bucket's value, or if that is 0, the page is.
+   * Returns a bucket's root page. The bucket's value contains the page number; if that number is 0,
+   * the page itself is stored inline in the value.
    */
   private Page root(String bucket, ByteString place) throws IOException {
     long root = place.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong();
@@ -182,12 +191,12 @@ public final class BoltReader implements AutoCloseable {
     byte[] whole = place.toByteArray();
     String name = "bucket " + bucket;
     if (whole.length < BUCKET_BYTES + Page.HEADER_BYTES) {
-      throw new DamagedException("it is damaged: " + name + " is cut off");
+      throw new DamagedException("it is damaged: " + name + " is truncated");
     }
     return new Page(whole, BUCKET_BYTES, name);
   }
 
-  /** Receives the elements of leaves. */
+  /** Receives the elements of leaf pages. */
   private interface Leaves<E extends Exception> {
     void element(Page leaf, int index) throws IOException, E;
   }
@@ -208,7 +217,7 @@ public final class BoltReader implements AutoCloseable {
 
     void down(Page page, int depth) throws IOException, E {
       if (depth > DEPTH_MAX) {
-        throw new DamagedException("it is damaged: its pages form a circle");
+        throw new DamagedException("it is damaged: its pages form a cycle");
       }
       for (int i = 0; i < page.count(); i++) {
         if (page.leaf()) {
@@ -225,7 +234,7 @@ public final class BoltReader implements AutoCloseable {
     }
   }
 
-  /** Reads a page with its overflow pages. Each may be read only once. */
+  /** Reads a page together with its overflow pages. Each page may be read only once. */
   private Page page(long number) throws IOException {
     String name = "page " + number;
     checkPages(number, 0, name);
@@ -235,7 +244,7 @@ public final class BoltReader implements AutoCloseable {
     checkPages(number, overflow, name);
     if (Page.number(header) != number) {
       throw new DamagedException(
-          "it is damaged: " + name + " says that it is page " + Page.number(header));
+          "it is damaged: " + name + " identifies itself as page " + Page.number(header));
     }
     int first = (int) number;
     int next = (int) (number + overflow + 1);
@@ -254,17 +263,18 @@ public final class BoltReader implements AutoCloseable {
   }
 
   private void checkPages(long number, long overflow, String name) throws DamagedException {
-    // No bbolt file has more pages than an int can count, which are 8 TB.
+    // Page numbers are assumed to fit into an int, because no bbolt file is larger than the 8 TB
+    // that this allows.
     long last = Math.min(meta.pages(), Integer.MAX_VALUE) - 1;
     if (number < 2 || number > last || overflow > last - number) {
-      throw new DamagedException("it is damaged: " + name + " is behind its end");
+      throw new DamagedException("it is damaged: " + name + " is beyond the end of the file");
     }
   }
 
   private void fill(ByteBuffer bytes, long position, String name) throws IOException {
     while (bytes.hasRemaining()) {
       if (file.read(bytes, position + bytes.position()) < 0) {
-        throw new DamagedException("it is cut off within " + name);
+        throw new DamagedException("it is truncated within " + name);
       }
     }
   }

@@ -9,14 +9,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Writes a bbolt file from sorted input, starting with the leaves. Whatever the file's size, it
- * needs memory for one or two pages of each level only. Not thread safe.
+ * Writes a bbolt file from sorted input, starting with the leaves. Regardless of the file's size,
+ * it keeps only one or two pages per tree level in memory. Not thread-safe.
  *
  * <pre>
- * page 0, 1   where the root is, twice                  written last
- * page 2      the list of free pages: there are none
- * page 3 …    leaves and branches of the buckets, in the order in which they fill
- * last page   the root: a leaf with an entry a bucket
+ * page 0, 1   the two meta pages, which point to the root; written last
+ * page 2      the list of free pages, which is empty
+ * page 3 …    leaves and branches of the buckets, in the order in which they fill up
+ * last page   the root: a leaf with one entry per bucket
  * </pre>
  */
 public final class BoltWriter {
@@ -25,19 +25,22 @@ public final class BoltWriter {
 
   private final PageWriter pages;
 
-  /** Sorted by the bytes of the names, which are ASCII. */
+  /**
+   * The buckets in the byte order of their names. That equals the string order because the names
+   * are ASCII.
+   */
   private final Map<String, BoltBucket> buckets = new TreeMap<>();
 
-  /** Starts a file, and overwrites what is in the channel's. */
+  /** Starts a new bbolt file, overwriting the existing content of the channel. */
   public BoltWriter(FileChannel file) throws IOException {
     this.pages = new PageWriter(file, RESERVED_PAGES);
   }
 
   /**
-   * Returns the bucket with a name, and creates it if it is missing. Several may be written at a
-   * time.
+   * Returns the bucket with the given name, creating it if necessary. Several buckets may be
+   * written at the same time.
    *
-   * @param name in ASCII
+   * @param name the name, which must be ASCII
    */
   public BoltBucket bucket(String name) {
     return buckets.computeIfAbsent(name, made -> new BoltBucket(pages));

@@ -2,7 +2,10 @@ package dev.rowan.backup.snapshot.bolt;
 
 import java.io.IOException;
 
-/** A file is damaged, or has another format. The message says what is wrong, and where. */
+/**
+ * Thrown if a file is damaged or has a different format. The message describes the problem and its
+ * location.
+ */
 public final class DamagedException extends IOException {
   private static final long serialVersionUID = 1;
 

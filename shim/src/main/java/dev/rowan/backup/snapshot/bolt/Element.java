@@ -5,9 +5,9 @@ import com.google.protobuf.ByteString;
 /**
  * An element of a page.
  *
- * @param key unique within its bucket
- * @param value in a leaf; empty in a branch
- * @param child in a branch, the page that begins with the key; 0 in a leaf
+ * @param key the key, which is unique within its bucket
+ * @param value the value in a leaf; empty in a branch
+ * @param child in a branch, the number of the page whose first key is this key; 0 in a leaf
  * @param flags in a leaf, {@link Page#BUCKET} if the value is a bucket
  */
 record Element(ByteString key, ByteString value, long child, int flags) {
@@ -19,7 +19,7 @@ record Element(ByteString key, ByteString value, long child, int flags) {
     return new Element(key, ByteString.EMPTY, child, 0);
   }
 
-  /** The size of the element in a page. */
+  /** Returns the number of bytes that the element occupies in a page. */
   long bytes() {
     return (long) Page.ELEMENT_BYTES + key.size() + value.size();
   }

@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One level of a bucket's tree, which is written from left to right. It holds the elements that
+ * One level of a bucket's tree, which is written from left to right. It buffers the elements that
  * don't fill a page yet, and reports each written page to the level above.
  *
- * <p>No branch may have a single child: bbolt merges small pages with a sibling, and expects that
- * there is one. So a branch is written only when two more elements are waiting, and the last two
- * branches of a level share the remaining elements.
+ * <p>No branch may have a single child, because bbolt merges small pages with a sibling and expects
+ * that sibling to exist. A branch is therefore written only when two more elements are pending, and
+ * the last two branches of a level share the remaining elements.
  */
 final class Level {
   private final PageWriter pages;
@@ -20,7 +20,7 @@ final class Level {
   private final int elementsMin;
   private final List<Element> pending = new ArrayList<>();
 
-  /** Number of the first elements of {@link #pending} that fit into one page. */
+  /** The number of leading elements of {@link #pending} that fit into one page. */
   private int fitting;
 
   private long fittingBytes = Page.HEADER_BYTES;
@@ -38,7 +38,7 @@ final class Level {
     return new Level(pages, Page.LEAF, 1);
   }
 
-  /** Adds an element. Keys must ascend. */
+  /** Adds an element. Keys must be added in ascending order. */
   void add(Element element) throws IOException {
     pending.add(element);
     if (fitting == pending.size() - 1) {
@@ -49,7 +49,10 @@ final class Level {
     }
   }
 
-  /** An element that is too large for one page takes several, with as few others as possible. */
+  /**
+   * Assigns an element to the current page if it fits. An element that is too large for one page
+   * spans several pages, which it shares with as few other elements as possible.
+   */
   private void fit(Element element) {
     if (fittingBytes + element.bytes() <= Page.BYTES || fitting < elementsMin) {
       fitting++;

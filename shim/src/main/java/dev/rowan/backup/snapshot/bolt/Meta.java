@@ -5,23 +5,23 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a meta page, which points to the file's root. A file has two meta pages. The valid
- * one with the higher transaction number counts.
+ * The content of a meta page, which points to the file's root. A file has two meta pages, of which
+ * the valid one with the higher transaction number is used.
  *
- * @param pageBytes size of a page
+ * @param pageBytes the size of a page
  * @param root the root page of the tree of buckets
- * @param freelist the page that lists free pages; all bits are set if there is none
- * @param pages number of pages in the file
- * @param transaction number of the transaction that wrote the page
+ * @param freelist the page that lists the free pages; all bits are set if there is no such page
+ * @param pages the number of pages in the file
+ * @param transaction the number of the transaction that wrote the page
  */
 record Meta(int pageBytes, long root, long freelist, long pages, long transaction) {
-  /** Size of the page's header and the fields. The rest of a meta page is unused. */
+  /** The size of the page header plus the fields. The rest of a meta page is unused. */
   static final int BYTES = Page.HEADER_BYTES + 64;
 
   private static final int MAGIC = 0xED0CDAED;
   private static final int VERSION = 2;
 
-  /** The checksum covers the fields before it. */
+  /** The number of bytes that the checksum covers, which are all the fields that precede it. */
   private static final int CHECKED_BYTES = 56;
 
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -35,7 +35,8 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
     ByteBuffer bytes =
         ByteBuffer.allocate(BYTES - Page.HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     bytes.putInt(MAGIC).putInt(VERSION).putInt(pageBytes).putInt(0);
-    // The root is encoded as a bucket: its page, and a sequence that etcd doesn't use.
+    // The root is encoded like a bucket: its page number, followed by a sequence number that etcd
+    // doesn't use.
     bytes.putLong(root).putLong(0);
     bytes.putLong(freelist).putLong(pages).putLong(transaction);
     return bytes.putLong(checksum(bytes)).flip();
@@ -44,8 +45,8 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
   /**
    * Decodes a meta page.
    *
-   * @param bytes at least the first {@link #BYTES} of the page, little endian
-   * @return null if it isn't a meta page, or its checksum is wrong
+   * @param bytes at least the first {@link #BYTES} bytes of the page, in little-endian order
+   * @return the decoded page, or null if it isn't a meta page or its checksum is wrong
    */
   static @Nullable Meta decode(ByteBuffer bytes) {
     ByteBuffer fields =
@@ -64,7 +65,7 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
     return meta.plausible() ? meta : null;
   }
 
-  /** Whether this meta page is newer than the other, or the only one. */
+  /** Returns whether this meta page is newer than the other one, or the other one is null. */
   boolean follows(@Nullable Meta other) {
     return other == null || transaction > other.transaction;
   }
@@ -77,7 +78,7 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
         && pages <= Long.MAX_VALUE / pageBytes;
   }
 
-  /** FNV-1a of 64 bits. */
+  /** Computes the 64-bit FNV-1a hash of the fields. */
   private static long checksum(ByteBuffer fields) {
     long hash = FNV_OFFSET;
     for (int i = 0; i < CHECKED_BYTES; i++) {

@@ -6,28 +6,31 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * A leaf or branch from a file. Since the page may be damaged, every bound in it is checked before
- * use. Immutable.
+ * A leaf or branch page that was read from a file. Since the page may be damaged, every offset and
+ * length in it is checked before use. Immutable.
  *
- * <p>A page consists of a header, the elements, and their keys and values. The header holds the
- * page's number, its flags, the number of elements, and the number of overflow pages. An element
- * holds the distance from its own start to its key. The value follows the key.
+ * <p>A page consists of a header, the elements, and their keys and values. The header contains the
+ * page's number, its flags, the number of elements, and the number of overflow pages. Each element
+ * contains the offset of its key, relative to the start of the element. The value follows the key.
  */
 final class Page {
-  /** The size of written pages. That of pages to read is in their file's meta page. */
+  /**
+   * The page size of files that Rowan writes. When a file is read, its meta page specifies the page
+   * size.
+   */
   static final int BYTES = 4096;
 
   static final int HEADER_BYTES = 16;
   static final int ELEMENT_BYTES = 16;
 
-  /** Flag of a page with references to other pages. */
+  /** The flag of a page that contains references to other pages. */
   static final int BRANCH = 1;
 
   static final int LEAF = 2;
   static final int META = 4;
   static final int FREELIST = 16;
 
-  /** Flag of a leaf's element: its value is a bucket. */
+  /** The flag of a leaf element whose value is a bucket. */
   static final int BUCKET = 1;
 
   private final byte[] array;
@@ -36,9 +39,9 @@ final class Page {
   private final String name;
 
   /**
-   * Checks a page's header.
+   * Wraps a page and checks its header.
    *
-   * @param name the page's, for messages
+   * @param name the name of the page, for use in messages
    */
   Page(byte[] array, int start, String name) throws DamagedException {
     this.array = array;
@@ -47,10 +50,10 @@ final class Page {
     this.name = name;
     long end = HEADER_BYTES + (long) ELEMENT_BYTES * count();
     if (flags() != LEAF && flags() != BRANCH) {
-      throw damaged("is neither leaf nor branch");
+      throw damaged("is neither a leaf nor a branch");
     }
     if (start + end > array.length) {
-      throw damaged("has elements behind its end");
+      throw damaged("has elements that extend beyond its end");
     }
   }
 
@@ -99,13 +102,14 @@ final class Page {
   }
 
   /**
-   * Reads a part of the page. The numbers are unsigned, and may have any value if it is damaged.
+   * Returns a slice of the page. The arguments are unsigned, and may have any value if the page is
+   * damaged.
    */
   private ByteString slice(int at, int offset, int skipped, int length) throws DamagedException {
     long from = at + Integer.toUnsignedLong(offset) + Integer.toUnsignedLong(skipped);
     long size = Integer.toUnsignedLong(length);
     if (from + size > array.length) {
-      throw damaged("has an entry behind its end");
+      throw damaged("has an entry that extends beyond its end");
     }
     return UnsafeByteOperations.unsafeWrap(array, (int) from, (int) size);
   }

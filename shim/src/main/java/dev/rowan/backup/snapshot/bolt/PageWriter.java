@@ -6,7 +6,10 @@ import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.util.List;
 
-/** Appends pages to a file, in few large writes. Not thread safe. */
+/**
+ * Appends pages to a file, buffering them so that it makes only a few large writes. Not
+ * thread-safe.
+ */
 final class PageWriter {
   private static final int BUFFER_BYTES = 1 << 20;
 
@@ -15,19 +18,25 @@ final class PageWriter {
       ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
   private long next;
 
-  /** Starts behind some reserved pages, which {@link #writeReserved} writes in the end. */
+  /**
+   * Creates a writer that starts after the reserved pages, which are written last with {@link
+   * #writeReserved}.
+   */
   PageWriter(FileChannel file, int reserved) throws IOException {
     this.file = file;
     this.next = reserved;
     file.position((long) reserved * Page.BYTES);
   }
 
-  /** Number of pages so far. */
+  /** Returns the number of pages in the file so far. */
   long pages() {
     return next;
   }
 
-  /** Appends a leaf or branch, in as many pages as it needs. Returns the first page's number. */
+  /**
+   * Appends a leaf or branch, using as many pages as it needs. Returns the number of the first
+   * page.
+   */
   long append(int flags, List<Element> elements) throws IOException {
     long bytes = Page.HEADER_BYTES;
     for (Element element : elements) {
@@ -63,7 +72,7 @@ final class PageWriter {
       } else {
         target.putInt(data).putInt(keyBytes).putLong(element.child());
       }
-      // The distance counts from the element's own start.
+      // Each offset is relative to the start of its own element.
       data += keyBytes + valueBytes - Page.ELEMENT_BYTES;
     }
     for (Element element : elements) {

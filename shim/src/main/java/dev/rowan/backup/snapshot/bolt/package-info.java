@@ -1,6 +1,6 @@
 /**
- * Files in the format of bbolt, etcd's storage engine. The writer takes sorted input in one pass;
- * the reader checks every bound.
+ * Reads and writes files in the format of bbolt, etcd's storage engine. The writer consumes sorted
+ * input in a single pass, and the reader checks all bounds.
  */
 @NullMarked
 package dev.rowan.backup.snapshot.bolt;

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The reader reads what the writer wrote. Integration tests show that bbolt reads it too. */
+/**
+ * Tests that the reader can read the writer's output. Integration tests verify that bbolt itself
+ * can read it too.
+ */
 @Suite.Seeds
 class BoltTest {
   @TempDir Path folder;
@@ -71,10 +74,13 @@ class BoltTest {
     }
   }
 
-  /** A leaf holds 127 of these entries, a branch 170. The numbers lead to one to three levels. */
+  /**
+   * A leaf has room for 127 of these entries, and a branch for 170. The counts below produce trees
+   * with one to three levels.
+   */
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 127, 128, 254, 255, 21_590, 21_591, 21_716, 21_717, 21_718, 50_000})
-  void whatIsWrittenIsRead(int count) throws IOException {
+  void writtenEntriesAreReadBackUnchanged(int count) throws IOException {
     Map<ByteString, ByteString> entries = numbers(count, 0);
 
     write(Map.of("key", entries));
@@ -87,7 +93,7 @@ class BoltTest {
     assertBranchesAreNotSingle();
   }
 
-  /** All numbers of leaves around the capacity of one branch. */
+  /** Tries every number of leaves in a range around the capacity of one branch. */
   @Test
   void noBranchHasASingleChild() throws IOException {
     for (int leaves = 160; leaves < 360; leaves++) {
@@ -115,7 +121,7 @@ class BoltTest {
   }
 
   @Test
-  void largeValuesContinueOverSeveralPages() throws IOException {
+  void valuesSpanningSeveralPagesAreReadBack() throws IOException {
     Map<ByteString, ByteString> entries = new LinkedHashMap<>();
     byte[] sizes = {1, 0, 2, 3, 0, 1, 1, 3};
     for (int i = 0; i < 100; i++) {
@@ -130,7 +136,7 @@ class BoltTest {
   }
 
   @Test
-  void keysMayBeLongerThanAPage() throws IOException {
+  void keysLongerThanAPageAreReadBack() throws IOException {
     Map<ByteString, ByteString> entries = new LinkedHashMap<>();
     for (int i = 0; i < 50; i++) {
       entries.put(number(i).concat(ByteString.copyFrom(new byte[30_000])), number(i));
@@ -143,7 +149,7 @@ class BoltTest {
   }
 
   @Test
-  void bucketsAreKeptApart() throws IOException {
+  void eachBucketContainsOnlyItsOwnEntries() throws IOException {
     write(Map.of("a", numbers(1000, 10), "b", Map.of(), "c", numbers(3, 0)));
 
     assertThat(read("a")).hasSize(1000);
@@ -153,7 +159,7 @@ class BoltTest {
   }
 
   @Test
-  void keysThatDoNotAscendAreNotWritten() {
+  void writingKeysOutOfOrderIsRejected() {
     Map<ByteString, ByteString> entries = new LinkedHashMap<>();
     entries.put(number(-1), ByteString.EMPTY);
     entries.put(number(1), ByteString.EMPTY);
@@ -163,7 +169,7 @@ class BoltTest {
   }
 
   @Test
-  void cutOffFilesAreRejected() throws IOException {
+  void truncatedFilesAreRejected() throws IOException {
     write(Map.of("key", numbers(1000, 100)));
     byte[] whole = Files.readAllBytes(file());
 
@@ -174,7 +180,7 @@ class BoltTest {
   }
 
   @Test
-  void oneDamagedMetaPageIsNoHarm() throws IOException {
+  void fileIsReadableUnlessBothMetaPagesAreDamaged() throws IOException {
     write(Map.of("key", numbers(1000, 100)));
     byte[] whole = Files.readAllBytes(file());
     for (int damaged = 0; damaged < 2; damaged++) {
@@ -192,10 +198,13 @@ class BoltTest {
         .hasMessageContaining("meta pages");
   }
 
-  /** Whichever byte is wrong, the reader returns entries or throws this one exception. */
+  /**
+   * No matter which byte is corrupted, the reader must either return entries or throw
+   * DamagedException.
+   */
   @Test
   @Suite.Ci
-  void damageIsRejectedOrHarmlessNeverAFailure() throws IOException {
+  void randomBitFlipsNeverCauseUnexpectedExceptions() throws IOException {
     write(Map.of("key", numbers(3000, 10), "lease", numbers(3, 5000)));
     byte[] whole = Files.readAllBytes(file());
     long seed = Seed.get();
