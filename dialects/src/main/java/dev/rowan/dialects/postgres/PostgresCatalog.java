@@ -14,7 +14,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Rowan's tables in PostgreSQL, and what one schema has by their names. */
+/**
+ * Describes Rowan's tables in PostgreSQL, and looks up the objects that exist under those names in
+ * a schema.
+ */
 final class PostgresCatalog implements Catalog {
   private static final List<Table> TABLES =
       List.of(
@@ -51,8 +54,9 @@ final class PostgresCatalog implements Catalog {
           Table.of(HISTORY, "moment", "revision int8, time_ms int8", "moment_time"));
 
   /**
-   * Selects name, kind, columns and indexes. Tables share their names with views, sequences and
-   * indexes, and each table is also a type.
+   * Selects the name, kind, columns and indexes of each object. Other kinds of object are included
+   * because tables share a namespace with views, sequences and indexes, and because each table also
+   * defines a type.
    */
   private static final String OBJECTS =
       """

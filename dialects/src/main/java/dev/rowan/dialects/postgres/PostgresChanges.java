@@ -19,16 +19,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what followed a known head with one statement. An instance that was overtaken has to read
- * it before it can retry. One statement is one snapshot and one round trip, and also returns the
- * head and the meta rows.
+ * Reads the changes after a known head in a single statement. An instance whose append lost the
+ * race to another instance must read these changes before it can retry. A single statement sees one
+ * snapshot and needs one round trip; it also returns the head and the meta rows.
  */
 final class PostgresChanges {
   private static final int PART_HEAD = 0;
   private static final int PART_ROW = 1;
   private static final int PART_META = 2;
 
-  /** Each part has its own columns from the second on. */
+  /**
+   * The first column identifies the part of the union. The meaning of the other columns depends on
+   * the part.
+   */
   private static final String FOLLOWING =
       """
       WITH since AS (%s), empty AS (SELECT NULL::bytea AS bytes, NULL::text AS text)
@@ -61,12 +64,14 @@ final class PostgresChanges {
 
   private PostgresChanges() {}
 
-  /** Leaves room to complete the last revision of a page. */
+  /**
+   * Returns the statement's row limit, which leaves room to complete the last revision of a page.
+   */
   private static long limit(int rowsMax) {
     return (long) rowsMax + Rendered.VALUE_ROWS;
   }
 
-  /** What the statement found. */
+  /** The result of the statement. */
   record Found(
       Snapshot snapshot,
       boolean synchronous,
@@ -74,8 +79,8 @@ final class PostgresChanges {
       List<MetaRow> meta,
       List<Head> heads) {
     /**
-     * Returns the whole revisions among the rows; null if the first one is too large for the
-     * statement.
+     * Returns the complete revisions among the rows, or null if the first revision exceeds the
+     * statement's limits.
      */
     @Nullable Changes page(Head known, int rowsMax) throws LogException {
       ChangesPage page = snapshot.pageAfter(known, rowsMax);
@@ -83,7 +88,7 @@ final class PostgresChanges {
       boolean limited = rows.size() == limit(rowsMax) || bytes >= ChangesPage.BYTES_MAX;
       for (LogRow row : rows) {
         if (limited && row.revision() == rows.getLast().revision()) {
-          // The statement may have cut this revision.
+          // The statement's limits may have truncated this revision.
           return row.revision() == rows.getFirst().revision() ? null : page.endEarly();
         }
         if (!page.add(row)) {
@@ -94,14 +99,14 @@ final class PostgresChanges {
     }
   }
 
-  /** The statement, and others that go to the server in the same round trip. */
+  /**
+   * The query for changes, together with any other statements that are sent in the same round trip.
+   */
   static final class Search {
     private final String sql;
     private final int resultsBefore;
 
-    /**
-     * @param before statements without parameters that run before it
-     */
+    /** @param before statements without parameters to run before the query */
     Search(String... before) {
       sql = String.join("; ", before) + (before.length > 0 ? "; " : "") + FOLLOWING;
       resultsBefore = before.length;

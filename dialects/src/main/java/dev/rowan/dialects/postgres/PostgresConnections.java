@@ -6,10 +6,11 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.Set;
 
-/** Connections to PostgreSQL. Any thread. */
+/** The connections to a PostgreSQL server. Thread-safe. */
 final class PostgresConnections extends ServerConnections {
   /**
-   * How long a stop cancels statements on the server. The last cancellation may take as long again.
+   * The maximum time that shutdown spends cancelling statements on the server. The last
+   * cancellation may run over by the same amount.
    */
   private static final Duration CANCELLING_MAX = Duration.ofSeconds(1);
 

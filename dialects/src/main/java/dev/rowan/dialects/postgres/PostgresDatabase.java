@@ -35,56 +35,67 @@ import org.slf4j.LoggerFactory;
 public final class PostgresDatabase extends ServerDatabase {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresDatabase.class);
 
-  /** The tables need storage parameters that came with PostgreSQL 13. */
+  /** Rowan's tables use storage parameters that were introduced in PostgreSQL 13. */
   private static final int SERVER_VERSION_MIN = 13;
 
-  /** The endpoint's option that says whether there is a pooler: true or false. */
+  /** The endpoint option (true or false) that states whether connections go through a pooler. */
   static final String POOLER = "pooler";
 
-  /** With a lower limit of connections, requests need them all, and the instance polls. */
+  /**
+   * The minimum connection limit for using LISTEN. Below it, all connections are needed for
+   * requests, so the instance polls instead.
+   */
   private static final int CONNECTIONS_TO_LISTEN = 4;
 
-  /** Exists on every server. Rowan connects to it to create its own database. */
+  /** A database that exists on every server. Rowan connects to it to create its own database. */
   private static final String MAINTENANCE_DATABASE = "postgres";
 
-  /** Defaults of options that the endpoint doesn't set. */
+  /** Default values for the options that the endpoint doesn't set. */
   private static final Map<PGProperty, String> DEFAULTS =
       Map.of(
           PGProperty.APPLICATION_NAME, "rowan",
           PGProperty.TCP_KEEP_ALIVE, "true",
-          // For each address of each host. A lost packet is sent again after a second.
+          // This timeout applies to each address of each host. A lost packet is retransmitted after
+          // one second.
           PGProperty.CONNECT_TIMEOUT, "2",
-          // How long a stopping Rowan tries to cancel a statement.
+          // This limits how long Rowan tries to cancel a statement during shutdown.
           PGProperty.CANCEL_SIGNAL_TIMEOUT, "1",
-          // The detail of an error can hold keys and values.
+          // An error's detail field can contain keys and values.
           PGProperty.LOG_SERVER_ERROR_DETAIL, "false");
 
-  /** Seconds that a login may take after a host accepted the connection. */
+  /** The time limit in seconds for logging in once a host has accepted the connection. */
   private static final int LOGIN_SECONDS = 5;
 
   /**
-   * Makes the server notice within seconds that Rowan closed a connection. Otherwise a statement
-   * that waits for a lock keeps its session, and such sessions pile up. PostgreSQL 13 lacks it.
+   * Makes the server notice within seconds that Rowan has closed a connection. Otherwise a
+   * statement that is waiting for a lock keeps its session open, and such sessions pile up.
+   * PostgreSQL 13 doesn't have this setting.
    */
   private static final String NOTICE_LOSS =
       "SELECT set_config(name, '5s', false) FROM pg_settings"
           + " WHERE name = 'client_connection_check_interval' AND setting = '0'";
 
   /**
-   * Removes an operator's limits, which are meant for short statements. 17 has the second, 14 the
-   * third.
+   * Disables any timeouts that the operator has configured, since they are meant for short
+   * statements. The second setting requires PostgreSQL 17, and the third requires PostgreSQL 14.
    */
   private static final String NO_LIMITS =
       "SELECT set_config(name, '0', %s) FROM pg_settings"
           + " WHERE name IN ('statement_timeout', 'transaction_timeout', 'idle_session_timeout')";
 
-  /** For a VACUUM, which can't be in a transaction, and for listening. */
+  /**
+   * Disables the timeouts for the whole session. Used for VACUUM, which can't run inside a
+   * transaction, and for LISTEN.
+   */
   private static final String NO_LIMITS_IN_SESSION = NO_LIMITS.formatted("false");
 
-  /** Also works behind a pooler. */
+  /** Disables the timeouts for the current transaction only, which also works behind a pooler. */
   static final String NO_LIMITS_IN_TRANSACTION = NO_LIMITS.formatted("true");
 
-  /** The roles that were granted SELECT on a table, other than its owner and this one. */
+  /**
+   * Selects the roles that have been granted SELECT on a table, other than its owner and the
+   * current user.
+   */
   private static final String READERS =
       """
       SELECT string_agg(CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END, ', ')
@@ -100,10 +111,13 @@ public final class PostgresDatabase extends ServerDatabase {
   private static final Use LONG_WORK =
       new Use(false, SLOW_ANSWER_MAX, List.of(NOTICE_LOSS, NO_LIMITS_IN_SESSION));
 
-  /** kine's table is only read, so a standby will do. */
+  /** Rowan only reads kine's table, so a standby is acceptable. */
   private static final Use KINE = new Use(true, SLOW_ANSWER_MAX, List.of(NOTICE_LOSS));
 
-  /** A search path with a single schema, which Rowan creates if it is missing. */
+  /**
+   * Matches a search path that consists of a single schema. Rowan creates that schema if it is
+   * missing.
+   */
   private static final Pattern SCHEMA = Pattern.compile("[A-Za-z_][A-Za-z0-9_]*");
 
   private final PostgresHosts servers;
@@ -112,18 +126,19 @@ public final class PostgresDatabase extends ServerDatabase {
   private final Map<String, String> properties;
   private @Nullable PostgresSchema schema;
 
-  /** Whether there is a pooler. True until it is known. */
+  /** Whether connections go through a pooler. Assumed to be true until detection has run. */
   private boolean pooled = true;
 
   /**
-   * @param hosts as in {@code h1:5432,h2}
-   * @param properties by pgjdbc's names, including user and password
+   * @param hosts a comma-separated list such as {@code h1:5432,h2}
+   * @param properties the connection properties, including user and password, under the names that
+   *     pgjdbc uses
    */
   public PostgresDatabase(String hosts, String database, Map<String, String> properties) {
     super(
         "postgres://" + hosts + "/" + database,
         new PostgresErrors(),
-        "the right CREATE on the schema",
+        "the CREATE privilege on the schema",
         properties);
     List<String> ordered = Arrays.asList(hosts.split(",", -1));
     if (Boolean.parseBoolean(properties.get(PGProperty.LOAD_BALANCE_HOSTS.getName()))) {
@@ -144,15 +159,18 @@ public final class PostgresDatabase extends ServerDatabase {
       LOG.atInfo()
           .addKeyValue("database", name())
           .log(
-              "connected through a pooler: Rowan prepares no statements and polls for changes. If"
-                  + " there is no pooler, add pooler=false to the endpoint");
+              "connected through a pooler, so Rowan does not use prepared statements and "
+                  + "polls for changes. If there is no pooler, add pooler=false to the endpoint");
     }
     PostgresListener listener = new PostgresListener(source(), schema().channel(), !listens());
     return new PostgresLog(
         this, new PostgresConnections(this, pool, listener::connectAgain), listener);
   }
 
-  /** New tables inherit the schema's default privileges, which may expose every value. */
+  /**
+   * Warns if other roles can read the log table. New tables inherit the schema's default
+   * privileges, which may expose every stored value.
+   */
   private void warnOfReaders(DataSource pool) {
     try (Connection connection = pool.getConnection();
         PreparedStatement select = connection.prepareStatement(READERS)) {
@@ -163,11 +181,12 @@ public final class PostgresDatabase extends ServerDatabase {
           LOG.atWarn()
               .addKeyValue("roles", roles)
               .log(
-                  "other roles may read all values in Rowan's tables; revoke that unless it is intended");
+                  "other roles can read all values in Rowan's tables; revoke their access"
+                      + " unless this is intended");
         }
       }
     } catch (SQLException e) {
-      LOG.debug("the privileges of the tables cannot be read", e);
+      LOG.debug("cannot read the privileges on the tables", e);
     }
   }
 
@@ -198,12 +217,15 @@ public final class PostgresDatabase extends ServerDatabase {
   @Override
   protected void prepareLongWork(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      // A pooler would pass a setting to other clients. The query still tests the connection.
+      // A pooler would leak a session setting to other clients, so behind one the query only tests
+      // the connection.
       PostgresSource.set(statement, pooled ? "SELECT 1" : NO_LIMITS_IN_SESSION);
     }
   }
 
-  /** The schema that holds the tables, once they are found. */
+  /**
+   * Returns the schema that contains the tables. Available only after the tables have been located.
+   */
   PostgresSchema schema() {
     return Objects.requireNonNull(schema, "opened");
   }
@@ -232,13 +254,13 @@ public final class PostgresDatabase extends ServerDatabase {
         throw new LogException.Unavailable(
             "the database "
                 + name()
-                + " does not exist, and the user has no right to create it. Create it, or give"
-                + " the user the right CREATEDB",
+                + " does not exist, and the user is not permitted to create it. Create it, "
+                    + "or grant the user the CREATEDB privilege",
             e);
       }
       switch (PostgresErrors.state(e)) {
         case PostgresErrors.DATABASE_EXISTS, PostgresErrors.ROW_EXISTS -> {
-          // Another instance was faster.
+          // Another instance created the database first.
         }
         default -> throw e;
       }
@@ -259,15 +281,15 @@ public final class PostgresDatabase extends ServerDatabase {
   static void checkVersion(int version, String where) throws LogException.Unavailable {
     if (version < SERVER_VERSION_MIN) {
       throw new LogException.Unavailable(
-          where + " is PostgreSQL " + version + "; " + SERVER_VERSION_MIN + " or newer is needed",
+          where + " is PostgreSQL " + version + "; " + SERVER_VERSION_MIN + " or newer is required",
           new SQLException("server version " + version));
     }
   }
 
   /**
-   * Recognises a pooler by the id of the server's process. A pooler doesn't know which of its
-   * connections a client will get, so it makes up an id. Some proxies do so too without pooling,
-   * which the endpoint can say.
+   * Detects a pooler by comparing the backend process ID reported at login with the actual one. A
+   * pooler doesn't know which of its connections a client will get, so it reports a made-up ID.
+   * Some proxies do the same without pooling, so an endpoint option can override the detection.
    */
   private void detectPooler(Connection connection) throws SQLException {
     String known = properties.get(POOLER);
@@ -282,7 +304,7 @@ public final class PostgresDatabase extends ServerDatabase {
     }
   }
 
-  /** Warns of settings with which a server may lose acknowledged writes. */
+  /** Warns about settings that allow the server to lose acknowledged writes. */
   private static void warnOfLoss(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result =
@@ -293,17 +315,19 @@ public final class PostgresDatabase extends ServerDatabase {
         LOG.atWarn()
             .addKeyValue("variable", result.getString(1))
             .addKeyValue("value", result.getString(2))
-            .log("the server acknowledges writes that it may lose when it crashes; set it to on");
+            .log("the server may lose acknowledged writes if it crashes; set this variable to "
+                + "on");
       }
     }
   }
 
-  /** {@inheritDoc} From here on the connection may wait for a locked table. */
+  /** {@inheritDoc} From this point on, the connection may block on a locked table. */
   @Override
   protected void findTables(Connection connection) throws SQLException {
     detectPooler(connection);
     if (!pooled) {
-      // The connection was opened before that was known, and so without settings.
+      // This connection was opened before pooler detection, so the session settings have not been
+      // applied to it.
       try (Statement statement = connection.createStatement()) {
         PostgresSource.set(statement, NOTICE_LOSS);
       }
@@ -321,22 +345,26 @@ public final class PostgresDatabase extends ServerDatabase {
         : new PostgresSchema(named);
   }
 
-  /** Whether the endpoint alone decides the schema, whoever the user is. */
+  /** Returns whether the endpoint alone determines the schema, regardless of the user. */
   private boolean namesSchema() {
     String options = properties.getOrDefault(PGProperty.OPTIONS.getName(), "");
     String path = searchPath();
     String named =
         path == null ? options.replaceFirst("(?is).*search[_-]path=(\\S+).*|.*", "$1") : path;
-    // The server skips a schema of several if the user lacks the right to use it.
+    // If the path lists several schemas, the server skips those that the user has no privilege to
+    // use.
     return !named.isEmpty() && !named.contains("$user") && !named.contains(",");
   }
 
-  /** The endpoint's search path; null if it has none. */
+  /** Returns the endpoint's search path, or null if it doesn't set one. */
   private @Nullable String searchPath() {
     return properties.get(PGProperty.CURRENT_SCHEMA.getName());
   }
 
-  /** The endpoint's schema if it names a single one, in lower case, as the server reads it. */
+  /**
+   * Returns the endpoint's schema, folded to lower case as the server does, or null unless the
+   * endpoint names exactly one.
+   */
   private @Nullable String namedSchema() {
     String named = searchPath();
     return named != null && SCHEMA.matcher(named).matches() ? named.toLowerCase(Locale.ROOT) : null;
@@ -349,7 +377,7 @@ public final class PostgresDatabase extends ServerDatabase {
 
   @Override
   protected String placeOfItsOwn() {
-    return "a database or a schema (currentSchema=rowan) of its own";
+    return "its own database or schema (currentSchema=rowan)";
   }
 
   @Override
@@ -395,29 +423,31 @@ public final class PostgresDatabase extends ServerDatabase {
     DEFAULTS.forEach((property, value) -> all.put(property.getName(), value));
     all.put(PGProperty.SOCKET_TIMEOUT.getName(), Long.toString(use.silenceMax().toSeconds()));
     if (pooled) {
-      // A statement is prepared for one transaction only, unless the endpoint has another value.
+      // Behind a pooler, a prepared statement must not outlive its transaction. The endpoint can
+      // override this setting.
       all.put(PGProperty.PREPARE_THRESHOLD.getName(), "0");
     }
     all.putAll(properties);
     all.remove(POOLER);
     all.remove(CONNECTIONS_MAX);
-    // A pooler rejects a search path at the login. Statements name the schema instead.
+    // A pooler rejects a search path at login, so statements use schema-qualified names instead.
     all.remove(PGProperty.CURRENT_SCHEMA.getName());
     all.putIfAbsent(PGProperty.LOGIN_TIMEOUT.getName(), loginSeconds(all));
     return all;
   }
 
-  /** At least the endpoint's own connect_timeout. */
+  /** Returns the login timeout, which is never shorter than the endpoint's connect_timeout. */
   private static String loginSeconds(Map<String, String> all) {
     String connect = all.getOrDefault(PGProperty.CONNECT_TIMEOUT.getName(), "0");
     return Integer.toString(Math.max(LOGIN_SECONDS, Integer.parseInt(connect)));
   }
 
   /**
-   * Closes a connection, whatever it is used for at the moment. Any thread.
+   * Closes a connection even if it is in use. May be called from any thread.
    *
-   * @param cancel whether to cancel the statement on the server, which takes a second at most.
-   *     Otherwise a server that computes notices the loss when it answers
+   * @param cancel whether to cancel the running statement on the server, which takes at most one
+   *     second. Without cancellation, a busy server notices the closed connection only when it
+   *     sends the result
    */
   static void cut(Connection connection, boolean cancel) {
     try {
@@ -425,12 +455,12 @@ public final class PostgresDatabase extends ServerDatabase {
         connection.unwrap(PGConnection.class).cancelQuery();
       }
     } catch (SQLException e) {
-      LOG.debug("the server was not told to end a statement", e);
+      LOG.debug("could not cancel a statement on the server", e);
     }
     try {
       connection.abort(Runnable::run);
     } catch (SQLException e) {
-      LOG.debug("cutting a connection failed", e);
+      LOG.debug("could not abort a connection", e);
     }
   }
 }

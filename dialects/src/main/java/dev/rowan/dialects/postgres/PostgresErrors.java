@@ -12,7 +12,7 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
-/** PostgreSQL's error codes. */
+/** Interprets PostgreSQL's error codes. */
 final class PostgresErrors implements ServerErrors {
   private static final String DATABASE_MISSING = "3D000";
   static final String DATABASE_EXISTS = "42P04";
@@ -21,7 +21,7 @@ final class PostgresErrors implements ServerErrors {
   private static final String TABLE_MISSING = "42P01";
   private static final String NOT_PERMITTED = "42501";
 
-  /** The server's pg_hba.conf rejects this user, for this database at least. */
+  /** The server's pg_hba.conf rejects this user, at least for this database. */
   private static final String NOT_ADMITTED = "28000";
 
   private static final String DISK_FULL = "53100";
@@ -31,8 +31,9 @@ final class PostgresErrors implements ServerErrors {
   private static final String IDLE_IN_TRANSACTION = "25P03";
 
   /**
-   * Severities that end a session. A pooler answers FATAL, with a code of its own, when it loses
-   * the server or stops waiting for it. PostgreSQL answers PANIC when it can't flush a commit.
+   * The severities that terminate a session. A pooler reports FATAL, with its own error code, when
+   * it loses its server connection or times out waiting for the server. PostgreSQL reports PANIC
+   * when it can't flush a commit.
    */
   private static final Set<String> ENDS_THE_SESSION = Set.of("FATAL", "PANIC");
 
@@ -47,10 +48,11 @@ final class PostgresErrors implements ServerErrors {
       case READ_ONLY ->
           new LogException.Unavailable(
               doing
-                  + ": the server takes no writes; it is a standby, or the database or the user has"
-                  + " default_transaction_read_only set",
+                  + ": the server does not accept writes; it is a standby, or "
+                      + "default_transaction_read_only is set for the database or the user",
               e);
-      // A table or column is missing, a row exists already, a page or an index is damaged.
+      // These codes mean that a table or column is missing, a row already exists, or a page or
+      // index is corrupt.
       case TABLE_MISSING, "42703", ROW_EXISTS, "XX001", "XX002" ->
           metInUpsert(e)
               ? new LogException.Unavailable(message, e)
@@ -62,9 +64,9 @@ final class PostgresErrors implements ServerErrors {
   /**
    * {@inheritDoc}
    *
-   * <p>An ERROR of the server itself means that the server rolled the statement back. In all other
-   * cases the commit may have happened: the connection is lost, the server stops, or a proxy
-   * answers for a server that it lost.
+   * <p>An ERROR from the server itself means that the statement was rolled back. In all other cases
+   * the commit may have succeeded: the connection was lost, the server is shutting down, or a proxy
+   * responded on behalf of a server that it can't reach any more.
    */
   @Override
   public LogException translateAppend(SQLException e, String doing) {
@@ -77,14 +79,15 @@ final class PostgresErrors implements ServerErrors {
   }
 
   /**
-   * Whether the server can't hold a value: class 22, or class 54 of a table. Class 54 without a
-   * table is a limit of the whole server, for example a server that needs a vacuum first.
+   * Returns whether the server can't store a value, which it reports with error class 22, or with
+   * class 54 and a table name. Class 54 without a table name indicates a server-wide limit, for
+   * example that the server must be vacuumed first.
    */
   private static boolean rejectsContent(SQLException e) {
     return state(e).startsWith("22") || (state(e).startsWith("54") && !table(e).isEmpty());
   }
 
-  /** Returns the table that the server's error names; empty if it names none. */
+  /** Returns the table named in the server's error, or an empty string if there is none. */
   private static String table(SQLException e) {
     ServerErrorMessage answer =
         e instanceof PSQLException error ? error.getServerErrorMessage() : null;
@@ -95,7 +98,7 @@ final class PostgresErrors implements ServerErrors {
   private static boolean answered(SQLException e) {
     String state = state(e);
     if (state.equals(IDLE_IN_TRANSACTION)) {
-      // The server ended the session before the statement reached it.
+      // The server terminated the session before the statement reached it.
       return true;
     }
     return e instanceof PSQLException error
@@ -106,7 +109,10 @@ final class PostgresErrors implements ServerErrors {
         && !state.equals(COMPLETION_UNKNOWN);
   }
 
-  /** Whether an error, or one that the driver appended to it, reports a lost connection. */
+  /**
+   * Returns whether the error, or any error that the driver chained to it, reports a lost
+   * connection.
+   */
   private static boolean connectionLost(SQLException e) {
     for (SQLException each = e; each != null; each = each.getNextException()) {
       if (String.valueOf(each.getSQLState()).startsWith("08")) {
@@ -125,8 +131,9 @@ final class PostgresErrors implements ServerErrors {
   }
 
   /**
-   * Whether two appends met in INSERT ... ON CONFLICT while the operator rebuilt an index with
-   * REINDEX CONCURRENTLY. Up to PostgreSQL 18 one of them may then fail with a duplicate key.
+   * Returns whether two appends collided in INSERT ... ON CONFLICT while the operator was
+   * rebuilding an index with REINDEX CONCURRENTLY. Up to PostgreSQL 18, one of the appends may then
+   * fail with a duplicate key error.
    */
   private static boolean metInUpsert(SQLException e) {
     return state(e).equals(ROW_EXISTS) && UPSERTED.contains(table(e));
@@ -153,8 +160,8 @@ final class PostgresErrors implements ServerErrors {
   }
 
   /**
-   * Fails if the server has committed a statement without waiting for its synchronous standbys,
-   * because somebody cancelled the wait. The server reports that only as a warning.
+   * Throws if the server committed a statement without waiting for its synchronous standbys because
+   * the wait was cancelled. The server reports this only as a warning.
    */
   static void checkReplicated(Statement statement) throws SQLException {
     for (SQLWarning each = statement.getWarnings(); each != null; each = each.getNextWarning()) {
@@ -167,7 +174,7 @@ final class PostgresErrors implements ServerErrors {
     }
   }
 
-  /** Returns the SQLSTATE of an error, or of the error that caused it; empty if there is none. */
+  /** Returns the SQLSTATE of the error or of its cause, or an empty string if there is none. */
   static String state(SQLException e) {
     @Nullable Throwable cause = e;
     while (cause instanceof SQLException error) {

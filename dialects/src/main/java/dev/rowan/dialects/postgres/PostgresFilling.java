@@ -12,7 +12,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 
-/** A filling in PostgreSQL. */
+/** A bulk load into PostgreSQL. */
 final class PostgresFilling extends ServerFilling {
   private static final String ROWS =
       "INSERT INTO {log} (id, key, create_revision, version, lease, value) SELECT * FROM"
@@ -30,7 +30,10 @@ final class PostgresFilling extends ServerFilling {
       "INSERT INTO {head} (position, revision, compact_revision, token) VALUES (?, ?, ?, ?)"
           + " ON CONFLICT (position) DO NOTHING";
 
-  /** A synchronous standby has to write gigabytes before the commit returns. */
+  /**
+   * The timeout is long because a synchronous standby may have to write gigabytes before the commit
+   * returns.
+   */
   private static final Duration COMMIT_MAX = Duration.ofMinutes(10);
 
   private final PostgresDatabase database;
@@ -39,7 +42,7 @@ final class PostgresFilling extends ServerFilling {
   PostgresFilling(Connection connection, Head base, PostgresDatabase database) throws SQLException {
     super(connection, base);
     this.database = database;
-    this.doing = "filling " + database.name();
+    this.doing = "bulk loading " + database.name();
     connection.setAutoCommit(false);
     connection.setNetworkTimeout(Runnable::run, (int) COMMIT_MAX.toMillis());
     try (Statement statement = connection.createStatement()) {

@@ -4,18 +4,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One host of an endpoint.
+ * One of the hosts listed in an endpoint.
  *
- * @param name a name, an address (IPv6 in brackets), or the directory of a unix socket
- * @param port in digits; empty for the default
+ * @param name a host name, an IP address (in brackets for IPv6), or the directory of a Unix socket
+ * @param port the port number, or an empty string for the default port
  */
 public record PostgresHost(String name, String port) {
   private static final String DEFAULT_PORT = "5432";
 
-  /** A directory may contain colons, as those of Cloud SQL do. */
+  /**
+   * Matches a host with a port. A socket directory may itself contain colons, as Cloud SQL's
+   * directories do.
+   */
   private static final Pattern WITH_PORT = Pattern.compile("(/.*|\\[.*]|[^:]*):([0-9]{1,5})");
 
-  /** Parses a host as in {@code h}, {@code [::1]:5433} or {@code /run/postgresql:5433}. */
+  /** Parses a host such as {@code h}, {@code [::1]:5433} or {@code /run/postgresql:5433}. */
   public static PostgresHost parse(String text) {
     Matcher parts = WITH_PORT.matcher(text);
     return parts.matches()
@@ -27,7 +30,7 @@ public record PostgresHost(String name, String port) {
     return name.startsWith("/");
   }
 
-  /** The path of the unix socket in this directory. */
+  /** Returns the path of the Unix socket in this directory. */
   public String socket() {
     return name + "/.s.PGSQL." + portOrDefault();
   }

@@ -16,13 +16,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Identifies PostgreSQL servers, with functions that an ordinary role may call. Any thread. */
+/**
+ * Identifies PostgreSQL servers, using only functions that an unprivileged role can call.
+ * Thread-safe.
+ */
 final class PostgresHosts implements Hosts.Dialect {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresHosts.class);
 
   /**
-   * The server's fingerprint, in a query with a table of heads named {@code h}. A restored dump
-   * changes the table's OID.
+   * An SQL expression for the server's fingerprint, for use in a query that aliases the head table
+   * as {@code h}. It includes the table's OID, which changes when a dump is restored.
    */
   static final String FINGERPRINT = fingerprint("h.tableoid");
 
@@ -36,20 +39,23 @@ final class PostgresHosts implements Hosts.Dialect {
 
   private static final String SYSTEM = "SELECT system_identifier FROM pg_control_system()";
 
-  /** The name of a WAL file begins with the timeline ID. The control file shows it later. */
+  /**
+   * Reads the timeline ID from the start of the current WAL file's name, because the control file
+   * is updated only later.
+   */
   private static final String TIMELINE = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
 
   private final SchemaFinder schemas;
   private final boolean skipsReadOnly;
   private final AtomicBoolean warned = new AtomicBoolean();
 
-  /** Finds the schema of the store on any server. */
+  /** Finds the store's schema on the server that a connection leads to. */
   interface SchemaFinder {
     PostgresSchema find(Connection connection) throws SQLException;
   }
 
   /**
-   * @param skipsReadOnly whether a primary with read-only transactions counts as a standby
+   * @param skipsReadOnly whether to treat a primary whose transactions are read-only as a standby
    */
   PostgresHosts(SchemaFinder schemas, boolean skipsReadOnly) {
     this.schemas = schemas;
@@ -67,7 +73,10 @@ final class PostgresHosts implements Hosts.Dialect {
     return parsed.isSocket() ? null : parsed.name();
   }
 
-  /** Queries the server itself. A pooler may still report the state of an earlier login. */
+  /**
+   * Queries the server directly, because a pooler may still report the state that it saw at an
+   * earlier login.
+   */
   @Override
   public boolean takesWrites(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
@@ -99,14 +108,18 @@ final class PostgresHosts implements Hosts.Dialect {
     }
   }
 
-  /** Returns an empty text if the server lacks a function, or doesn't let this role call it. */
+  /**
+   * Returns the query's result, or an empty string if the server doesn't have the function or
+   * doesn't let this role call it.
+   */
   private String unlessHidden(Connection connection, String query) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(query)) {
       return result.next() ? Objects.toString(result.getString(1), "") : "";
     } catch (SQLException e) {
       String state = PostgresErrors.state(e);
-      // Not permitted or not defined; not supported; Aurora, where wal_level is too low.
+      // Class 42 means not permitted or undefined, and class 0A means unsupported. Aurora reports
+      // 55000 because its wal_level is too low.
       boolean hidden = state.startsWith("42") || state.startsWith("0A") || state.equals("55000");
       if (!hidden) {
         throw e;
@@ -118,14 +131,16 @@ final class PostgresHosts implements Hosts.Dialect {
         LOG.atWarn()
             .addKeyValue("error", e.getMessage())
             .log(
-                "the server hides its timeline, so lost writes are noticed only by instances that knew them, and are not replayed");
+                "the server does not expose its timeline, so lost writes are detected "
+                    + "only by instances that had seen them, and are not replayed");
       }
       return "";
     }
   }
 
   /**
-   * Prefers a server's answer to an error that no server answered, and a missing database to both.
+   * Chooses the error to report. An error from a server takes precedence over a connection failure,
+   * and a missing database takes precedence over both.
    */
   @Override
   public SQLException explain(List<SQLException> failures) {

@@ -17,11 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Listens for notifications of other instances' appends, on a connection of its own. Without a
- * connection it only waits, and tries to connect from time to time. There is none if the server
- * doesn't support LISTEN, if a pooler is in the way, or if the connection was lost.
+ * Listens on a dedicated connection for notifications of other instances' appends. While it has no
+ * connection, it just sleeps and periodically tries to connect. That is the case if the server
+ * doesn't support LISTEN, if connections go through a pooler, or if the connection was lost.
  *
- * <p>One thread at a time calls {@link #await}, any thread the rest.
+ * <p>Only one thread at a time may call {@link #await}. The other methods may be called from any
+ * thread.
  */
 final class PostgresListener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresListener.class);
@@ -29,10 +30,13 @@ final class PostgresListener implements AutoCloseable {
   /** Separates the sender from the position in a notification. */
   static final char SEPARATOR = ':';
 
-  /** Pause between attempts to connect. */
+  /** The delay between connection attempts. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
-  /** Silence after which the connection is tested: the server may be gone without closing it. */
+  /**
+   * The idle time after which the connection is tested, because the server may have become
+   * unreachable without closing it.
+   */
   private static final Duration CHECK_AFTER = Duration.ofSeconds(30);
 
   private static final int CHECK_SECONDS = 1;
@@ -50,8 +54,8 @@ final class PostgresListener implements AutoCloseable {
   private volatile boolean served;
 
   /**
-   * @param polls whether the listener must not connect: a pooler may give the listening connection
-   *     to any client, or no connection is left
+   * @param polls whether the listener must not connect, either because a pooler could hand the
+   *     listening connection to another client, or because there is no spare connection
    */
   PostgresListener(DataSource source, String channel, boolean polls) {
     this.source = source;
@@ -60,14 +64,14 @@ final class PostgresListener implements AutoCloseable {
   }
 
   /**
-   * Whether other instances may be listening: this one could listen at least once, or it polls by
-   * choice.
+   * Returns whether other instances may be listening. This is assumed if LISTEN has succeeded at
+   * least once on this instance, or if this instance deliberately polls.
    */
   boolean notifies() {
     return polls || served;
   }
 
-  /** Identifies this instance in its notifications, which it ignores itself. */
+  /** Returns the ID that this instance puts in its notifications so that it can ignore its own. */
   long sender() {
     return sender;
   }
@@ -79,7 +83,7 @@ final class PostgresListener implements AutoCloseable {
       try {
         return heard(listening, atMost);
       } catch (SQLException e) {
-        LOG.atDebug().addKeyValue("error", e.getMessage()).log("the listening connection is lost");
+        LOG.atDebug().addKeyValue("error", e.getMessage()).log("lost the listening connection");
         drop(listening);
       }
     }
@@ -92,7 +96,7 @@ final class PostgresListener implements AutoCloseable {
     long began = System.nanoTime();
     long left = atMost.toNanos();
     while (left > 0 && !closed) {
-      // 0 would wait indefinitely.
+      // A timeout of 0 would wait indefinitely.
       int millis = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(left));
       PGNotification[] notifications = postgres.getNotifications(millis);
       check(listening, notifications.length > 0);
@@ -117,7 +121,10 @@ final class PostgresListener implements AutoCloseable {
     return newest;
   }
 
-  /** Returns NO_NOTIFICATION for a notification that isn't Rowan's: any client can send one. */
+  /**
+   * Parses the position in a notification. Returns NO_NOTIFICATION if the payload isn't in Rowan's
+   * format, since any client can send a notification.
+   */
   private static long position(String text) {
     try {
       return Long.parseLong(text.substring(text.indexOf(SEPARATOR) + 1));
@@ -133,7 +140,7 @@ final class PostgresListener implements AutoCloseable {
       return;
     }
     if (!heard && !listening.isValid(CHECK_SECONDS)) {
-      throw new SQLException("no answer");
+      throw new SQLException("no response");
     }
     heardNanos = now;
   }
@@ -174,15 +181,15 @@ final class PostgresListener implements AutoCloseable {
       served = true;
       return made;
     } catch (SQLException e) {
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("cannot listen; the log is polled");
+      LOG.atDebug().addKeyValue("error", e.getMessage()).log("cannot listen for notifications; polling the log instead");
       close(made);
       return null;
     }
   }
 
   /**
-   * Closes the connection, because another server may be the primary. The next wait makes a new
-   * one.
+   * Closes the connection because a different server may have become the primary. The next call to
+   * {@link #await} reconnects.
    */
   void connectAgain() {
     lock.lock();

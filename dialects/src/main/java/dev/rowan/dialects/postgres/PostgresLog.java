@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revision log in a PostgreSQL database. Instances notify each other of appends, and under
- * contention append in turns. Sessions hold no state, so a pooler in transaction mode may stand in
- * front of the server; instances then poll the log instead of listening.
+ * The revision log in a PostgreSQL database. Instances notify each other of appends, and serialize
+ * their appends with a write lock under contention. Sessions keep no state, so the server can be
+ * behind a pooler in transaction mode; in that case instances poll the log instead of using LISTEN.
  */
 final class PostgresLog extends ServerLog {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresLog.class);
@@ -37,10 +37,10 @@ final class PostgresLog extends ServerLog {
   private final PostgresNotifier notifier;
   private final PostgresTurn turn;
 
-  /** Whether other instances were alive when this one last announced itself. */
+  /** Whether any other instance was alive when this instance last announced itself. */
   private volatile boolean others = true;
 
-  /** Takes a database that is open. */
+  /** Creates the log. The database must already be open. */
   PostgresLog(
       PostgresDatabase database, PostgresConnections connections, PostgresListener listener) {
     var reads = new PostgresReads(database);
@@ -93,7 +93,9 @@ final class PostgresLog extends ServerLog {
     }
   }
 
-  /** The append ends this transaction. */
+  /**
+   * Starts a transaction with the server's timeouts disabled. The append that follows commits it.
+   */
   private void beginWithoutLimits(Connection connection, String doing) throws LogException {
     try (Statement statement = connection.createStatement()) {
       connection.setAutoCommit(false);
@@ -103,7 +105,10 @@ final class PostgresLog extends ServerLog {
     }
   }
 
-  /** Only a large append, or one in a turn, has a transaction. The retry runs without the turn. */
+  /**
+   * Rolls back the explicit transaction, which exists only for a large append or one that holds the
+   * write lock. The retry runs without the write lock.
+   */
   @Override
   protected void rollBack(Connection connection) throws SQLException {
     if (!connection.getAutoCommit()) {
@@ -116,7 +121,7 @@ final class PostgresLog extends ServerLog {
     Verdict verdict = PostgresAppend.verdict(connection, schema, batch.expectedPosition() + 1);
     if (verdict.has(batch)
         && PostgresAppend.awaitStandbys(connection, schema) != verdict.fingerprint()) {
-      throw new SQLException("a pooler has changed the server");
+      throw new SQLException("a pooler switched the connection to a different server");
     }
     return verdict;
   }
@@ -146,7 +151,7 @@ final class PostgresLog extends ServerLog {
       Changes page = reads.page(found, known, rowsMax);
       return page == null ? changesSince(known, rowsMax) : confirmed(known, page);
     } catch (LogException e) {
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("what followed cannot be read");
+      LOG.atDebug().addKeyValue("error", e.getMessage()).log("cannot read the changes after the known head");
       turn.end();
       return null;
     }
@@ -160,7 +165,8 @@ final class PostgresLog extends ServerLog {
   @Override
   protected void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException {
-    // On another server, the rows may not be garbage.
+    // Reading the head verifies that this is still the same server. On a different one, the rows
+    // might still be needed.
     var _ = reads.head(connection);
     List<String> all = new ArrayList<>(before.of(null));
     if (all.isEmpty()) {
@@ -171,7 +177,7 @@ final class PostgresLog extends ServerLog {
     }
   }
 
-  /** {@inheritDoc} After an error the pool rolls back. */
+  /** {@inheritDoc} If a statement fails, the pool rolls the transaction back. */
   @Override
   protected void transact(Connection connection, List<String> statements) throws SQLException {
     connection.setAutoCommit(false);
@@ -196,15 +202,17 @@ final class PostgresLog extends ServerLog {
   /**
    * {@inheritDoc}
    *
-   * <p>FULL would return the space to the file system, but it blocks all instances while it
-   * rewrites the tables. The next rows use the space in both cases.
+   * <p>VACUUM FULL would return the space to the file system, but it would block all instances
+   * while it rewrites the tables. New rows reuse the freed space either way.
    */
   @Override
   protected void vacuum(Connection connection) throws SQLException {
     PostgresSpace.vacuum(connection, schema, hasHistory());
   }
 
-  /** The bytes in use are an estimate from a sample of the rows and the server's row counts. */
+  /**
+   * The number of bytes in use is estimated from a sample of the rows and the server's row counts.
+   */
   @Override
   public Sizing sizing() {
     return Sizing.COMPRESSED;

@@ -18,21 +18,27 @@ import org.postgresql.PGProperty;
 import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLState;
 
-/** Logs in at one address of a PostgreSQL server, with the current password. Any thread. */
+/**
+ * Logs in to a PostgreSQL server at one of its addresses, using the current password. Thread-safe.
+ */
 final class PostgresLogin {
   private static final Driver DRIVER = new Driver();
 
   private static final String WRONG_PASSWORD = "28P01";
 
-  /** The driver's own rejection, for example of a server without TLS. */
+  /**
+   * The SQLSTATE with which the driver itself rejects a connection, for example to a server without
+   * TLS.
+   */
   private static final String REJECTED = "08004";
 
   private final String database;
   private final Properties properties;
 
   /**
-   * @param value null if the endpoint has the password, or needs none
-   * @param missing why a {@link PassFile} has no password; it matters only if the server needs one
+   * @param value the password, or null if the endpoint contains it or none is needed
+   * @param missing the reason why a {@link PassFile} provided no password, which is reported only
+   *     if the server requires one
    */
   private record Password(@Nullable String value, String missing) {}
 
@@ -42,8 +48,9 @@ final class PostgresLogin {
   }
 
   /**
-   * Retries a rejected password of a file once. The file may have changed after it was read, or its
-   * line may end with spaces that aren't part of the password.
+   * Connects to the address. If the server rejects a password that came from a file, retries once,
+   * because the file may have changed since it was read, or the line may have trailing spaces that
+   * aren't part of the password.
    */
   Connection at(Hosts.Address address) throws SQLException {
     PostgresHost host = PostgresHost.parse(address.host());
@@ -76,7 +83,7 @@ final class PostgresLogin {
       if (single != null) {
         throw new SQLException(e.getMessage(), e);
       }
-      // Without a password, the driver would read a file of its own choice.
+      // Pass an empty password, because otherwise the driver would look for a password file itself.
       return new Password("", String.valueOf(e.getMessage()));
     }
   }
@@ -95,19 +102,19 @@ final class PostgresLogin {
       all.put(AddressedSocket.GROUP, address.socketGroup());
     }
     if (host.isSocket()) {
-      // PostgreSQL offers no encryption on a unix socket.
+      // PostgreSQL doesn't support encryption on Unix sockets.
       PGProperty.SSL_MODE.set(all, "disable");
     }
     String server = host.isSocket() ? "localhost:" + host.portOrDefault() : host.toString();
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8);
     Connection made = DRIVER.connect("jdbc:postgresql://" + server + "/" + name, all);
     if (made == null) {
-      throw new PSQLException("the driver refuses the host's name", PSQLState.INVALID_NAME);
+      throw new PSQLException("the driver rejects the host name", PSQLState.INVALID_NAME);
     }
     return made;
   }
 
-  /** The argument of {@link PostgresSockets}; null if the host has no address. */
+  /** Returns the argument for {@link PostgresSockets}, or null if the host has no address. */
   private @Nullable String target(PostgresHost host, @Nullable InetAddress address) {
     if (host.isSocket()) {
       return host.socket();
@@ -120,10 +127,10 @@ final class PostgresLogin {
     return address == null ? null : address.getHostAddress();
   }
 
-  /** Adds the setting or the file that the driver's message doesn't name. */
+  /** Extends the driver's error message with the setting or file that caused the error. */
   private SQLException explain(SQLException e, PostgresHost host, String missingPassword) {
     if (e.getCause() instanceof UnixSocket.WrongPeer peer) {
-      // Without the cause, which would look like an outage.
+      // The cause is omitted because it would make the error look like an outage.
       return new SQLException(peer.getMessage(), REJECTED);
     }
     if (host.isSocket() && e.getCause() instanceof IOException failure) {
@@ -136,7 +143,8 @@ final class PostgresLogin {
   private String hint(SQLException e, String missingPassword) {
     String message = String.valueOf(e.getMessage());
     if (message.contains("does not support SSL")) {
-      return "sslmode=%s of the endpoint, of kine's flags or of PGSSLMODE needs TLS: enable it on the server"
+      return ("sslmode=%s (from the endpoint, kine's flags or PGSSLMODE) requires TLS: enable it "
+          + "on the server")
           .formatted(PGProperty.SSL_MODE.getOrDefault(properties));
     }
     if (message.contains("requireAuth")) {
@@ -144,10 +152,11 @@ final class PostgresLogin {
           .formatted(PGProperty.REQUIRE_AUTH.getOrDefault(properties));
     }
     if (message.contains("hannel binding") || message.contains("hannel Binding")) {
-      return "channel_binding or PGCHANNELBINDING is require: the server needs TLS and scram-sha-256";
+      return "channel_binding or PGCHANNELBINDING is set to require: the server needs TLS and "
+          + "scram-sha-256";
     }
     if (message.contains("GSS Enc")) {
-      return "gssencmode or PGGSSENCMODE is require: enable GSSAPI on the server";
+      return "gssencmode or PGGSSENCMODE is set to require: enable GSSAPI on the server";
     }
     return message.contains("password") ? missingPassword : "";
   }

@@ -7,10 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies other instances of appends, in transactions of its own. A transaction with a
- * notification holds a lock of the whole server until its commit is flushed. If appends did this,
- * all stores on a server would commit one after the other. Nobody waits for a notification, and the
- * next one makes up for a lost one. Any thread.
+ * Notifies other instances of appends, using separate transactions. A transaction that sends a
+ * notification holds a server-wide lock until its commit is flushed, so if appends sent the
+ * notifications themselves, the commits of all stores on the server would be serialized. Nothing
+ * blocks on a notification, and a lost one is covered by the next. Thread-safe.
  */
 final class PostgresNotifier {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresNotifier.class);
@@ -19,7 +19,7 @@ final class PostgresNotifier {
   private final String channel;
   private final String sender;
 
-  /** The newest position to send; 0 while no thread sends. */
+  /** The latest position to send, or 0 if no sender thread is running. */
   private final AtomicLong newest = new AtomicLong();
 
   /**
@@ -31,7 +31,10 @@ final class PostgresNotifier {
     this.sender = sender;
   }
 
-  /** Notifies the other instances soon. One notification covers all appends until then. */
+  /**
+   * Notifies the other instances asynchronously. A single notification covers all appends up to the
+   * time it is sent.
+   */
   void appended(long position) {
     if (newest.getAndSet(position) == 0) {
       Thread.ofVirtual().name("rowan-notifier").start(this::send);
@@ -58,8 +61,9 @@ final class PostgresNotifier {
             }
           });
     } catch (LogException | IllegalStateException e) {
-      // The database is unavailable or the log is closed. The others poll the log too.
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("others were not notified");
+      // The database is unavailable or the log is closed. This is harmless because the other
+      // instances also poll the log.
+      LOG.atDebug().addKeyValue("error", e.getMessage()).log("could not notify the other instances");
     }
   }
 }

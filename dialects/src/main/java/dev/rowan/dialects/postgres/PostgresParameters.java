@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 
 /**
- * The parameters of a statement, in their order. Rows become one array for each column, in
- * PostgreSQL's binary format. Not thread safe.
+ * Collects the parameters of a statement in order. A list of rows is passed as one array per
+ * column, in PostgreSQL's binary format. Not thread-safe.
  */
 final class PostgresParameters {
   private final List<Object> values = new ArrayList<>();

@@ -12,7 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.jspecify.annotations.Nullable;
 
-/** PostgreSQL's queries that read the log. */
+/** The PostgreSQL-specific queries for reading the log. */
 final class PostgresReads extends ServerReads {
   static final String HEAD_AND_ROLE =
       HEAD
@@ -27,8 +27,9 @@ final class PostgresReads extends ServerReads {
       "SELECT id, key, create_revision, version, lease, value FROM {log} WHERE id = ANY (?)";
 
   /**
-   * Ends with the first row that exceeds a limit, because the driver holds a whole result in
-   * memory. The server knows a value's length without reading the value.
+   * Selects rows up to and including the first one that exceeds a byte limit, because the driver
+   * buffers the entire result in memory. The server can determine a value's length without reading
+   * the value.
    */
   private static final String ROWS_UP_TO_BYTES =
       "SELECT * FROM (SELECT *, sum(octet_length(value)) OVER"
@@ -40,7 +41,7 @@ final class PostgresReads extends ServerReads {
 
   private final PostgresSchema schema;
 
-  /** Whether the server had synchronous standbys at the last read. */
+  /** Whether the server had synchronous standbys at the time of the last read. */
   private volatile boolean synchronous;
 
   PostgresReads(PostgresDatabase database) {
@@ -77,7 +78,10 @@ final class PostgresReads extends ServerReads {
     }
   }
 
-  /** Takes the first eight columns of {@link #HEAD_AND_ROLE}, which begin at {@code first}. */
+  /**
+   * Reads a snapshot from the first eight columns of {@link #HEAD_AND_ROLE}, which start at column
+   * {@code first} of the result.
+   */
   static Snapshot snapshotOfPrimary(
       ResultSet result, int first, @Nullable Long tokenThere, long fingerprint)
       throws SQLException, LogException.Unavailable {
@@ -96,7 +100,10 @@ final class PostgresReads extends ServerReads {
     return page == null ? changesInPages(connection, known, rowsMax) : page;
   }
 
-  /** As {@link PostgresChanges.Found#page}, if the right server has answered. */
+  /**
+   * Verifies that the result came from the expected server, then calls {@link
+   * PostgresChanges.Found#page}.
+   */
   @Nullable Changes page(PostgresChanges.Found found, Head known, int rowsMax) throws LogException {
     checkServer(found.snapshot().fingerprint());
     synchronous = found.synchronous();
@@ -132,7 +139,7 @@ final class PostgresReads extends ServerReads {
     }
   }
 
-  /** After an error the pool does the same. */
+  /** Closes the snapshot's transaction. After an error, the pool does this instead. */
   @Override
   protected void endSnapshot(Connection connection) throws SQLException {
     connection.rollback();

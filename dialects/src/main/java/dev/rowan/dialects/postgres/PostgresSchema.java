@@ -13,22 +13,29 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema that holds the store's tables. PostgreSQL's own statements have tables in braces:
+ * The schema that contains the store's tables. PostgreSQL-specific statements put table names in
+ * braces, and this class qualifies them:
  *
  * <pre>
  * SELECT key FROM {log}    is sent as    SELECT key FROM "public".log
  * </pre>
  *
- * <p>So no statement depends on the connection's {@code search_path}. Behind a pooler another
- * client may have changed it. Any thread.
+ * <p>As a result, no statement depends on the connection's {@code search_path}, which another
+ * client may have changed if there is a pooler. Thread-safe.
  */
 final class PostgresSchema {
-  /** Its instances use the channel and the lock of the first releases, which knew no schemas. */
+  /**
+   * A store in this schema uses the same channel and lock ID as the first releases, which didn't
+   * support schemas.
+   */
   private static final String DEFAULT = "public";
 
   private static final Pattern TABLE = Pattern.compile("\\{([a-z_]+)}");
 
-  /** The schema of the first {@code store} that is Rowan's, else the schema of new tables. */
+  /**
+   * Selects the first schema on the search path that contains Rowan's {@code store} table, or else
+   * the schema in which new tables are created.
+   */
   private static final String FIND =
       """
       SELECT coalesce(
@@ -41,7 +48,10 @@ final class PostgresSchema {
         current_schema())
       """;
 
-  /** The schemas with a store, unless the one that was found has one. Needs no rights on them. */
+  /**
+   * Selects the schemas that contain a store, unless the given schema contains one. Requires no
+   * privileges on those schemas.
+   */
   private static final String ELSEWHERE =
       """
       WITH stores AS (
@@ -56,22 +66,22 @@ final class PostgresSchema {
   private final String name;
   private final Sql sql;
 
-  /** Statements as they are sent, by the statements with braces. There are about thirty. */
+  /** Caches the qualified statements, keyed by their form with braces. There are about thirty. */
   private final Map<String, String> statements = new ConcurrentHashMap<>();
 
   PostgresSchema(String name) throws SQLException {
     if (name.contains("'")) {
-      throw new SQLException("a schema whose name has a ' is not supported");
+      throw new SQLException("schema names that contain ' are not supported");
     }
     this.name = name;
     this.sql = Sql.postgres(name);
   }
 
   /**
-   * Sets the search path of the current transaction. Behind a pooler, the connection may have the
-   * path of another client.
+   * Sets the search path for the current transaction. Behind a pooler, the connection may still
+   * have another client's path.
    *
-   * @param path the endpoint's; null for the one that the user or the database has
+   * @param path the endpoint's search path, or null to use the default of the user or database
    */
   static void setPath(Connection connection, @Nullable String path) throws SQLException {
     String set =
@@ -87,9 +97,9 @@ final class PostgresSchema {
   }
 
   /**
-   * Finds the schema by a search path.
+   * Finds the store's schema on a search path.
    *
-   * @param path as for {@link #setPath}
+   * @param path the search path, as for {@link #setPath}
    */
   static PostgresSchema find(Connection connection, @Nullable String path) throws SQLException {
     connection.setAutoCommit(false);
@@ -100,8 +110,8 @@ final class PostgresSchema {
         String found = result.getString(1);
         if (found == null) {
           throw new SQLException(
-              "the user's search_path names no schema that exists; name one in the endpoint, as in"
-                  + " ?currentSchema=public");
+              "the user's search_path contains no existing schema; name one in the "
+                  + "endpoint, as in ?currentSchema=public");
         }
         return new PostgresSchema(found);
       }
@@ -111,7 +121,10 @@ final class PostgresSchema {
     }
   }
 
-  /** Fails if this schema has no store and another one has: the user's search path has changed. */
+  /**
+   * Throws if this schema contains no store but another schema does, which indicates that the
+   * user's search path has changed.
+   */
   void checkNoStoreElsewhere(Connection connection) throws SQLException {
     try (PreparedStatement select = connection.prepareStatement(ELSEWHERE)) {
       select.setString(1, name);
@@ -119,9 +132,9 @@ final class PostgresSchema {
         String others = result.next() ? result.getString(1) : null;
         if (others != null) {
           throw new SQLException(
-              ("this user's search_path leads to the schema %1$s, which has no store, but %2$s has one."
-                      + " Name the right schema in the endpoint, with currentSchema=NAME."
-                      + " currentSchema=%1$s begins an empty store")
+              ("this user's search_path resolves to the schema %1$s, which has no store, "
+                  + "but %2$s has one. Name the right schema in the endpoint, with "
+                  + "currentSchema=NAME. currentSchema=%1$s creates an empty store")
                   .formatted(name, others));
         }
       }
@@ -132,12 +145,12 @@ final class PostgresSchema {
     return name;
   }
 
-  /** The statements that all databases share. */
+  /** Returns the statements that are common to all databases, rendered for this schema. */
   Sql sql() {
     return sql;
   }
 
-  /** Returns a statement as it is sent. */
+  /** Replaces the table names in braces with schema-qualified names. */
   String qualify(String withBraces) {
     String known = statements.get(withBraces);
     return known == null ? statements.computeIfAbsent(withBraces, this::replaceBraces) : known;
@@ -148,14 +161,15 @@ final class PostgresSchema {
     return TABLE.matcher(withBraces).replaceAll(Matcher.quoteReplacement(quoted) + "$1");
   }
 
-  /** The channel on which instances notify each other of appends. */
+  /** Returns the channel on which instances notify each other of appends. */
   String channel() {
     return name.equals(DEFAULT) ? "rowan" : "rowan_" + Integer.toHexString(name.hashCode());
   }
 
-  /** The number of the lock that an instance holds during its turn to append. */
+  /** Returns the ID of the advisory lock that serves as the write lock. */
   long turnLock() {
-    // A random number, so that no other program in the database uses the same lock.
+    // The number is arbitrary, so that no other application in the database is likely to use the
+    // same lock.
     long lock = 0x526f77616e547572L;
     return name.equals(DEFAULT) ? lock : lock ^ name.hashCode();
   }

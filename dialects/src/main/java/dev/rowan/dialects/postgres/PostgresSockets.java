@@ -12,15 +12,19 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
 
 /**
- * Connects to a unix socket, or to a given address of a host. The driver alone would use the first
- * address, and it needs the host's name to check the server's certificate. The driver finds this
- * class by its name and creates one for each connection.
+ * A socket factory that connects to a Unix socket or to a specific address of a host. On its own
+ * the driver would always use the host's first address, and it can't be given an IP address because
+ * it needs the host name to verify the server's certificate. The driver loads this class by name
+ * and creates an instance for each connection.
  */
 public final class PostgresSockets extends SocketFactory {
-  /** The option for the user that must own the process behind a unix socket. */
+  /** The option that names the user who must own the server process behind a Unix socket. */
   public static final String PEER = "requirepeer";
 
-  /** The option for addresses that replace those of DNS, as in {@code h1=10.0.0.1,h2:5433=::1}. */
+  /**
+   * The option that lists addresses to use instead of DNS lookups, as in {@code
+   * h1=10.0.0.1,h2:5433=::1}.
+   */
   public static final String ADDRESSES = "hostaddr";
 
   private final String target;
@@ -28,8 +32,8 @@ public final class PostgresSockets extends SocketFactory {
   private final @Nullable String peer;
 
   /**
-   * @param info the driver's properties. {@code socketFactoryArg} is an address in digits, or the
-   *     path of a unix socket
+   * @param info the driver's properties, in which {@code socketFactoryArg} is a numeric IP address
+   *     or the path of a Unix socket
    */
   public PostgresSockets(Properties info) {
     this.target = Objects.requireNonNull(PGProperty.SOCKET_FACTORY_ARG.getOrDefault(info));
@@ -37,7 +41,7 @@ public final class PostgresSockets extends SocketFactory {
     this.peer = info.getProperty(PEER);
   }
 
-  /** The only method that the driver calls. */
+  /** Creates an unconnected socket. This is the only overload that the driver calls. */
   @Override
   public Socket createSocket() throws IOException {
     return target.startsWith("/")

@@ -16,14 +16,17 @@ import org.postgresql.util.PSQLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes connections to a PostgreSQL server, each with the current password. Any thread. */
+/** Opens connections to a PostgreSQL server, using the current password each time. Thread-safe. */
 final class PostgresSource extends ServerSource {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresSource.class);
 
   /** The value of {@link PGProperty#TARGET_SERVER_TYPE} that Rowan implements itself. */
   static final String PRIMARY = "primary";
 
-  /** The endpoint's option for the session's time zone. At the login, the driver sends Java's. */
+  /**
+   * The endpoint option for the session's time zone. At login, the driver sends the JVM's time
+   * zone.
+   */
   private static final String TIME_ZONE = "timezone";
 
   private final Hosts hosts;
@@ -33,22 +36,22 @@ final class PostgresSource extends ServerSource {
   private final Use use;
 
   /**
-   * The purpose of a connection.
+   * The connection settings for a particular purpose.
    *
-   * @param standby whether it may lead to a standby
-   * @param silenceMax time without a byte from the server after which a call fails
-   * @param settings statements that run on each new connection, unless the server doesn't support
-   *     them
+   * @param standby whether connecting to a standby is acceptable
+   * @param silenceMax how long a call may go without receiving data from the server before it fails
+   * @param settings statements to run on each new connection; any that the server doesn't support
+   *     are ignored
    */
   record Use(boolean standby, Duration silenceMax, List<String> settings) {
-    /** For a pooler, which would give the connection to other clients with these settings. */
+    /** Returns a copy without session settings, which a pooler would leak to other clients. */
     Use withoutSettings() {
       return new Use(standby, silenceMax, List.of());
     }
   }
 
   /**
-   * @param properties the driver's, by its names, and Rowan's own
+   * @param properties the driver's properties, under the driver's names, plus Rowan's own options
    */
   PostgresSource(
       Hosts hosts,
@@ -71,7 +74,7 @@ final class PostgresSource extends ServerSource {
     Hosts.Session session = hosts.connect(this::connect);
     if (!session.takesWrites() && !use.standby()) {
       PostgresDatabase.cut(session.connection(), false);
-      throw new SQLException("the server takes no writes", PostgresErrors.READ_ONLY);
+      throw new SQLException("the server does not accept writes", PostgresErrors.READ_ONLY);
     }
     return session.connection();
   }
@@ -93,7 +96,10 @@ final class PostgresSource extends ServerSource {
     }
   }
 
-  /** A pooler keeps this setting for each client. */
+  /**
+   * Sets the session's time zone. This is safe behind a pooler, which tracks the setting per
+   * client.
+   */
   private static void setTimeZone(Connection connection, String zone) throws SQLException {
     try (PreparedStatement statement =
         connection.prepareStatement("SELECT set_config('TimeZone', ?, false)")) {
@@ -102,7 +108,9 @@ final class PostgresSource extends ServerSource {
     }
   }
 
-  /** Runs a statement that sets something, unless the server doesn't support it. */
+  /**
+   * Runs a statement that changes a setting, ignoring the error if the server doesn't support it.
+   */
   static void set(Statement statement, String setting) throws SQLException {
     try {
       statement.execute(setting);
@@ -110,7 +118,7 @@ final class PostgresSource extends ServerSource {
       if (e.getServerErrorMessage() == null) {
         throw e;
       }
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("the server lacks a setting");
+      LOG.atDebug().addKeyValue("error", e.getMessage()).log("the server does not support a setting");
     }
   }
 }

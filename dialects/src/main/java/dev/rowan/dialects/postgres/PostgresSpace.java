@@ -11,39 +11,42 @@ import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Measures the tables' space, and frees the space of deleted rows. */
+/** Measures the size of the tables, and reclaims the space of deleted rows. */
 final class PostgresSpace {
-  /** Pages of the log in a sample, which takes the server a few milliseconds. */
+  /**
+   * The number of pages to sample from the log table. The server reads this many in a few
+   * milliseconds.
+   */
   private static final int SAMPLE_PAGES = 400;
 
   /**
-   * Bytes of a row besides key and value: header and pointer, four numbers, and its index entry
-   * with the usual gaps.
+   * The overhead of a row in bytes, excluding its key and value: the header and item pointer, four
+   * numeric columns, and the index entry with typical free space.
    */
   private static final int ROW_BYTES = 28 + 32 + 24;
 
-  /** Bytes of a piece of a toasted value, of which four fill a page, and of its index entry. */
+  /** The size in bytes of one TOAST chunk (four fit in a page) plus its index entry. */
   private static final int PIECE_BYTES = 2048 + 24;
 
   /**
-   * Bytes of a value in each piece. A longer value goes into pieces, and leaves 18 bytes in the
-   * row.
+   * The number of data bytes in a TOAST chunk. A longer value is stored in chunks, and leaves an
+   * 18-byte pointer in the row.
    */
   private static final int PIECE_DATA_BYTES = 1996;
 
-  /** The sampled part of the log's pages, in percent. */
+  /** An SQL expression for the percentage of the log's pages to sample. */
   private static final String SAMPLE_PERCENT =
       "least(100, 100.0 * 8192 * " + SAMPLE_PAGES + " / greatest(8192, pg_relation_size('{log}')))";
 
   /**
-   * Selects the allocated bytes of all tables and of the log, the server's counts of rows and of
-   * pieces of toasted values, and a sample of the log's pages. The sample always has about the same
-   * pages. Its columns: its part of the log in percent, its number of rows, their bytes in the
-   * rows, and their bytes in pieces.
+   * Selects the allocated size of all tables and of the log, the server's counts of rows and of
+   * TOAST chunks, and statistics from a sample of the log's pages. The sample covers roughly the
+   * same pages each time. Its columns are the sampled percentage, the number of rows, the bytes
+   * stored inline, and the bytes stored in TOAST chunks.
    *
-   * <p>The server has two counts of rows: one is updated by each commit, the other by VACUUM. The
-   * larger one is right. The server forgets the first in a crash or a failover, and only a VACUUM
-   * frees the space of deleted rows.
+   * <p>The server keeps two row counts: one is updated on each commit, the other by VACUUM. The
+   * larger one is the right one to use, because the first is lost in a crash or failover, and
+   * because deleted rows occupy space until the next VACUUM.
    */
   private static final String SIZE =
       """
@@ -72,7 +75,7 @@ final class PostgresSpace {
   private static final String VACUUM_HISTORY =
       ", {history}, {history_value}, {history_state}, {moment}";
 
-  /** A VACUUM fails after this time. */
+  /** The timeout for a VACUUM. */
   private static final Duration VACUUM_TIME_MAX = Duration.ofHours(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(PostgresSpace.class);
@@ -80,9 +83,9 @@ final class PostgresSpace {
   private PostgresSpace() {}
 
   /**
-   * The bytes of a row come from the sample, because values may have grown since the server last
-   * analysed the table. The number of rows is the larger of the server's count and the sample's,
-   * which a crash doesn't reset.
+   * Estimates the size of the log. The average row size is taken from the sample, because values
+   * may have grown since the server last analyzed the table. The number of rows is the larger of
+   * the server's count and the sample's estimate, since a crash doesn't reset the latter.
    */
   static LogSize size(Connection connection, PostgresSchema schema) throws SQLException {
     try (PreparedStatement select = connection.prepareStatement(schema.qualify(SIZE));
@@ -101,7 +104,10 @@ final class PostgresSpace {
     }
   }
 
-  /** Logs the server's warnings: it skips tables of other owners, for example. */
+  /**
+   * Vacuums the tables and logs any warnings from the server, for example that it skipped a table
+   * owned by another role.
+   */
   static void vacuum(Connection connection, PostgresSchema schema, boolean hasHistory)
       throws SQLException {
     connection.setNetworkTimeout(Runnable::run, (int) VACUUM_TIME_MAX.toMillis());

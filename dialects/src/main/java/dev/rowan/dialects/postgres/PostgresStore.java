@@ -9,12 +9,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies a store, whatever host name, socket or user leads to it.
+ * Identifies a store regardless of the host name, socket or user through which it is accessed.
  *
- * @param server the moment at which the server started
+ * @param server the server's start time
  */
 public record PostgresStore(String server, String database, String schema) {
-  /** Returns null if the database has no store that was written to. Creates nothing. */
+  /**
+   * Returns the identity of the database's store, or null if there is no store that has been
+   * written to. Doesn't create anything.
+   */
   public static @Nullable PostgresStore in(PostgresDatabase database) throws LogException {
     if (database.findStore(List.of()) == null) {
       return null;

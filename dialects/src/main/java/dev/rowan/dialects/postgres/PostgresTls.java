@@ -33,36 +33,43 @@ import org.postgresql.ssl.WrappedFactory;
 import org.postgresql.util.PSQLException;
 
 /**
- * TLS with the settings of libpq that pgjdbc lacks: client keys in every PEM format, the system's
- * authorities, revocation lists and versions of TLS. The driver finds this class by its name,
- * creates one for each connection, and checks the server's name itself.
+ * A TLS socket factory that supports the libpq settings missing from pgjdbc: client keys in any PEM
+ * format, the system's CAs, certificate revocation lists and the choice of TLS versions. The driver
+ * loads this class by name, creates an instance for each connection, and verifies the server's host
+ * name itself.
  */
 public final class PostgresTls extends WrappedFactory {
-  /** The value of sslrootcert for the authorities that Java trusts. */
+  /** The value of sslrootcert that selects the CAs that Java trusts. */
   public static final String SYSTEM = "system";
 
-  /** The option for a file of revocation lists. */
+  /** The option that names a file of certificate revocation lists. */
   public static final String CRL = "sslcrl";
 
-  /** The option for a directory of revocation lists, as {@code openssl rehash} names them. */
+  /**
+   * The option that names a directory of certificate revocation lists, with the file names that
+   * {@code openssl rehash} creates.
+   */
   public static final String CRL_FOLDER = "sslcrldir";
 
-  /** The option that is 0 if the handshake must not contain the server's name. */
+  /** The option that, when set to 0, omits the server name from the handshake. */
   public static final String SNI = "sslsni";
 
-  /** The option for the permitted versions, as in {@code TLSv1.2,TLSv1.3}. */
+  /** The option that lists the permitted TLS versions, as in {@code TLSv1.2,TLSv1.3}. */
   public static final String VERSIONS = "sslversions";
 
   private final Properties info;
 
-  /** Thrown later: the driver hides exceptions of the constructor. */
+  /**
+   * An error from the constructor. It is thrown when a socket is created, because the driver hides
+   * exceptions that the constructor throws.
+   */
   private final @Nullable IOException failure;
 
   /**
-   * Reads the files.
+   * Reads the certificate, key and revocation list files.
    *
    * @param info the driver's properties
-   * @throws PSQLException if the sslmode doesn't exist
+   * @throws PSQLException if the sslmode is invalid
    */
   public PostgresTls(Properties info) throws PSQLException {
     this.info = info;
@@ -100,7 +107,7 @@ public final class PostgresTls extends WrappedFactory {
     return socket;
   }
 
-  /** Reads the client's certificate and key; null if the properties lack one of them. */
+  /** Reads the client certificate and key. Returns null unless the properties name both. */
   public static KeyManager @Nullable [] keyManagers(Properties info)
       throws IOException, GeneralSecurityException {
     String certificate = PGProperty.SSL_CERT.getOrDefault(info);
@@ -118,7 +125,7 @@ public final class PostgresTls extends WrappedFactory {
     if (info.getProperty(CRL) == null && info.getProperty(CRL_FOLDER) == null) {
       return new TrustManager[] {issuers};
     }
-    // As in libpq, each authority of the chain then needs a current list.
+    // As in libpq, every CA in the chain must then have a current revocation list.
     var parameters =
         new PKIXBuilderParameters(
             Stream.of(issuers.getAcceptedIssuers())
@@ -134,7 +141,7 @@ public final class PostgresTls extends WrappedFactory {
     return factory.getTrustManagers();
   }
 
-  /** Reads the revocation lists that the properties name. */
+  /** Reads the revocation lists named in the properties. */
   public static List<X509CRL> revocationLists(Properties info)
       throws IOException, GeneralSecurityException {
     List<X509CRL> lists = new ArrayList<>();
@@ -150,7 +157,7 @@ public final class PostgresTls extends WrappedFactory {
         }
       }
       if (lists.isEmpty()) {
-        throw new IOException(folder + " has no revocation list; run: openssl rehash " + folder);
+        throw new IOException(folder + " contains no revocation list; run: openssl rehash " + folder);
       }
     }
     return lists;

@@ -11,15 +11,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The turn to append: a lock that the appending transaction holds. The server grants it in the
- * order of requests, and takes it from an instance that stands still. The query for the lock also
- * returns what the others appended, and the commit releases it, so a turn takes two round trips.
- * Used by one thread.
+ * The write lock: an advisory lock held by the appending transaction. The server grants it in
+ * request order, and revokes it from an instance that stalls. The query that acquires the lock also
+ * returns the other instances' changes, and the commit releases the lock, so an append under the
+ * lock takes two round trips. Used by a single thread.
  */
 final class PostgresTurn {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresTurn.class);
 
-  /** Idle time after which the server ends the session that has the turn. */
+  /** The idle time after which the server terminates the session that holds the lock. */
   private static final Duration HELD_MAX = Duration.ofSeconds(2);
 
   private final PostgresConnections connections;
@@ -30,39 +30,42 @@ final class PostgresTurn {
   PostgresTurn(PostgresConnections connections, PostgresSchema schema) {
     this.connections = connections;
     this.schema = schema;
-    // At this level, the query after the lock sees everything that was committed before.
+    // At READ COMMITTED, the query sees everything that was committed before the lock was granted.
     this.take =
         new PostgresChanges.Search(
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
             "SET LOCAL lock_timeout = " + SharedLog.TURN_WAIT_MAX.toMillis(),
             "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
             "SELECT pg_advisory_xact_lock(" + schema.turnLock() + ")",
-            // The append waits for locks like any other.
+            // Reset the timeout so that the append waits for locks as long as any other append.
             "SET LOCAL lock_timeout TO DEFAULT");
   }
 
-  /** Waits for the turn. Returns what followed a head at that moment; null if there is no turn. */
+  /**
+   * Acquires the lock and returns the changes after the known head as of that point, or returns
+   * null if the lock could not be acquired.
+   */
   PostgresChanges.@Nullable Found take(Head known, int rowsMax) {
     try {
-      Connection connection = connections.take("taking a turn in");
+      Connection connection = connections.take("acquiring the write lock in");
       held = connection;
       connection.setAutoCommit(false);
       return take.find(connection, schema, known, rowsMax);
     } catch (SQLException e) {
-      return without(new LogException.Unavailable("taking a turn: " + e.getMessage(), e));
+      return without(new LogException.Unavailable("acquiring the write lock: " + e.getMessage(), e));
     } catch (LogException e) {
       return without(e);
     }
   }
 
   private PostgresChanges.@Nullable Found without(LogException e) {
-    LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without a turn");
+    LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without the write lock");
     end();
     connections.failed(e);
     return null;
   }
 
-  /** Returns the connection that has the turn, if there is one. The caller has to close it. */
+  /** Hands over the connection that holds the lock, if there is one. The caller must close it. */
   @Nullable Connection claim() {
     Connection connection = held;
     held = null;
@@ -76,8 +79,8 @@ final class PostgresTurn {
         connection.rollback();
         connection.setAutoCommit(true);
       } catch (SQLException e) {
-        // The server has ended the session, or will.
-        LOG.atDebug().addKeyValue("error", e.getMessage()).log("a turn ended by itself");
+        // The server has already terminated the session or soon will, which releases the lock.
+        LOG.atDebug().addKeyValue("error", e.getMessage()).log("the session that held the write lock was already closed");
       }
     }
   }

@@ -1,4 +1,4 @@
-/** The revision log in a PostgreSQL database, with any number of instances that append to it. */
+/** The revision log in a PostgreSQL database, to which any number of instances can append. */
 @NullMarked
 package dev.rowan.dialects.postgres;
 

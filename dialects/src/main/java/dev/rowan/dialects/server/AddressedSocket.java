@@ -18,19 +18,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects to a given address, whichever one the driver has looked up. The driver keeps the host's
- * name, against which it checks the server's certificate.
+ * A socket that connects to a given IP address, regardless of which address the driver resolved.
+ * The driver still knows the host name, and verifies the server's certificate against it.
  *
- * <p>A plain socket waits for a server that hangs in ways that no driver limits: in a write, and
- * when TLS closes it. This one doesn't, and any thread can close it by its group.
+ * <p>If the server hangs, a plain socket can block in two operations that no driver puts a timeout
+ * on: writing, and closing a TLS connection. This socket doesn't block indefinitely in either, and
+ * any thread can close all sockets of a group.
  */
 public final class AddressedSocket extends Socket {
-  /** The drivers' option that names the group of a socket. */
+  /** The driver property that names a socket's group. */
   public static final String GROUP = "rowanSocketGroup";
 
   private static final Logger LOG = LoggerFactory.getLogger(AddressedSocket.class);
 
-  /** Bytes that the kernel accepts without waiting, and bytes of a write that has a timeout. */
+  /**
+   * The number of bytes that the kernel accepts without blocking. Writes with a timeout are split
+   * into chunks of this size.
+   */
   private static final int CHUNK_BYTES = 16 << 10;
 
   private static final Set<AddressedSocket> OPEN = ConcurrentHashMap.newKeySet();
@@ -38,20 +42,18 @@ public final class AddressedSocket extends Socket {
   private final String address;
   private final String group;
 
-  /** Bytes that were written since the server last answered. */
+  /** The number of bytes written since data was last received from the server. */
   private volatile long unansweredBytes;
 
   private volatile boolean timedOut;
 
-  /**
-   * @param address in digits
-   */
+  /** @param address a numeric IP address */
   public AddressedSocket(String address, String group) {
     this.address = address;
     this.group = group;
   }
 
-  /** Closes the sockets of a group, which ends the calls that wait for their server. */
+  /** Closes all sockets of a group, which aborts any calls that are waiting for the server. */
   static void closeAll(String group) {
     OPEN.stream().filter(socket -> socket.group.equals(group)).forEach(AddressedSocket::cut);
   }
@@ -93,7 +95,7 @@ public final class AddressedSocket extends Socket {
     };
   }
 
-  /** Applies the timeout of reads to a write. */
+  /** Writes the bytes, using the socket's read timeout as a write timeout. */
   private void writeInTime(OutputStream out, byte[] bytes, int offset, int length)
       throws IOException {
     var written = new CompletableFuture<Void>().orTimeout(getSoTimeout(), TimeUnit.MILLISECONDS);
@@ -112,7 +114,10 @@ public final class AddressedSocket extends Socket {
     }
   }
 
-  /** Only a close shuts the output down. TLS would then wait for the server's last words. */
+  /**
+   * Shuts down the input as well. The output is only shut down when the connection is closed, and
+   * TLS would then wait for the server's closing message.
+   */
   @Override
   public void shutdownOutput() throws IOException {
     super.shutdownOutput();
@@ -125,7 +130,7 @@ public final class AddressedSocket extends Socket {
     try {
       close();
     } catch (IOException e) {
-      LOG.debug("closing a socket failed", e);
+      LOG.debug("could not close a socket", e);
     }
   }
 

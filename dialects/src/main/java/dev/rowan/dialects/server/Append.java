@@ -7,12 +7,13 @@ import dev.rowan.dialects.failover.Span;
 import java.util.List;
 
 /**
- * One transaction that appends to a server's log.
+ * A transaction that appends to the log on a database server.
  *
- * @param batch has the first new head, and the rows of all
- * @param later the heads that follow the batch's, in a replay
- * @param skips whether the batch raises the revision without rows
- * @param fingerprint of the only server that may accept it, as in {@link Primary}
+ * @param batch the first new head, together with the rows of all the new heads
+ * @param later the heads that follow the batch's head, if this is a replay
+ * @param skips whether the batch advances the revision without adding rows
+ * @param fingerprint the fingerprint of the only server that may accept the append; see {@link
+ *     Primary}
  */
 public record Append(Batch batch, List<Head> later, boolean skips, long fingerprint) {
   static Append of(Span span, long timeMillis, Primary primary) {

@@ -9,20 +9,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives an append more time for each key that it deletes. No limit of a request bounds a range
- * deletion or the end of a lease, and a server is silent while it stores one. If the time is over,
- * the next large deletion gets twice as much, so each one commits in the end.
+ * Extends an append's timeout for each key that it deletes. No request limit bounds the size of a
+ * range deletion or a lease expiry, and the server sends nothing while it is storing one. If the
+ * timeout expires, it is doubled for the next large deletion, so that every deletion eventually
+ * commits.
  *
- * <p>Used by the appending thread.
+ * <p>Used only by the appending thread.
  */
 public final class AppendTime {
 
   private static final Logger LOG = LoggerFactory.getLogger(AppendTime.class);
 
-  /** Fewer deletions get no extra time, so that a failover is noticed soon. */
+  /** Batches with fewer deletions get no extra time, so that a failover is detected quickly. */
   private static final int DELETIONS_MIN = 16;
 
-  /** Time for each deletion, and for all of them, before any doubling. */
+  /** The extra time per deletion, and the cap on the total extra time, both before any doubling. */
   private static final Duration PER_DELETION = Duration.ofMillis(10);
 
   private static final Duration FIRST_MAX = Duration.ofMinutes(5);
@@ -31,7 +32,10 @@ public final class AppendTime {
 
   private int doublings;
 
-  /** Whether a batch has so many deletions that the server's limits must not apply to it. */
+  /**
+   * Returns whether a batch has so many deletions that it must be exempt from the server's
+   * timeouts.
+   */
   public static boolean isLarge(Batch batch) {
     return deletions(batch) >= DELETIONS_MIN;
   }
@@ -45,9 +49,9 @@ public final class AppendTime {
   }
 
   /**
-   * The longest silence of the server during the append of a large batch.
+   * Returns the network timeout for appending a large batch.
    *
-   * @param usualMillis the limit of other batches; 0 for none
+   * @param usualMillis the timeout for other batches, or 0 for no timeout
    */
   int limitMillis(Batch batch, int usualMillis) {
     long extra = Math.min(FIRST_MAX.toMillis(), deletions(batch) * PER_DELETION.toMillis());
@@ -56,12 +60,12 @@ public final class AppendTime {
         : Math.clamp((usualMillis + extra) << doublings, 1, Integer.MAX_VALUE);
   }
 
-  /** The server has answered the append of a large batch. */
+  /** Resets the timeout after the server has responded to the append of a large batch. */
   void answered() {
     doublings = 0;
   }
 
-  /** The append of a large batch has failed. */
+  /** Records that the append of a large batch failed, and doubles the timeout if it had expired. */
   void failed(Batch batch, LogException failure) {
     Throwable cause = failure;
     while (cause != null && !(cause instanceof SocketTimeoutException)) {
@@ -72,7 +76,8 @@ public final class AppendTime {
       LOG.atWarn()
           .addKeyValue("deletions", deletions(batch))
           .log(
-              "the database did not store a large deletion in time; the next try gets twice as long");
+              "a large deletion timed out in the database; retrying with twice the "
+                  + "timeout");
     }
   }
 }

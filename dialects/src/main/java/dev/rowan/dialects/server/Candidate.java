@@ -18,12 +18,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server that accepts writes, and what it holds of the store.
+ * A server that accepts writes, and the state of the store on that server.
  *
- * @param clusterId 0 if the server has no store
- * @param epoch null if the server has no store, or only one of an earlier version
- * @param heartbeat the newest one of any instance; null if there is none
- * @param numbered whether each promotion raises the number of the timeline's branch
+ * @param clusterId the store's cluster ID, or 0 if the server has no store
+ * @param epoch the store's epoch, or null if the server has no store or only a store from an
+ *     earlier version
+ * @param heartbeat the latest heartbeat of any instance, or null if there is none
+ * @param numbered whether every promotion increases the timeline's branch number
  */
 public record Candidate(
     Primary primary,
@@ -35,16 +36,16 @@ public record Candidate(
   enum Order {
     NEWER,
     OLDER,
-    /** Either one will do. */
+    /** Either server may be used. */
     EQUAL,
-    /** The other one is a writable replica that still receives this one's changes. */
+    /** The other server is a writable replica that still receives this server's changes. */
     SOURCE,
     /** The reverse of {@link #SOURCE}. */
     REPLICA,
     UNKNOWN
   }
 
-  /** Reads the store of a server. Its tables may be missing. */
+  /** Reads the state of the store from a server, tolerating missing tables. */
   public static Candidate read(
       Connection connection, Sql sql, ServerErrors errors, Primary primary, boolean numbered)
       throws SQLException {
@@ -67,7 +68,7 @@ public record Candidate(
     }
   }
 
-  /** Whether the server has a store with another cluster ID than a known one. */
+  /** Returns whether the server has a store whose cluster ID differs from the known one. */
   boolean holdsOtherStore(long known) {
     return known != 0 && clusterId != 0 && clusterId != known;
   }
@@ -81,7 +82,10 @@ public record Candidate(
     }
   }
 
-  /** Whether both are the same server, or members of one cluster that has the same commits. */
+  /**
+   * Returns whether both candidates are the same server, or members of one cluster that share the
+   * same commits.
+   */
   boolean isSameAs(Candidate other) {
     return primary.equals(other.primary);
   }
@@ -91,9 +95,10 @@ public record Candidate(
       return Order.EQUAL;
     }
     if (holdsOtherStore(other.clusterId)) {
-      return Order.UNKNOWN; // a restore begins another store, whose epochs start again
+      return Order.UNKNOWN; // A restore creates a new store, whose epochs start over.
     }
-    // A server with an earlier epoch lacks the later one's writes, however often it is promoted.
+    // A server at an earlier epoch is missing the later epoch's writes, no matter how often it has
+    // been promoted.
     if (epoch != null && other.epoch != null && epoch.number() != other.epoch.number()) {
       return order(Long.compare(epoch.number(), other.epoch.number()));
     }
@@ -113,7 +118,7 @@ public record Candidate(
     return follows(other) ? Order.REPLICA : Order.UNKNOWN;
   }
 
-  /** Whether the store's epoch began on this server. */
+  /** Returns whether the store's current epoch started on this server. */
   private boolean serves() {
     return epoch != null && epoch.timeline().hasServerOf(primary.timeline());
   }
@@ -122,7 +127,10 @@ public record Candidate(
     return comparison > 0 ? Order.NEWER : comparison < 0 ? Order.OLDER : Order.UNKNOWN;
   }
 
-  /** A promoted replica no longer receives the heartbeats. Both times are by the source's clock. */
+  /**
+   * Returns whether this server still replicates from the source. A promoted replica stops
+   * receiving the source's heartbeats. Both timestamps come from the source's clock.
+   */
   private boolean follows(Candidate source) {
     return source.heartbeat == null
         || (heartbeat != null

@@ -7,47 +7,53 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** The tables that a server's migrations create, and the objects that have their names now. */
+/**
+ * Describes the tables that the migrations create on a server, and looks up the objects that
+ * currently exist under those names.
+ */
 public interface Catalog {
-  /** The kind of an ordinary table. */
+  /** The value of {@link Found#kind} for an ordinary table. */
   String TABLE = "table";
 
   /**
    * A table as its migration creates it.
    *
-   * @param version of that migration
-   * @param columns as in {@link Found}
-   * @param indexes the names that the migration gives
+   * @param version the version of that migration
+   * @param columns the columns, in the same format as in {@link Found}
+   * @param indexes the names of the indexes that the migration creates
    */
   record Table(int version, String name, List<String> columns, List<String> indexes) {
-    /** Takes the columns separated by commas. */
+    /** Creates a table definition from a comma-separated list of columns. */
     public static Table of(int version, String name, String columns, String... indexes) {
       return new Table(version, name, List.of(columns.split(", ")), List.of(indexes));
     }
   }
 
   /**
-   * An object in the database.
+   * An object that exists in the database.
    *
-   * @param kind {@link #TABLE}, or a word for messages, such as "view"
-   * @param columns each is a name, a space and a type
+   * @param kind {@link #TABLE}, or a word to use in messages, such as "view"
+   * @param columns the columns, each as a name and a type separated by a space
    */
   record Found(String kind, Set<String> columns, Set<String> indexes) {
-    /** An object whose columns and indexes the catalog adds next. */
+    /** Creates an object with empty sets of columns and indexes, for the catalog to fill in. */
     public Found(String kind) {
       this(kind, new TreeSet<>(), new TreeSet<>());
     }
   }
 
-  /** All tables but Flyway's, in the order of their creation. */
+  /** Returns all tables except Flyway's, in creation order. */
   List<Table> tables();
 
-  /** The objects whose names a migration or Flyway needs, by those names. Changes nothing. */
+  /**
+   * Returns the existing objects whose names a migration or Flyway needs, keyed by name. Doesn't
+   * modify the database.
+   */
   Map<String, Found> read(Connection connection) throws SQLException;
 
   /**
-   * Whether a migration is one transaction. Otherwise it may stop halfway, and so it skips the
-   * creation of a table whose name exists.
+   * Returns whether a migration runs in a single transaction. If not, a migration can be
+   * interrupted halfway, so it skips creating any table whose name already exists.
    */
   boolean migratesAtomically();
 }

@@ -23,17 +23,21 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the servers that have the ID of a Galera or Group Replication cluster, but not its commits.
- * A member keeps that ID when it is restarted outside its cluster, or bootstraps a second one.
+ * Finds servers that have the ID of a Galera or Group Replication cluster but are missing some of
+ * its commits. A member keeps the cluster's ID when it is restarted outside the cluster, or when it
+ * bootstraps a second cluster.
  *
- * <p>It reads the newest head of every server, and then checks that each has those of the others.
- * It remembers what a server lacked, so that it isn't used while the others are unreachable. One
- * thread at a time calls it.
+ * <p>This class reads the latest head of every server, and then checks that each server has the
+ * heads of all the others. It remembers which commits a server was missing, so that the server
+ * isn't used while the others are unreachable. Only one thread at a time may call it.
  *
- * @param <S> identifies a server
+ * @param <S> the type that identifies a server
  */
 public final class ClusterMembers<S> {
-  /** Members of Group Replication apply each other's commits a moment later. */
+  /**
+   * The check is repeated because Group Replication members apply each other's commits with a short
+   * delay.
+   */
   private static final int LOOKS_MAX = 3;
 
   private static final Duration LOOK_PAUSE = Duration.ofMillis(100);
@@ -41,10 +45,13 @@ public final class ClusterMembers<S> {
   private final Sql sql;
   private final ServerErrors errors;
 
-  /** For each server that was behind, the commits of one that was not. */
+  /** For each server that was lagging, the latest commits of a server that was up to date. */
   private final Map<S, Newest> lacked = new HashMap<>();
 
-  /** The newest commits of a server. An idle store only has heartbeats. */
+  /**
+   * The latest commits of a server. The heartbeat is included because an idle store commits nothing
+   * else.
+   */
   private record Newest(long position, long token, @Nullable LocalDateTime heartbeat) {}
 
   public ClusterMembers(Sql sql, ServerErrors errors) {
@@ -52,7 +59,10 @@ public final class ClusterMembers<S> {
     this.errors = errors;
   }
 
-  /** Returns the servers that lack a commit of another one: all of them if they have diverged. */
+  /**
+   * Returns the servers that are missing a commit that another server has. If the servers have
+   * diverged, returns all of them.
+   */
   public Set<S> behind(Map<S, Connection> servers) throws SQLException {
     if (servers.size() == 1 && Collections.disjoint(servers.keySet(), lacked.keySet())) {
       return Set.of();
@@ -96,7 +106,10 @@ public final class ClusterMembers<S> {
     return own != null && other != null && own.isBefore(other);
   }
 
-  /** A position that the server has forgotten is far behind its head. */
+  /**
+   * Returns whether the other server's head is one of this server's earlier heads. A position that
+   * this server no longer retains is far behind its head, and is assumed to match.
+   */
   private boolean hasEarlier(Connection server, Newest own, Newest other) throws SQLException {
     if (own.position <= other.position) {
       return false;

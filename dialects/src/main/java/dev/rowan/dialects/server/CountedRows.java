@@ -14,8 +14,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Compares the rows that a read has received with the server's own count, in the same snapshot. A
- * setting of the server or a proxy may cut results without an error. Not thread safe.
+ * Compares the number of rows that a read received with the server's own count in the same
+ * snapshot, because a server setting or a proxy can truncate results without reporting an error.
+ * Not thread-safe.
  */
 final class CountedRows {
 
@@ -67,13 +68,13 @@ final class CountedRows {
     };
   }
 
-  /** Checks a load or a scan. */
+  /** Verifies the row counts of a load or scan that read up to the given row ID. */
   void checkThrough(long id) throws SQLException, LogException {
     compare("meta", metaRows, sql.number(connection, Rendered.COUNT_LIVE_META));
     compare("log", rows, sql.number(connection, Rendered.COUNT_BETWEEN, -1, id));
   }
 
-  /** Checks a page of the changes after a head. */
+  /** Verifies the row counts of a page of changes after the known head. */
   void check(Head known, Changes changes) throws SQLException, LogException {
     long after = RowId.last(known.revision());
     long through = RowId.last(changes.head().revision());

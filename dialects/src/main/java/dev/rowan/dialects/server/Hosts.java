@@ -28,28 +28,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Chooses the one server that an instance uses, among the addresses of an endpoint's hosts. Any
- * thread.
+ * Chooses the single server that an instance uses from among the addresses of an endpoint's hosts.
+ * Thread-safe.
  *
- * <p>An election asks all addresses at once, and takes the newest of those that accept writes
- * ({@link Ranking}). If they cannot be ordered, none is used. An election runs when the chosen
- * server fails or stalls, when its name loses its address, and when another server accepts writes.
- * The drivers' own lists of hosts take the first server that answers, which may be a former
- * primary.
+ * <p>An election queries all addresses in parallel, and picks the most up-to-date of the servers
+ * that accept writes ({@link Ranking}). If those servers cannot be ordered, none is used. An
+ * election runs when the chosen server fails or stalls, when its host name stops resolving to its
+ * address, and when another server starts accepting writes. The drivers' own multi-host support
+ * isn't used because it picks the first server that responds, which may be a former primary.
  */
 public final class Hosts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Hosts.class);
 
-  /** Interval between checks of the other addresses. */
+  /** The interval between checks of the other addresses. */
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 
-  /** Interval between elections while a server that has lost one still accepts writes. */
+  /** The interval between elections while a server that lost an election still accepts writes. */
   private static final Duration RIVAL_PERIOD = Duration.ofSeconds(5);
 
-  /** How long an election waits for other servers once one accepts writes. */
+  /**
+   * How long an election waits for the remaining servers once it has found one that accepts writes.
+   */
   static final Duration OTHERS_WAIT = Duration.ofSeconds(2);
 
-  /** The same for a server that has timed out. */
+  /** Replaces {@link #OTHERS_WAIT} for a server that has already timed out. */
   private static final Duration STALLED_WAIT = Duration.ofMillis(300);
 
   private static final Executor THREADS =
@@ -61,16 +63,25 @@ public final class Hosts implements AutoCloseable {
   private final ReentrantLock electing = new ReentrantLock();
   private final AtomicBoolean checking = new AtomicBoolean();
 
-  /** Open connections to the standbys, so that a check needs no login. */
+  /** Connections to the standbys, which stay open so that a check doesn't have to log in. */
   private final Map<Address, Connection> probes = new ConcurrentHashMap<>();
 
-  /** The probes whose results no check has taken yet. Used by the running check. */
+  /**
+   * The probes whose results haven't been consumed by a check yet. Accessed only by the running
+   * check.
+   */
   private final Map<Address, CompletableFuture<Boolean>> probing = new HashMap<>();
 
-  /** Addresses that were chosen before. Their long calls continue unless the server has changed. */
+  /**
+   * Previously chosen addresses. Long-running calls to them are allowed to continue unless the
+   * server has changed.
+   */
   private final Set<Address> left = ConcurrentHashMap.newKeySet();
 
-  /** Null before the first election, and while primaries cannot be ordered. */
+  /**
+   * The chosen address. Null before the first election, and while several primaries cannot be
+   * ordered.
+   */
   private volatile @Nullable Address chosen;
 
   /** Completes when the chosen server is replaced. */
@@ -79,19 +90,19 @@ public final class Hosts implements AutoCloseable {
   /** The addresses that led to the chosen server at the last election. */
   private volatile Set<Address> aliases = Set.of();
 
-  /** The addresses of the other servers that accepted writes then. */
+  /** The addresses of the other servers that accepted writes at the last election. */
   private volatile Set<Address> rivals = Set.of();
 
   /** See {@link Ranking.Result#clusterId}. */
   private volatile long clusterId;
 
-  /** Whether a call of the chosen server has timed out since the last election. */
+  /** Whether a call to the chosen server has timed out since the last election. */
   private volatile boolean silent;
 
-  /** Whether that call was a commit. */
+  /** Whether a call that timed out was a commit. */
   private volatile boolean stalled;
 
-  /** Whether that call waited for a lock. */
+  /** Whether a call that timed out was waiting for a lock. */
   private volatile boolean locked;
 
   private volatile boolean unreachable;
@@ -100,12 +111,12 @@ public final class Hosts implements AutoCloseable {
   private volatile @Nullable Watch watch;
 
   /**
-   * A host as the endpoint names it, and one of its IP addresses unless it has none.
+   * A host as named in the endpoint, and one of its IP addresses if it has any.
    *
-   * @param owner tells apart the stores of one process
+   * @param owner distinguishes the stores in one process from each other
    */
   public record Address(String host, @Nullable InetAddress ip, UUID owner) {
-    /** The group of the {@link AddressedSocket}s to this address. */
+    /** Returns the group name of the {@link AddressedSocket}s that connect to this address. */
     public String socketGroup() {
       return owner + " " + this;
     }
@@ -118,37 +129,38 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  /** A new connection. */
+  /** A newly opened connection, and whether its server accepts writes. */
   public record Session(Connection connection, boolean takesWrites) {}
 
-  /** Connects to one address, with a timeout of its own. */
+  /** Connects to a single address. Implementations must apply their own timeout. */
   public interface Login {
     Session at(Address address) throws SQLException;
   }
 
-  /** The parts that differ between databases. */
+  /** The database-specific parts of choosing a server. */
   public interface Dialect {
-    /** The name to look up for a host; null for a unix socket. */
+    /** Returns the DNS name to resolve for a host, or null for a Unix socket. */
     @Nullable String name(String host);
 
     boolean takesWrites(Connection connection) throws SQLException;
 
     Candidate examine(Connection connection) throws SQLException;
 
-    /** Of servers that have the same cluster ID, returns those that lack the others' commits. */
+    /**
+     * Given servers with the same cluster ID, returns those that are missing commits that the
+     * others have.
+     */
     default Set<Address> behind(Map<Address, Connection> members) throws SQLException {
       return Set.of();
     }
 
-    /** The error that says most about why no address could be used. */
+    /** Returns the error that best explains why no address could be used. */
     SQLException explain(List<SQLException> failures);
   }
 
   private record Watch(Login login, Runnable changed) {}
 
-  /**
-   * @param hosts in the order in which equal servers are preferred
-   */
+  /** @param hosts the hosts in order of preference, which breaks ties between equivalent servers */
   public Hosts(List<String> hosts, Dialect dialect) {
     this.hosts = List.copyOf(hosts);
     this.dialect = dialect;
@@ -157,13 +169,14 @@ public final class Hosts implements AutoCloseable {
   /**
    * Enables {@link #checkSoon}.
    *
-   * @param changed closes the connections to a server that is no longer the chosen one
+   * @param changed called when a different server is chosen, to close the connections to the
+   *     previous one
    */
   void watch(Login login, Runnable changed) {
     watch = new Watch(login, changed);
   }
 
-  /** Connects to the primary. If no server accepts writes, it connects to one that doesn't. */
+  /** Connects to the primary, or to a read-only server if no server accepts writes. */
   public Session connect(Login login) throws SQLException {
     try {
       Session session = connectToChosen(login);
@@ -187,7 +200,8 @@ public final class Hosts implements AutoCloseable {
     Address current = chosen;
     if (current != null && !silent && all.contains(current)) {
       CompletableFuture<Session> attempt = start(() -> login.at(current));
-      // A login to a server that hangs must not outlast the choice of another one.
+      // Stop waiting for the login as soon as another server is chosen, because this one may be
+      // hanging.
       CompletableFuture.anyOf(attempt, replaced).exceptionally(_ -> current).join();
       if (attempt.state() == Future.State.SUCCESS
           && attempt.resultNow().takesWrites()
@@ -198,7 +212,7 @@ public final class Hosts implements AutoCloseable {
     }
     electing.lock();
     try {
-      // Another thread may have held an election meanwhile.
+      // Another thread may have run an election in the meantime.
       Address elected = chosen;
       if (elected != null && !elected.equals(current) && all.contains(elected)) {
         attempts.values().forEach(attempt -> closeUnless(null, attempt));
@@ -210,14 +224,15 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  /** Whether the last attempt to connect has found no primary. */
+  /** Returns whether the last connection attempt failed to find a primary. */
   boolean isUnreachable() {
     return unreachable;
   }
 
   /**
-   * Notes that the chosen address leads to another server than the log has used. A call that still
-   * waits for the former one would keep its instance from recovering, so it is ended.
+   * Records that the chosen address leads to a different server than the one the log has been
+   * using. Calls that are still waiting for the previous server are aborted, because they would
+   * prevent the instance from recovering.
    */
   synchronized void serverChanged() {
     left.stream()
@@ -226,7 +241,7 @@ public final class Hosts implements AutoCloseable {
     left.clear();
   }
 
-  /** Notes that the chosen server didn't answer in time. */
+  /** Records that the chosen server didn't respond in time. */
   void timedOut(boolean committing) {
     silent = true;
     if (committing) {
@@ -234,7 +249,7 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  /** Notes that a statement has waited too long for a lock, such as that of a backup. */
+  /** Records that a statement timed out waiting for a lock, such as one held by a backup. */
   void lockedOut() {
     silent = true;
     locked = true;
@@ -252,8 +267,8 @@ public final class Hosts implements AutoCloseable {
               .forEach(ip -> all.add(new Address(host, ip, id)));
         }
       } catch (UnknownHostException e) {
-        // A failed lookup doesn't show that the address has changed. Without one, the driver
-        // reports the error.
+        // A failed lookup doesn't mean that the address has changed, so keep the current one. If
+        // there is none, the driver will report the error.
         Address current = chosen;
         all.add(
             current != null && current.host.equals(host) ? current : new Address(host, null, id));
@@ -263,9 +278,9 @@ public final class Hosts implements AutoCloseable {
   }
 
   /**
-   * Chooses a server, and returns its session.
+   * Chooses a server and returns its session.
    *
-   * @param attempts the logins that were just tried
+   * @param attempts the login attempts that the caller has already started
    */
   private Session elect(
       Login login, List<Address> all, Map<Address, CompletableFuture<Session>> attempts)
@@ -284,7 +299,7 @@ public final class Hosts implements AutoCloseable {
         switch (attempt.state()) {
           case SUCCESS -> sessions.put(address, attempt.resultNow());
           case FAILED -> failures.add(asSqlException(attempt.exceptionNow()));
-          case RUNNING, CANCELLED -> LOG.atDebug().addKeyValue("host", address).log("no answer");
+          case RUNNING, CANCELLED -> LOG.atDebug().addKeyValue("host", address).log("no response");
         }
       }
       Address winner = winner(sessions, failures);
@@ -322,8 +337,9 @@ public final class Hosts implements AutoCloseable {
   }
 
   /**
-   * Waits until a server accepts writes, or all have answered once. A standby may be promoted while
-   * other hosts are silent, so it is asked again meanwhile.
+   * Waits until a server accepts writes, or until every server has responded once. Standbys are
+   * polled repeatedly in the meantime, because one may be promoted while other hosts are
+   * unresponsive.
    */
   private static void awaitPrimary(Login login, Map<Address, CompletableFuture<Session>> attempts) {
     var answered = CompletableFuture.allOf(attempts.values().toArray(CompletableFuture[]::new));
@@ -340,7 +356,7 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  /** Waits for the first result that is true, for at most a {@link #CHECK_PERIOD}. */
+  /** Returns whether any of the results is true, waiting at most one {@link #CHECK_PERIOD}. */
   private static boolean anyTrue(List<CompletableFuture<Boolean>> results) {
     var found = new CompletableFuture<Boolean>();
     CompletableFuture<?>[] seen =
@@ -351,7 +367,10 @@ public final class Hosts implements AutoCloseable {
     return found.completeOnTimeout(false, CHECK_PERIOD.toNanos(), TimeUnit.NANOSECONDS).join();
   }
 
-  /** Waits for all logins, but only for a short time once a server accepts writes. */
+  /**
+   * Waits for all login attempts, but only briefly once a server that accepts writes has been
+   * found.
+   */
   private void await(Map<Address, CompletableFuture<Session>> attempts) {
     CompletableFuture<?> writable = new CompletableFuture<Void>();
     List<CompletableFuture<?>> awaited = new ArrayList<>();
@@ -371,7 +390,10 @@ public final class Hosts implements AutoCloseable {
     awaited.forEach(CompletableFuture::join);
   }
 
-  /** Chooses the best server that accepts writes. Without one, it returns any that has answered. */
+  /**
+   * Chooses the best server that accepts writes. If there is none, returns any server that
+   * responded.
+   */
   private Address winner(Map<Address, Session> sessions, List<SQLException> failures)
       throws SQLException {
     var ranking =
@@ -410,7 +432,7 @@ public final class Hosts implements AutoCloseable {
       nextChoice = new CompletableFuture<>();
       replaced.complete(null);
       if (address != null) {
-        LOG.atInfo().addKeyValue("host", address).log("another database host takes writes");
+        LOG.atInfo().addKeyValue("host", address).log("switched to another database host that accepts writes");
       }
       left.add(before);
       Watch watching = watch;
@@ -420,7 +442,9 @@ public final class Hosts implements AutoCloseable {
     }
   }
 
-  /** Checks the addresses in the background, unless that was done a moment ago. Never blocks. */
+  /**
+   * Checks the addresses in the background, unless they were checked very recently. Never blocks.
+   */
   void checkSoon() {
     Watch watching = watch;
     if (watching != null
@@ -447,7 +471,7 @@ public final class Hosts implements AutoCloseable {
         .filter(address -> address.equals(current) || !all.contains(address))
         .forEach(address -> close(probes.remove(address)));
     if (current != null && !all.contains(current)) {
-      // The former server must not be used even if the new one is unreachable.
+      // The previous server must not be used, even if the new one is unreachable.
       choose(all.size() == 1 ? all.getFirst() : null);
       return;
     }
@@ -460,7 +484,8 @@ public final class Hosts implements AutoCloseable {
                 probing.computeIfAbsent(address, _ -> start(() -> probe(login, address))))
             .toList();
     boolean found = anyTrue(others);
-    // A silent host doesn't delay the next check, which takes its result if it has one by then.
+    // Unfinished probes are kept, so that an unresponsive host doesn't delay the next check. That
+    // check uses the probe's result if it has arrived by then.
     probing.values().removeIf(probe -> probe.isDone() && (found || !isTrue(probe)));
     if (found) {
       close(elect(login, all, new LinkedHashMap<>()).connection());
@@ -491,7 +516,7 @@ public final class Hosts implements AutoCloseable {
       close(connection);
       return true;
     } catch (SQLException e) {
-      LOG.atTrace().addKeyValue("host", address).log("a host cannot be checked");
+      LOG.atTrace().addKeyValue("host", address).log("cannot check a host");
       close(connection);
       return false;
     }
@@ -512,7 +537,7 @@ public final class Hosts implements AutoCloseable {
         connection.close();
       }
     } catch (SQLException e) {
-      LOG.debug("closing a connection failed", e);
+      LOG.debug("could not close a connection", e);
     }
   }
 

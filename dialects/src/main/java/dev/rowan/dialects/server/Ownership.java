@@ -15,35 +15,40 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proves that the tables with Rowan's names are Rowan's, from one look at the database. It only
- * reads. The migrations can't prove it: MySQL's take over any table with the right name, and the
- * second migration empties or drops the history's tables. Not thread safe.
+ * Verifies, from one read-only inspection of the database, that the tables with Rowan's table names
+ * really belong to Rowan. The migrations can't verify this: on MySQL they adopt any table with the
+ * right name, and the second migration empties or drops the history tables. Not thread-safe.
  *
- * <p>A table is Rowan's if it has the definition that its migration gives it, and Rowan can account
- * for it in one of three ways:
+ * <p>A table belongs to Rowan if its definition matches the one in its migration, and its presence
+ * can be explained in one of three ways:
  *
  * <pre>
- * in use       the table store names the migration's version, or a later one
- * abandoned    history_state has its row: a dump without a history was loaded over the store
- * unfinished   a migration on MySQL stopped halfway, or still runs: the table has no data yet
+ * in use       the table "store" records the migration's version or a later one
+ * abandoned    history_state contains its row: a dump without history was loaded over the store
+ * unfinished   a MySQL migration was interrupted or is still running: the table has no data yet
  * </pre>
  */
 final class Ownership {
-  /** Looks at a database that other instances keep changing, before the last one counts. */
+  /**
+   * The maximum number of inspections of a database that other instances keep changing. The result
+   * of the last one is final.
+   */
   private static final int LOOKS_MAX = 5;
 
   private static final String STORE = "store";
   private static final String HEAD = "head";
   private static final String HISTORY_STATE = "history_state";
 
-  /** The row that the first migration puts into {@code head}. */
+  /** An SQL condition that matches the row that the first migration inserts into {@code head}. */
   private static final String FIRST_HEAD =
       "position = 1 AND revision = 1 AND compact_revision = -1 AND token = 0";
 
   private static final List<String> RECORD_COLUMNS =
       List.of("installed_rank", "version", "type", "script", "checksum", "success");
 
-  /** Selects the rows that Flyway wrote for another program's migrations. */
+  /**
+   * An SQL condition that matches the rows that Flyway wrote for another application's migrations.
+   */
   private static final String FOREIGN_RECORD =
       "NOT (type = 'SCHEMA' OR type = 'BASELINE' AND version = '0' OR script IN ('%s'))"
           .formatted(String.join("', '", Schema.MIGRATIONS));
@@ -55,13 +60,14 @@ final class Ownership {
   private final int version;
 
   /**
-   * The result of a look.
+   * The result of an inspection.
    *
-   * @param version of the store; 0 if there is none
-   * @param rejection why Rowan must not use or create the wanted tables; null if it may
+   * @param version the store's schema version, or 0 if there is no store
+   * @param rejection the reason why Rowan must not use or create the required tables, or null if it
+   *     may
    */
   record Finding(int version, @Nullable String rejection) {
-    /** Returns the store's version. */
+    /** Returns the store's schema version, or throws if the tables were rejected. */
     int check() throws LogException.Corrupt {
       if (rejection != null) {
         throw new LogException.Corrupt(rejection, null);
@@ -78,15 +84,18 @@ final class Ownership {
     this.version = readVersion();
   }
 
-  /** The version of the store; 0 if there is none, or if the table {@code store} isn't Rowan's. */
+  /**
+   * Returns the store's schema version, or 0 if there is no store or the table {@code store}
+   * doesn't belong to Rowan.
+   */
   static int version(ServerDatabase database, Connection connection) throws SQLException {
     return new Ownership(database, connection).version;
   }
 
   /**
-   * Examines the tables of all migrations up to a version. A look takes several queries, and
-   * another instance may migrate between them. So a rejection counts once the next look confirms
-   * it.
+   * Examines the tables of all migrations up to the given version. An inspection takes several
+   * queries, and another instance may run a migration between them, so a rejection is final only
+   * once the next inspection confirms it.
    */
   static Finding examine(ServerDatabase database, Connection connection, int wanted)
       throws SQLException {
@@ -101,7 +110,10 @@ final class Ownership {
     return finding;
   }
 
-  /** A newer Rowan may have added columns. */
+  /**
+   * Reads the schema version. Extra columns in {@code store} are tolerated, because a newer release
+   * may have added them.
+   */
   private int readVersion() throws SQLException {
     Found store = found.get(STORE);
     boolean own =
@@ -117,7 +129,8 @@ final class Ownership {
 
   private Finding finding(int wanted) throws SQLException {
     if (version > Schema.HISTORY) {
-      // Only the newer Rowan knows its tables. The caller rejects the version.
+      // This release doesn't know a newer release's tables, so it can't check them. The caller
+      // rejects the version.
       return new Finding(version, null);
     }
     List<String> taken = new ArrayList<>();
@@ -137,13 +150,17 @@ final class Ownership {
     return new Finding(version, taken.isEmpty() ? null : rejectionOfNames(wanted, taken));
   }
 
-  /** Describes the objects that stand in the place of tables which the store should have. */
+  /**
+   * Describes the objects that have the name of one of the store's tables but don't match its
+   * definition, and any missing history tables.
+   */
   private List<String> strangersInUse(int migration) {
     List<String> strangers = new ArrayList<>();
     for (Table table : tables(migration)) {
       Found there = found.get(table.name());
       if (there != null) {
-        // An atomic migration never took a table over, so an operator may have added to this one.
+        // An atomic migration never adopts an existing table, so any extra columns were added by an
+        // operator.
         String difference = difference(table, there, !catalog.migratesAtomically());
         if (difference != null) {
           strangers.add(difference);
@@ -155,7 +172,7 @@ final class Ownership {
     return strangers;
   }
 
-  /** Describes the objects that a migration would fail on, or would wrongly take for its own. */
+  /** Describes the objects that would make a migration fail, or that it would wrongly adopt. */
   private List<String> inTheWay(int migration) throws SQLException {
     List<String> taken = new ArrayList<>();
     List<String> alike = new ArrayList<>();
@@ -177,7 +194,7 @@ final class Ownership {
       boolean unfinished = isUnfinished(migration, alike);
       for (String name : alike) {
         if (!unfinished || hasRow(name, name.equals(HEAD) ? "NOT (" + FIRST_HEAD + ")" : "1 = 1")) {
-          taken.add(named(name) + " has Rowan's columns, but is no part of a store of Rowan's");
+          taken.add(named(name) + " has Rowan's columns but is not part of a Rowan store");
         }
       }
     }
@@ -185,8 +202,9 @@ final class Ownership {
   }
 
   /**
-   * PostgreSQL's migration drops all four tables. It would look for a missing one in the other
-   * schemas of the search path.
+   * Returns whether the tables are left over from an abandoned history. On PostgreSQL all four must
+   * exist, because the migration drops them all and would look for a missing one in the other
+   * schemas on the search path.
    */
   private boolean isAbandoned(List<String> alike) throws SQLException {
     return alike.contains(HISTORY_STATE)
@@ -194,7 +212,10 @@ final class Ownership {
         && hasRow(HISTORY_STATE, "1 = 1");
   }
 
-  /** Whether a migration was begun that left these tables. A single one has to be its first. */
+  /**
+   * Returns whether these tables were left by an unfinished migration. If there is only one, it
+   * must be the first table that the migration creates.
+   */
   private boolean isUnfinished(int migration, List<String> alike) throws SQLException {
     if (catalog.migratesAtomically()) {
       return false;
@@ -221,9 +242,9 @@ final class Ownership {
   }
 
   /**
-   * Describes the first difference from Rowan's table; null if there is none.
+   * Describes the first difference from Rowan's table definition, or returns null if there is none.
    *
-   * @param exact whether further columns and missing indexes count
+   * @param exact whether extra columns and missing indexes are treated as differences
    */
   private @Nullable String difference(Table table, Found there, boolean exact) {
     String stranger = named(table.name()) + " is not Rowan's";
@@ -232,7 +253,7 @@ final class Ownership {
     }
     for (String column : table.columns()) {
       if (!there.columns().contains(column)) {
-        return stranger + " (it lacks the column \"" + column + "\")";
+        return stranger + " (it is missing the column \"" + column + "\")";
       }
     }
     if (!exact) {
@@ -240,12 +261,12 @@ final class Ownership {
     }
     for (String column : there.columns()) {
       if (!table.columns().contains(column)) {
-        return stranger + " (it has the column \"" + column + "\")";
+        return stranger + " (it has the extra column \"" + column + "\")";
       }
     }
     for (String index : table.indexes()) {
       if (!there.indexes().contains(index)) {
-        return stranger + " (it lacks the index " + index + ")";
+        return stranger + " (it is missing the index " + index + ")";
       }
     }
     return null;
@@ -255,8 +276,8 @@ final class Ownership {
     String home = "give Rowan " + database.placeOfItsOwn();
     String ways =
         version == 0
-            ? "Rename what is in the way, or " + home + " in the endpoint"
-            : "Rename what is in the way, or " + home + " and move the store with rowan copy";
+            ? "Rename the conflicting objects, or " + home + " in the endpoint"
+            : "Rename the conflicting objects, or " + home + " and move the store with rowan copy";
     return "%s: %s. Rowan needs %s, and has changed nothing. %s%s"
         .formatted(
             database.name(),
@@ -271,14 +292,14 @@ final class Ownership {
   private String rejectionOfStore(int migration, List<String> strangers) {
     String ways =
         migration == Schema.HISTORY
-            ? "Start without --history-retention. To begin a new history, stop all instances,"
-                + " rename the other program's tables, drop Rowan's remaining ones of history,"
-                + " history_value, history_state and moment, and run: "
-                + "UPDATE %s SET schema_version = 1; DELETE FROM %s WHERE version = '2'"
+            ? ("Start without --history-retention. To create a new history, stop all "
+                + "instances, rename the other application's tables, drop whichever of Rowan's "
+                + "tables history, history_value, history_state and moment remain, and run: "
+                + "UPDATE %s SET schema_version = 1; DELETE FROM %s WHERE version = '2'")
                     .formatted(database.sql().table(STORE), database.sql().table(Schema.RECORD))
             : "Give Rowan " + database.placeOfItsOwn() + ", and restore a snapshot there";
-    return ("%s: %s. The store there uses such a name, but Rowan has changed nothing now. If you"
-            + " altered a table of Rowan's, undo that. %s")
+    return ("%s: %s. The existing store needs a table of that name; Rowan has changed nothing. If"
+        + " you altered one of Rowan's tables, undo the change. %s")
         .formatted(database.name(), String.join("; ", strangers), ways);
   }
 

@@ -10,13 +10,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads rows with values from a database server, in queries of bounded size. First it reads the ids
- * and lengths of a page, for which the server doesn't read large values. So a query takes many
- * small rows, or few large ones.
+ * Reads rows and their values from a database server, using queries whose results are bounded in
+ * size. For each page it first reads only the row IDs and lengths, which the server can return
+ * without reading large values. Each subsequent query then fetches either many small rows or a few
+ * large ones.
  */
 final class PagedScan {
 
-  /** Bytes of keys and values of one query. A larger row has a query of its own. */
+  /**
+   * The maximum total size of the keys and values that one query fetches. A larger row is fetched
+   * on its own.
+   */
   private static final long QUERY_BYTES_MAX = 8L << 20;
 
   private final PreparedStatement lengths;
@@ -24,11 +28,11 @@ final class PagedScan {
   private final ScanVisitor visitor;
 
   /**
-   * Both queries select rows after one id and up to another, in id order.
+   * Both queries select the rows after one ID and up to another, in ID order.
    *
-   * @param lengths selects the id, and the length of key and value, of the first {@link
-   *     Rendered#LOAD_ROWS}
-   * @param rows selects whole rows
+   * @param lengths selects the ID and the combined length of key and value for the first {@link
+   *     Rendered#LOAD_ROWS} rows
+   * @param rows selects complete rows
    */
   PagedScan(PreparedStatement lengths, PreparedStatement rows, ScanVisitor visitor) {
     this.lengths = lengths;
@@ -46,7 +50,7 @@ final class PagedScan {
     }
   }
 
-  /** Returns the last id of each query for the next page. */
+  /** Splits the next page into queries, and returns the last row ID of each. */
   private List<Long> page(long after, long through) throws SQLException {
     List<Long> ends = new ArrayList<>();
     long last = after;

@@ -7,19 +7,21 @@ import java.nio.file.Path;
 
 /**
  * A file that contains only a password. Another program may replace the password at any time, so
- * each new connection reads the file again. Any thread.
+ * the file is read again for each new connection. Thread-safe.
  */
 public record PasswordFile(Path path) {
-  /** The endpoint's option for the file. */
+  /** The endpoint option that names the file. */
   public static final String OPTION = "password_file";
 
-  /** Tokens of cloud providers have up to a few kilobytes. */
+  /**
+   * The size limit allows for cloud providers' access tokens, which can be several kilobytes long.
+   */
   private static final int BYTES_MAX = 64 << 10;
 
   /**
-   * Reads the current password, without line breaks at its end.
+   * Reads the current password, without trailing line breaks.
    *
-   * @throws IOException if there is no password; the message names the file and contains nothing of
+   * @throws IOException if no password can be read; the message names the file but doesn't reveal
    *     its content
    */
   public String read() throws IOException {
@@ -28,7 +30,7 @@ public record PasswordFile(Path path) {
     try {
       password = TextFile.value(TextFile.decode(TextFile.bytes(path, name, BYTES_MAX)));
     } catch (CharacterCodingException e) {
-      throw new IOException(name + " is not a text in UTF-8", e);
+      throw new IOException(name + " is not valid UTF-8 text", e);
     }
     if (password.isEmpty()) {
       throw new IOException(name + " is empty");

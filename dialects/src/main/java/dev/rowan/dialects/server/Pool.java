@@ -6,44 +6,48 @@ import dev.rowan.dialects.CommitLog;
 import java.time.Duration;
 import javax.sql.DataSource;
 
-/** Opens an instance's pool of connections. */
+/** Opens an instance's connection pool. */
 final class Pool {
-  /** The connections besides those of the readers: they append, and read the head. */
+  /**
+   * The number of connections for appending and for reading the head, in addition to the readers'
+   * connections.
+   */
   static final int RESERVED = 3;
 
-  /** Each long call adds one. */
+  /** The base size of the pool. Each long call temporarily adds a connection. */
   static final int CONNECTIONS = RESERVED + CommitLog.READERS_MAX;
 
-  /** Two threads read the history, if the store has one. */
+  /** The extra connections for the two threads that read the history, if the store keeps one. */
   static final int HISTORY_CONNECTIONS = 2;
 
-  /** Time after which a call without a connection fails. */
+  /** How long a call waits for a connection before it fails. */
   private static final Duration CONNECTION_WAIT = Duration.ofSeconds(3);
 
-  /** Time that the test of an unused connection may take. */
+  /** The timeout for validating an idle connection. */
   private static final Duration TEST_MAX = Duration.ofSeconds(1);
 
-  /** How often an unused connection is tested, so that neither firewall nor server drops it. */
+  /** How often an idle connection is tested, so that neither a firewall nor the server drops it. */
   private static final Duration KEEPALIVE = Duration.ofMinutes(1);
 
-  /** HikariCP's name for {@link #UNTESTED}, which it reads once. */
+  /** The system property for {@link #UNTESTED}. HikariCP reads it only once. */
   private static final String UNTESTED_MILLIS = "com.zaxxer.hikari.aliveBypassWindowMs";
 
   /**
-   * Time after its last use in which a connection is given out without a test. With HikariCP's
+   * How long after its last use a connection is handed out without being validated. With HikariCP's
    * default of 500 ms, an idle instance would query the server twice as often.
    */
   private static final Duration UNTESTED = Duration.ofSeconds(5);
 
   private Pool() {}
 
-  /** Doesn't connect yet. */
+  /** Creates the pool without opening any connections yet. */
   static HikariDataSource open(DataSource source, int connectionsMax) {
     HikariConfig config = new HikariConfig();
     config.setPoolName("rowan-database");
     config.setDataSource(source);
     config.setMaximumPoolSize(Math.min(CONNECTIONS, connectionsMax));
-    // Connections that nobody needs would count towards the limits of the server or its pooler.
+    // Keep no idle connections, because they would count towards the limits of the server or its
+    // pooler.
     config.setMinimumIdle(0);
     config.setConnectionTimeout(CONNECTION_WAIT.toMillis());
     config.setValidationTimeout(TEST_MAX.toMillis());
@@ -53,7 +57,8 @@ final class Pool {
   }
 
   /**
-   * HikariCP reads this setting only from the JVM's properties, which an embedding program shares.
+   * Starts the pool with the system property set temporarily. HikariCP reads this setting only from
+   * the system properties, which are shared with any application that embeds Rowan.
    */
   private static synchronized HikariDataSource start(HikariConfig config) {
     String before = System.setProperty(UNTESTED_MILLIS, Long.toString(UNTESTED.toMillis()));

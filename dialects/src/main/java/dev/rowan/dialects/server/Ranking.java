@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the server that has the current data, among those that accept writes in one election. */
+/** Determines, for one election, which of the servers that accept writes has the current data. */
 final class Ranking {
   private final Hosts.Dialect dialect;
   private final Map<Address, Hosts.Session> sessions;
@@ -27,26 +27,30 @@ final class Ranking {
   private final List<Address> writable;
 
   /**
-   * The server that the instance has used so far.
+   * The server that the instance has been using.
    *
-   * @param stalled whether a commit has timed out, which is a reason to prefer an equal server
-   * @param locked whether a lock has, which is a reason to prefer another member, but never a
-   *     replica
-   * @param clusterId as in the last {@link Result}
+   * @param stalled whether a commit has timed out, which is a reason to prefer an equivalent server
+   * @param locked whether a lock wait has timed out, which is a reason to prefer another cluster
+   *     member, but never a replica
+   * @param clusterId the cluster ID from the last {@link Result}
    */
   record Incumbent(@Nullable Address address, boolean stalled, boolean locked, long clusterId) {}
 
   /**
-   * @param rivals the addresses that lead to another server or cluster than the winner's
-   * @param clusterId that of the instance's store, once a server has shown another store; else 0
+   * @param rivals the addresses that lead to a different server or cluster than the winner's
+   * @param clusterId the cluster ID of the instance's store if a server with a different store has
+   *     been seen, otherwise 0
    */
   record Result(Address winner, Set<Address> rivals, long clusterId) {}
 
-  /** No server can be used, because none is known to have the current data. */
+  /** Thrown when no server can be used because none is known to have the current data. */
   static final class Undecided extends SQLException {
     private static final long serialVersionUID = 1;
 
-    /** The state of a connection that cannot be established, for which a start waits. */
+    /**
+     * The SQLSTATE for a connection that cannot be established. At startup, Rowan waits and retries
+     * after this error.
+     */
     private static final String UNAVAILABLE = "08001";
 
     Undecided(String reason) {
@@ -65,12 +69,12 @@ final class Ranking {
             .toList();
   }
 
-  /** The addresses that accept writes. */
+  /** Returns the addresses that accept writes. */
   List<Address> writable() {
     return writable;
   }
 
-  /** Ranks the writable servers, of which there must be one at least. */
+  /** Ranks the writable servers. There must be at least one. */
   Result decide() throws SQLException {
     if (writable.size() == 1 && incumbent.clusterId == 0) {
       return new Result(current(writable).getFirst(), Set.of(), 0);
@@ -94,8 +98,9 @@ final class Ranking {
   }
 
   /**
-   * An instance stays with its store, such as a restored one, if the server of the abandoned store
-   * returns. Returns the {@link Result#clusterId}.
+   * Removes the candidates that contain a different store, and returns the {@link
+   * Result#clusterId}. This keeps an instance on its own store, such as a restored one, when the
+   * server of the abandoned store becomes reachable again.
    */
   private long removeOtherStores(Map<Address, Candidate> candidates) throws Undecided {
     Candidate used = candidates.get(incumbent.address);
@@ -105,7 +110,8 @@ final class Ranking {
     }
     if (candidates.isEmpty()) {
       throw new Undecided(
-          "%s holds another store than the one that this instance serves. To serve that one, restart Rowan"
+          ("%s contains a different store from the one that this instance serves. To serve"
+              + " that store, restart Rowan")
               .formatted(writable));
     }
     return own;
@@ -116,8 +122,9 @@ final class Ranking {
   }
 
   /**
-   * Reads the stores of several servers at once. A member of a cluster is left out if it doesn't
-   * answer soon, as while a backup locks it. Any other server could be the newest primary.
+   * Reads the state of the store from all writable servers in parallel. A cluster member that
+   * doesn't respond quickly, for example because a backup has locked it, is left out. No other kind
+   * of server can be left out, because it could be the latest primary.
    */
   private Map<Address, Candidate> examine() throws SQLException {
     Map<Address, CompletableFuture<Candidate>> asked = new LinkedHashMap<>();
@@ -153,18 +160,20 @@ final class Ranking {
     return candidates;
   }
 
-  /** Of the members of one cluster, returns those that have all commits. */
+  /** Given the members of one cluster, returns those that have all commits. */
   private List<Address> current(List<Address> same) throws SQLException {
     Map<Address, Connection> members = new HashMap<>();
     same.forEach(address -> members.put(address, connection(address)));
     Set<Address> behind = dialect.behind(members);
     if (same.size() == 1 && !behind.isEmpty()) {
       throw new Undecided(
-          "%s lacks commits that another member of its cluster had. Let it rejoin the cluster. If the others are permanently lost, stop Rowan and run rowan bump"
+          ("%s is missing commits that another member of its cluster had. Let it rejoin "
+              + "the cluster. If the other members are permanently lost, stop Rowan and run "
+              + "rowan bump")
               .formatted(same.getFirst()));
     }
     if (behind.size() == same.size()) {
-      throw unordered(same + " have the ID of one cluster, and different commits");
+      throw unordered(same + " have the same cluster ID but different commits");
     }
     return same.stream().filter(address -> !behind.contains(address)).toList();
   }
@@ -181,7 +190,10 @@ final class Ranking {
             .collect(Collectors.joining(", ")));
   }
 
-  /** A writable replica replaces its source only if the source has failed or stalled. */
+  /**
+   * Returns whether the first server is at least as good a choice as the second. A writable replica
+   * replaces its source only if the source has failed or stalled.
+   */
   private boolean beats(Map.Entry<Address, Candidate> one, Map.Entry<Address, Candidate> other) {
     boolean preferred = preference(one.getKey()) < preference(other.getKey());
     boolean disfavoured = preference(one.getKey()) > preference(other.getKey());
@@ -193,7 +205,10 @@ final class Ranking {
     };
   }
 
-  /** Among equal servers, the incumbent stays, unless it has stalled. */
+  /**
+   * Returns a sort key, lowest first, so that the incumbent is preferred among equivalent servers
+   * unless it has stalled.
+   */
   private int preference(Address address) {
     return !address.equals(incumbent.address) ? 0 : incumbent.stalled ? 1 : -1;
   }

@@ -21,26 +21,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of one instance: a small pool. A long call takes one of its connections for good,
- * and the pool grows by one meanwhile. So a long call gets an idle connection if the server allows
- * no more. Any thread.
+ * The small connection pool of one instance. A long call takes a connection from the pool and never
+ * returns it, and the pool may grow by one for the duration of the call. This way a long call can
+ * use an idle connection even if the server accepts no new ones. Thread-safe.
  */
 public abstract class ServerConnections implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ServerConnections.class);
 
-  /** Pause between two renewals after failures: a database may take no writes for hours. */
+  /**
+   * The minimum interval between renewals of the connections after failures, since a database may
+   * reject writes for hours.
+   */
   private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(2);
 
-  /** Pause between two tests of a server that is unreachable. */
+  /** The minimum interval between tests of an unreachable server. */
   private static final Duration TEST_PAUSE = Duration.ofMillis(200);
 
-  /** How long a call waits for another one's test. */
+  /** How long a call waits while another thread is testing the server. */
   private static final Duration TEST_WAIT = Duration.ofSeconds(3);
 
   private final ServerDatabase database;
   private final HikariDataSource pool;
 
-  /** The connections of running long calls. */
+  /** The connections of the long calls in progress. */
   private final Set<Connection> longCalls = ConcurrentHashMap.newKeySet();
 
   private volatile boolean interrupted;
@@ -52,15 +55,15 @@ public abstract class ServerConnections implements AutoCloseable {
   private final AtomicLong renewedNanos =
       new AtomicLong(System.nanoTime() - RENEWAL_PAUSE.toNanos());
 
-  /** Long calls leave one connection to requests. */
+  /**
+   * Limits the number of concurrent long calls so that one connection always remains for requests.
+   */
   private final Semaphore longCallsLeft;
 
-  /** The pool's size without a limit. Guarded by this object. */
+  /** The size that the pool would have without a connection limit. Guarded by this object. */
   private int wanted = Pool.CONNECTIONS;
 
-  /**
-   * @param renewal renews what else is connected to the server
-   */
+  /** @param renewal reopens any connections to the server that are outside the pool */
   protected ServerConnections(ServerDatabase database, HikariDataSource pool, Runnable renewal) {
     this.database = database;
     this.pool = pool;
@@ -69,14 +72,14 @@ public abstract class ServerConnections implements AutoCloseable {
     database.hosts().watch(database.login(), this::renew);
   }
 
-  /** What is done with a connection. */
+  /** An operation that uses a connection. */
   public interface Call<T> {
     T with(Connection connection) throws SQLException, LogException;
   }
 
   /**
-   * Renews the connections if a failure means that another server may be the primary. The pool may
-   * be full of connections to the former one.
+   * Renews the connections if the failure suggests that another server may be the primary, because
+   * the pool may be full of connections to the previous one.
    */
   public final void failed(LogException failure) {
     failed(failure, failure instanceof LogException.UnknownOutcome);
@@ -119,26 +122,29 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   /**
-   * Whether a connection may go back to the pool after a call failed on it. Otherwise it is closed.
-   * The pool rolls back the transactions that the driver knows of.
+   * Returns whether a connection may be returned to the pool after a call failed on it. If not, it
+   * is closed. The pool rolls back only the transactions that the driver knows about.
    */
   protected boolean isUsableAfter(LogException failure, Connection connection) {
     return true;
   }
 
-  /** Ends long calls, for the server too. */
+  /** Aborts the given long calls, including their statements on the server. */
   protected abstract void abort(Set<Connection> calls);
 
   /**
-   * Makes a call on a connection of the pool.
+   * Runs a call on a pooled connection.
    *
-   * @param doing what fails if the call does, as in "reading"
+   * @param doing a description of the operation for error messages, such as "reading"
    */
   public final <T> T call(String doing, Call<T> call) throws LogException {
     return call(take(doing), doing, call);
   }
 
-  /** Makes a call on a connection that was taken from the pool, and gives the connection back. */
+  /**
+   * Runs a call on a connection that was already taken from the pool, and then returns the
+   * connection to the pool.
+   */
   public final <T> T call(Connection taken, String doing, Call<T> call) throws LogException {
     boolean usable = false;
     try {
@@ -170,7 +176,7 @@ public abstract class ServerConnections implements AutoCloseable {
     return database.errors().translate(e, doing + " " + database.name());
   }
 
-  /** Makes a call that may keep the server busy for longer than a client waits. */
+  /** Runs a call that may keep the server busy for longer than a client would wait. */
   public final <T> T slowCall(String doing, Call<T> call) throws LogException {
     return call(
         doing,
@@ -181,13 +187,14 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   private static void waitLonger(Connection connection) throws SQLException {
-    // Another limit is the endpoint's own. The pool resets it.
+    // Any other timeout was set by the endpoint and is left alone. The pool restores the timeout
+    // afterwards.
     if (connection.getNetworkTimeout() == ServerDatabase.ANSWER_MAX.toMillis()) {
       connection.setNetworkTimeout(Runnable::run, (int) ServerDatabase.SLOW_ANSWER_MAX.toMillis());
     }
   }
 
-  /** Lets the pool grow, so that slow reads of the history take no connection from requests. */
+  /** Enlarges the pool so that slow history reads don't take connections away from requests. */
   final void addForHistory() {
     grow(Pool.HISTORY_CONNECTIONS);
   }
@@ -197,18 +204,18 @@ public abstract class ServerConnections implements AutoCloseable {
     pool.setMaximumPoolSize(Math.min(wanted, database.poolMax()));
   }
 
-  /** Closes the idle connections, before work that connects by itself. */
+  /** Closes the idle connections, to make room for work that opens its own. */
   final void closeIdle() {
     pool.getHikariPoolMXBean().softEvictConnections();
   }
 
-  /** Makes a call that {@link #interrupt} ends, on a connection of its own. */
+  /** Runs a call on a dedicated connection. {@link #interrupt} aborts it. */
   public final <T> T longCall(String doing, Call<T> call) throws LogException {
     Connection connection = connect(doing);
     longCalls.add(connection);
     try {
       if (interrupted) {
-        throw translate(new SQLException("the server stops"), doing);
+        throw translate(new SQLException("Rowan is shutting down"), doing);
       }
       return translated(connection, doing, call);
     } finally {
@@ -217,7 +224,9 @@ public abstract class ServerConnections implements AutoCloseable {
     }
   }
 
-  /** Takes a connection for long work. The caller passes it to {@link #release}. */
+  /**
+   * Takes a connection for a long-running operation. The caller must pass it to {@link #release}.
+   */
   final Connection connect(String doing) throws LogException {
     checkOpen();
     awaitLongCalls(doing);
@@ -235,7 +244,7 @@ public abstract class ServerConnections implements AutoCloseable {
       if (!longCallsLeft.tryAcquire(ServerDatabase.SLOW_ANSWER_MAX.toSeconds(), TimeUnit.SECONDS)) {
         throw translate(
             new SQLTransientException(
-                "other long work uses all connections; raise " + ServerDatabase.CONNECTIONS_MAX),
+                "all connections are in use by other long-running operations; raise " + ServerDatabase.CONNECTIONS_MAX),
             doing);
       }
     } catch (InterruptedException e) {
@@ -244,7 +253,10 @@ public abstract class ServerConnections implements AutoCloseable {
     }
   }
 
-  /** Skips the pool's connections that the server has closed. */
+  /**
+   * Takes a connection and prepares it for a long-running operation, skipping pooled connections
+   * that the server has closed.
+   */
   private Connection prepared(String doing) throws LogException {
     for (int idle = pool.getHikariPoolMXBean().getIdleConnections(); ; idle--) {
       Connection connection = take(doing);
@@ -261,7 +273,10 @@ public abstract class ServerConnections implements AutoCloseable {
     }
   }
 
-  /** Closes the connection of long work, after which the server rolls back what isn't committed. */
+  /**
+   * Closes the connection of a long-running operation, which makes the server roll back any
+   * uncommitted work.
+   */
   final void release(Connection connection) {
     pool.evictConnection(connection);
     endLongCall();
@@ -272,13 +287,13 @@ public abstract class ServerConnections implements AutoCloseable {
     longCallsLeft.release();
   }
 
-  /** Ends all long calls, also those that begin later. */
+  /** Aborts all long calls, including any that start later. */
   final void interrupt() {
     interrupted = true;
     abort(longCalls);
   }
 
-  /** Takes a connection out of the pool. The caller closes it. */
+  /** Takes a connection from the pool. The caller must close it. */
   public final Connection take(String doing) throws LogException {
     checkOpen();
     try {
@@ -301,13 +316,13 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   /**
-   * Tests the server outside the pool. While callers wait for the pool, it retries with pauses of
-   * up to five seconds, which would prolong every outage.
+   * Tests the server with a connection outside the pool. The pool's own retries back off for up to
+   * five seconds while callers are waiting, which would prolong every outage.
    */
   private void awaitServer() throws SQLException {
     try {
       if (!testing.tryLock(TEST_WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw requireNonNullElse(lastFailure, new SQLTransientException("no answer"));
+        throw requireNonNullElse(lastFailure, new SQLTransientException("no response"));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -337,12 +352,15 @@ public abstract class ServerConnections implements AutoCloseable {
     }
   }
 
-  /** Gives a connection back to the pool. A failure undoes nothing. */
+  /**
+   * Returns a connection to the pool. An error here doesn't affect the completed call, so it is
+   * only logged.
+   */
   private static void close(Connection connection) {
     try {
       connection.close();
     } catch (SQLException e) {
-      LOG.debug("closing a connection failed", e);
+      LOG.debug("could not close a connection", e);
     }
   }
 

@@ -21,18 +21,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A database on a server: creates it, migrates its tables and connects to it. */
+/**
+ * A database on a server. This class creates the database, migrates its tables and connects to it.
+ */
 public abstract class ServerDatabase {
   /**
-   * Time without a byte from the server after which a request's call fails. Its client is answered
-   * after 7 s, so there is time for a retry if the server has vanished.
+   * How long a database call for a client request may go without receiving data before it fails.
+   * The client gets a response after 7 s, so this leaves time for a retry if the server has become
+   * unreachable.
    */
   public static final Duration ANSWER_MAX = Duration.ofSeconds(5);
 
-  /** The same limit for calls that may keep the server busy. */
+  /** The equivalent of {@link #ANSWER_MAX} for calls that may keep the server busy for longer. */
   public static final Duration SLOW_ANSWER_MAX = Duration.ofSeconds(30);
 
-  /** The endpoint's option for the most connections of one instance. The name is pgx's. */
+  /**
+   * The endpoint option for the maximum number of connections per instance. The name comes from
+   * pgx.
+   */
   public static final String CONNECTIONS_MAX = "pool_max_conns";
 
   /** Flyway needs two connections, and so does an import from kine. */
@@ -48,16 +54,20 @@ public abstract class ServerDatabase {
   private final int connectionsMax;
   private boolean hasHistory;
 
-  /** The version of the tables when they were last examined. */
+  /** The schema version found when the tables were last examined. */
   private int version;
 
-  /** Whether the store names a history whose tables aren't all Rowan's. */
+  /**
+   * Whether the store claims to have a history, but some of the history tables don't belong to
+   * Rowan.
+   */
   private volatile boolean historyRejected;
 
   /**
-   * @param name the endpoint as messages name it: without user and password
-   * @param rights what a user needs to create the tables, as in "the right CREATE"
-   * @param options of the endpoint
+   * @param name the endpoint without user and password, for use in messages
+   * @param rights the privileges that a user needs to create the tables, such as "the CREATE
+   *     privilege"
+   * @param options the endpoint's options
    */
   protected ServerDatabase(
       String name, ServerErrors errors, String rights, Map<String, String> options) {
@@ -68,7 +78,7 @@ public abstract class ServerDatabase {
     this.rights = rights;
   }
 
-  /** The endpoint without user and password, for messages. */
+  /** Returns the endpoint without user and password, for use in messages. */
   public final String name() {
     return name;
   }
@@ -77,48 +87,62 @@ public abstract class ServerDatabase {
     return errors;
   }
 
-  /** The server's SQL, for the place that {@link #findTables} found. */
+  /**
+   * Returns the SQL statements for this server, for the tables that {@link #findTables} located.
+   */
   public abstract Sql sql();
 
-  /** The same for tables that the connection's search path finds. */
+  /**
+   * Returns the SQL statements for kine's table, which is resolved through the connection's search
+   * path.
+   */
   protected Sql kineSql() {
     return sql();
   }
 
-  /** The most connections that this instance may have open. */
+  /** Returns the maximum number of connections that this instance may have open. */
   protected final int connectionsMax() {
     return connectionsMax;
   }
 
-  /** The most connections of the pool. */
+  /** Returns the maximum size of the connection pool. */
   protected int poolMax() {
     return connectionsMax;
   }
 
-  /** Chooses the primary among the endpoint's hosts. */
+  /** Returns the component that chooses the primary among the endpoint's hosts. */
   public abstract Hosts hosts();
 
-  /** Connects to an address as {@link #requestSource} does, whether or not it is the primary. */
+  /**
+   * Returns a login that connects as {@link #requestSource} does, but to any address, whether or
+   * not it is the primary.
+   */
   protected abstract Hosts.Login login();
 
-  /** Identifies the server of a connection, once the database is open. */
+  /** Identifies the server that a connection leads to. The database must be open. */
   public abstract Primary primary(Connection connection) throws SQLException;
 
-  /** Removes the server's time limits from a connection of the pool. */
+  /** Disables the server's timeouts on a pooled connection. */
   protected abstract void prepareLongWork(Connection connection) throws SQLException;
 
-  /** Makes connections without time limits, outside the pool. The caller closes them. */
+  /**
+   * Returns a source of unpooled connections without the server's timeouts. The caller must close
+   * them.
+   */
   public abstract DataSource source();
 
-  /** Makes the pool's connections, on which calls fail after {@link #ANSWER_MAX}. */
+  /**
+   * Returns the source of the pool's connections, on which calls time out after {@link
+   * #ANSWER_MAX}.
+   */
   protected abstract DataSource requestSource();
 
-  /** Makes connections while nothing is known of the server yet. */
+  /** Returns the source of connections to use before anything is known about the server. */
   protected DataSource openingSource() {
     return source();
   }
 
-  /** Makes connections to a database that only has to hold kine's table. */
+  /** Returns a source of connections for a database that only needs to contain kine's table. */
   protected DataSource kineSource() {
     return source();
   }
@@ -126,40 +150,50 @@ public abstract class ServerDatabase {
   /** Prepares a new transaction for reading kine's table. */
   protected void beginKine(Connection connection) throws SQLException {}
 
-  /** Rejects a server that the log can't use, and learns what the log needs to know of it. */
+  /**
+   * Rejects a server that the log can't use, and collects the information about the server that the
+   * log needs.
+   */
   protected abstract void check(Connection connection) throws SQLException, LogException;
 
-  /** The catalog of the place that {@link #findTables} found. */
+  /** Returns the catalog of the database or schema that {@link #findTables} located. */
   protected abstract Catalog catalog();
 
-  /** Where no other program has tables, for messages. */
+  /**
+   * Describes a location that Rowan wouldn't share with other applications, for use in messages.
+   */
   protected String placeOfItsOwn() {
-    return "a database of its own";
+    return "its own database";
   }
 
-  /** Finds out where the tables are, or will be. */
+  /** Determines where the tables are, or where they will be created. */
   protected void findTables(Connection connection) throws SQLException {}
 
-  /** Creates the database if a connection failed because it is missing; else throws the failure. */
+  /**
+   * Creates the database if the connection failed because it doesn't exist. Otherwise rethrows the
+   * failure.
+   */
   protected abstract void createIfMissing(SQLException failure) throws SQLException, LogException;
 
   /**
    * Runs the migrations.
    *
-   * @param version the last one to run
-   * @param again whether an attempt has failed
+   * @param version the last migration to run
+   * @param again whether a previous attempt failed
    */
   protected abstract void migrate(int version, boolean again) throws FlywayException;
 
   /**
-   * Opens the log. Creates the database and its tables if they are missing and the user may.
+   * Opens the log. Creates the database and its tables if they are missing and the user is
+   * permitted to.
    *
-   * @throws LogException.Unavailable if the database cannot be reached, or rejects
-   * @throws LogException.Corrupt if it holds tables that aren't Rowan's, or a newer Rowan's
+   * @throws LogException.Unavailable if the database is unreachable or rejects the request
+   * @throws LogException.Corrupt if the tables belong to another application or to a newer release
+   *     of Rowan
    */
   public abstract SharedLog openLog() throws LogException;
 
-  /** Creates what is missing, and opens the pool. */
+  /** Creates the database and tables if they are missing, and opens the pool. */
   protected final HikariDataSource open() throws LogException {
     try {
       connectOrCreate();
@@ -188,7 +222,10 @@ public abstract class ServerDatabase {
     examine(connection, Schema.LOG);
   }
 
-  /** Reads the store's version, and fails unless the names are free or Rowan's. */
+  /**
+   * Reads the store's schema version, and throws unless each table name is either unused or belongs
+   * to Rowan.
+   */
   private void examine(Connection connection, int wanted) throws SQLException, LogException {
     version = Ownership.examine(this, connection, wanted).check();
     if (wanted == Schema.LOG && !Schema.behind(version, wanted, name)) {
@@ -202,13 +239,17 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Holds no connection while Flyway runs, because Flyway may need all that the user may have. */
+  /**
+   * Migrates the tables to the given version. No connection is held while Flyway runs, because
+   * Flyway may need all the connections that the user is allowed.
+   */
   private void migrateTo(int wanted) throws SQLException, LogException {
     for (int attempt = 1; Schema.behind(version, wanted, name); attempt++) {
       if (attempt > MIGRATION_ATTEMPTS) {
         throw new LogException.Corrupt(
-            ("%s: the table %s records migration %d, but the table store doesn't. Restore all of"
-                    + " Rowan's tables from one backup, or drop them all to begin an empty store")
+            ("%s: the table %s records migration %d, but the table store doesn't. Restore "
+                + "all of Rowan's tables from the same backup, or drop them all to start with "
+                + "an empty store")
                 .formatted(name, Schema.RECORD, version + 1),
             null);
       }
@@ -218,8 +259,9 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Whether the tables of a store's history are Rowan's. An older Rowan may have taken over another
-   * program's table. The log then works without the history, and touches none of its tables.
+   * Returns whether the store's history tables belong to Rowan. An older release may have adopted
+   * another application's table. In that case the log runs without the history and doesn't touch
+   * any of the history tables.
    */
   final boolean ownsHistory(Connection connection) throws SQLException {
     if (historyRejected) {
@@ -234,10 +276,11 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Checks the names of all tables, the history's included, and creates nothing. Call it before
-   * {@link #openLog} if a history will be kept, so that a rejection leaves no new store behind.
+   * Checks the names of all tables, including the history tables, without creating anything. If a
+   * history will be kept, call this before {@link #openLog}, so that a rejection doesn't leave a
+   * new store behind.
    *
-   * @throws LogException.Corrupt if another program has one of the names
+   * @throws LogException.Corrupt if another application uses one of the names
    */
   public final void checkNamesWithHistory() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
@@ -250,19 +293,20 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Whether the store had the history's tables when it was opened. */
+  /** Returns whether the store had the history tables when it was opened. */
   final boolean hasHistory() {
     return hasHistory;
   }
 
-  /** Creates the history's tables if they are missing. */
+  /** Creates the history tables if they are missing. */
   final void addHistory() throws LogException {
     try {
       examine(Schema.HISTORY);
       boolean follower = version < Schema.HISTORY && isFollower();
       migrateTo(Schema.HISTORY);
       if (follower) {
-        // The migration has set the plain version.
+        // The migration overwrote the schema version, so the store must be marked as a mirror
+        // again.
         try (Connection connection = openingSource().getConnection()) {
           markFollower(connection, true);
         }
@@ -279,7 +323,10 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Adds {@link Schema#FOLLOWER} to the stored version or subtracts it, unless that is done. */
+  /**
+   * Marks or unmarks the store as a mirror by adding {@link Schema#FOLLOWER} to the stored schema
+   * version or subtracting it. Does nothing if the store is already in that state.
+   */
   final void markFollower(Connection connection, boolean follows) throws SQLException {
     int from = follows ? 0 : Schema.FOLLOWER;
     if ((sql().number(connection, Rendered.SCHEMA_VERSION) >= Schema.FOLLOWER) == follows) {
@@ -289,7 +336,10 @@ public abstract class ServerDatabase {
     sql().update(connection, Rendered.MOVE_SCHEMA_VERSION, step, from, from + Schema.HISTORY);
   }
 
-  /** Fails only at the last attempt: Flyway may fail where several instances start at once. */
+  /**
+   * Runs one migration attempt. Only a failure of the last attempt is thrown, because Flyway can
+   * fail when several instances start concurrently.
+   */
   private void migrate(int version, int attempt) throws LogException {
     try {
       migrate(version, attempt > 1);
@@ -299,7 +349,7 @@ public abstract class ServerDatabase {
       }
       LOG.atInfo()
           .addKeyValue("error", e.getMessage())
-          .log("creating the tables failed, trying again");
+          .log("could not create the tables; retrying");
     }
   }
 
@@ -319,16 +369,16 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Checks that the database holds a store, and creates nothing.
+   * Checks that the database contains a store, without creating anything.
    *
-   * @throws LogException.Unavailable if there is none, or the database cannot be reached
+   * @throws LogException.Unavailable if there is no store, or the database is unreachable
    */
   public final void checkExists() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
       if (Ownership.version(this, connection) == 0) {
         throw new LogException.Unavailable(
-            name + " holds no store of Rowan's", new SQLException("no table store"));
+            name + " does not contain a Rowan store", new SQLException("the table store does not exist"));
       }
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);
@@ -336,9 +386,9 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Looks for a store that has been written to, and creates nothing.
+   * Looks for a store that has been written to, without creating anything.
    *
-   * @param buckets whose meta rows the summary contains
+   * @param buckets the buckets whose meta rows to include in the summary
    */
   public final @Nullable StoreSummary findStore(List<String> buckets) throws LogException {
     try (Connection connection = openingSource().getConnection()) {
@@ -354,7 +404,7 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Whether the server rejects this user for lack of a right. */
+  /** Returns whether the server rejects this user because of insufficient privileges. */
   public final boolean deniesAccess() {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
@@ -365,7 +415,7 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Counts the live keys of a store that exists. Reads the whole log. */
+  /** Counts the live keys of an existing store. This reads the entire log. */
   public final long countKeys() throws LogException {
     try (Connection connection = source().getConnection()) {
       findTables(connection);
@@ -383,7 +433,8 @@ public abstract class ServerDatabase {
   /**
    * Looks for kine's table.
    *
-   * @throws LogException.Unavailable also if this user may not read the table
+   * @throws LogException.Unavailable if the lookup fails, including when this user isn't permitted
+   *     to read the table
    */
   public final @Nullable KineSummary findKine() throws LogException {
     try {
@@ -403,11 +454,11 @@ public abstract class ServerDatabase {
       return KineSummary.read(connection, kineSql());
     } catch (SQLException e) {
       if (errors.isNotPermitted(e)) {
-        // The kine that wrote the table may have had another user.
+        // The kine server that wrote the table may have connected as a different user.
         throw new LogException.Unavailable(
             "looking for kine's data in "
                 + name
-                + ": the user needs the right SELECT on the table kine: "
+                + ": the user needs the SELECT privilege on the table kine: "
                 + e.getMessage(),
             e);
       }
@@ -417,12 +468,15 @@ public abstract class ServerDatabase {
     }
   }
 
-  /** Whether this user has no data in the database. Without rights, the user never wrote any. */
+  /**
+   * Returns whether the error means that this user has no data in the database. A user without
+   * privileges can't have written any.
+   */
   private boolean isNothingThere(SQLException e) {
     return errors.isTableMissing(e)
         || errors.isDatabaseMissing(e)
         || errors.isNotPermitted(e)
-        // A pooler's message.
+        // This is how a pooler reports a missing database.
         || String.valueOf(e.getMessage()).contains("no such database");
   }
 }

@@ -3,25 +3,32 @@ package dev.rowan.dialects.server;
 import dev.rowan.dialects.LogException;
 import java.sql.SQLException;
 
-/** What a server's error codes mean to the caller of the log. */
+/** Interprets a database server's error codes for the callers of the log. */
 public interface ServerErrors {
-  /** Translates an error of a call that appends nothing, or that got no connection. */
+  /**
+   * Translates an error from a call that doesn't append anything, or that couldn't get a
+   * connection.
+   */
   LogException translate(SQLException e, String doing);
 
   /**
-   * Translates an error of the statement that commits a batch. Only an error that the server itself
-   * answered proves that nothing was appended. After any other error the outcome is unknown.
+   * Translates an error from the statement that commits a batch. Only an error that the server
+   * itself returned proves that nothing was appended. After any other error the outcome is unknown.
    */
   LogException translateAppend(SQLException e, String doing);
 
-  /** Whether the server rolled a transaction back because of another one. A retry may succeed. */
+  /**
+   * Returns whether the server rolled the transaction back because of a conflict with another one,
+   * so that a retry may succeed.
+   */
   boolean isRetryable(SQLException e);
 
-  /** Whether the server takes no writes. */
+  /** Returns whether the error means that the server doesn't accept writes. */
   boolean isReadOnly(SQLException e);
 
   /**
-   * Whether a statement waited too long for a lock that other members of a cluster may not have.
+   * Returns whether a statement timed out waiting for a lock that may not be held on other cluster
+   * members.
    */
   default boolean isLockedOut(SQLException e) {
     return false;
@@ -29,9 +36,9 @@ public interface ServerErrors {
 
   boolean isTableMissing(SQLException e);
 
-  /** Whether a connection failed because the database doesn't exist. */
+  /** Returns whether a connection failed because the database doesn't exist. */
   boolean isDatabaseMissing(SQLException e);
 
-  /** Whether the user lacks a right. */
+  /** Returns whether the error means that the user is missing a privilege. */
   boolean isNotPermitted(SQLException e);
 }

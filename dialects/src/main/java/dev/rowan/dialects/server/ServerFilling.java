@@ -11,26 +11,28 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A filling in one transaction, which locks nothing. If an instance starts over the log meanwhile,
- * it appends first, and the primary key of the heads rejects the whole filling.
+ * A bulk load that runs in a single transaction and takes no explicit locks. If an instance starts
+ * on the same log in the meantime, that instance's append commits first, and the primary key of the
+ * head table then rejects the entire bulk load.
  */
 public abstract class ServerFilling implements Filling {
   /**
-   * Rows that continue a store block other instances' fillings, also if this process is frozen. The
-   * limit begins with the first row, because finding that in a large snapshot takes long.
+   * The idle timeout for a bulk load that continues an existing store. Its rows block other
+   * instances' bulk loads, even if this process is frozen. The timeout is enabled only at the first
+   * row, because finding that row in a large snapshot can take a long time.
    */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
 
   protected final Connection connection;
 
-  /** The position that the filling gives to the head. */
+  /** The position of the head that the bulk load creates. */
   protected final long position;
 
   private final long clusterId;
   private boolean needsLimit;
   private Runnable release = () -> {};
 
-  /** Null unless the filling continues a history. */
+  /** The history that the bulk load continues, or null if there is none. */
   private @Nullable Continued history;
 
   private record Continued(ServerDatabase database, long firstRevision) {}
@@ -52,14 +54,14 @@ public abstract class ServerFilling implements Filling {
         database.sql().update(connection, Rendered.SKIP_HISTORY, prunedRevision);
         database.sql().update(connection, Rendered.UNKNOWN_MOMENT, firstRevision);
       } catch (SQLException e) {
-        throw database.errors().translate(e, "filling " + database.name());
+        throw database.errors().translate(e, "bulk loading " + database.name());
       }
     }
     commit(head, prunedRevision);
     return head;
   }
 
-  /** Called before each insert. */
+  /** Enables the idle timeout if necessary. Must be called before each insert. */
   protected final void beforeRows() throws SQLException {
     if (needsLimit) {
       limitSilence(SILENCE_MAX);
@@ -67,22 +69,27 @@ public abstract class ServerFilling implements Filling {
     }
   }
 
-  /** Makes the server roll back if this process sends nothing for so long. */
+  /**
+   * Makes the server roll the transaction back if this process sends nothing for the given time.
+   */
   protected abstract void limitSilence(Duration time) throws SQLException;
 
   /** Inserts the head and commits. */
   protected abstract void commit(Head head, long prunedRevision) throws LogException;
 
   protected static LogException.Conflict overtaken() {
-    return new LogException.Conflict("an instance of Rowan began to serve it meanwhile");
+    return new LogException.Conflict("a Rowan instance started serving the store in the meantime");
   }
 
-  /** Keeps the history across the missing revisions, whose times are unknown. */
+  /** Keeps the existing history across the missing revisions, whose timestamps are unknown. */
   final void continueHistory(ServerDatabase database, long firstRevision) {
     history = new Continued(database, firstRevision);
   }
 
-  /** Sets what closes the connection. The server then rolls back what isn't committed. */
+  /**
+   * Sets the action that closes the connection. Closing it makes the server roll back any
+   * uncommitted work.
+   */
   final Filling closing(Runnable closesConnection) {
     release = closesConnection;
     return this;

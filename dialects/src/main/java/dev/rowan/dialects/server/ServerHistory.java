@@ -8,16 +8,19 @@ import dev.rowan.dialects.history.QueriedHistory;
 import java.util.Arrays;
 import java.util.List;
 
-/** The history in the log's database, which all instances share. Any thread. */
+/** The history, stored in the log's database and shared by all instances. Thread-safe. */
 final class ServerHistory extends QueriedHistory {
   private final LazyWrites writes;
   private final ServerConnections connections;
   private final ServerLog log;
 
-  /** The newest end of the rows that the last step deleted from the history; 0 for none. */
+  /**
+   * The highest end revision among the rows that the last expiry step deleted, or 0 if it deleted
+   * none.
+   */
   private volatile long expiredEnd;
 
-  /** Prefixes of the keys whose rows this instance doesn't keep. */
+  /** The key prefixes that this instance excludes from the history. */
   private volatile List<ByteString> excluded = List.of();
 
   ServerHistory(LazyWrites writes, ServerConnections connections, ServerLog log) {
@@ -58,7 +61,8 @@ final class ServerHistory extends QueriedHistory {
           HistoryWrites.Step step =
               statements.expireRows(connection, expiredEnd, throughEnd, rowsMax);
           if (step.count() == 0 && expiredEnd > 0) {
-            // Rows with older ends may have come since the first step.
+            // Rescan from the beginning, because rows with earlier end revisions may have been
+            // added since the first step.
             step = statements.expireRows(connection, 0, throughEnd, rowsMax);
           }
           expiredEnd = step.lastEnd();

@@ -40,23 +40,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revision log in a server's database. Any number of instances append to it, each over
- * connections of its own.
+ * The revision log in a database on a server. Any number of instances can append to it, each using
+ * its own connections.
  *
- * <p>The tables hold one head for each batch. An append inserts the next one, whose primary key
- * lets only one instance through.
+ * <p>The tables contain one head per batch. An append inserts the next head, and the head's primary
+ * key ensures that only one instance succeeds.
  */
 public abstract class ServerLog implements FailoverLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
 
-  /** The instance that appends a multiple of this position deletes as many of the oldest heads. */
+  /**
+   * The interval between trims, in positions. The instance that appends at a multiple of this
+   * number deletes that many of the oldest heads.
+   */
   private static final long TRIM_EVERY = 1024;
 
-  /** Positions whose notices one trim deletes. It makes up for trims that were missed. */
+  /**
+   * The number of positions whose notices a single trim deletes. The range is wider than the
+   * interval in order to cover missed trims.
+   */
   private static final long NOTICES_TRIMMED = 8 * TRIM_EVERY;
 
-  /** How often an append is tried that the server rolls back because of another transaction. */
+  /**
+   * The maximum number of attempts for an append that the server rolls back because of a conflict
+   * with another transaction.
+   */
   private static final int ATTEMPTS = 5;
 
   private final ServerDatabase database;
@@ -88,12 +97,15 @@ public abstract class ServerLog implements FailoverLog {
     return Math.clamp(database.poolMax() - Pool.RESERVED, READERS_MIN, READERS_MAX);
   }
 
-  /** Rejects a head that is older than one that was known before it was read. */
+  /** Rejects a head that is older than a head that was already known before the read started. */
   protected interface HeadCheck {
     void accept(Head head) throws LogException.Unavailable;
   }
 
-  /** Called before a head is read. Accepts every head if replicas can't lag behind the primary. */
+  /**
+   * Creates the check for a head that is about to be read. The default accepts every head, which is
+   * correct unless reads can come from a replica that lags behind the primary.
+   */
   protected HeadCheck headCheck() {
     return head -> {};
   }
@@ -136,7 +148,10 @@ public abstract class ServerLog implements FailoverLog {
     return confirmed(known, changes);
   }
 
-  /** Returns changes once a failover to a synchronous standby can no longer undo them. */
+  /**
+   * Returns the changes, after waiting until a failover to a synchronous standby can no longer undo
+   * them.
+   */
   protected final Changes confirmed(Head known, Changes changes) throws LogException {
     if (!changes.head().equals(known)) {
       confirm(changes.head());
@@ -150,7 +165,10 @@ public abstract class ServerLog implements FailoverLog {
     }
   }
 
-  /** Waits until synchronous standbys have all that can be read, if the server shows more. */
+  /**
+   * Waits until the synchronous standbys have every commit that is visible on the server. This is
+   * needed only if the server makes commits visible before they are replicated.
+   */
   protected void awaitStandbys() throws LogException {}
 
   @Override
@@ -161,7 +179,8 @@ public abstract class ServerLog implements FailoverLog {
     if (found == null || !found.contains(null)) {
       return found;
     }
-    // The missing rows are pruned, or this server lacks them and its head is rejected.
+    // The missing rows were either pruned or never reached this server. In the latter case, reading
+    // the head fails.
     var _ = head();
     return connections.call("reading", read).list();
   }
@@ -187,7 +206,7 @@ public abstract class ServerLog implements FailoverLog {
     reads.expect(primary == null ? ServerReads.NONE : primary.fingerprint());
   }
 
-  /** Unbinds the log if the timeline has changed although the fingerprint hasn't. */
+  /** Unbinds the log if the server's timeline has changed even though its fingerprint hasn't. */
   protected final void checkTimeline(Connection connection) throws SQLException, LogException {
     Primary known = bound;
     if (known != null
@@ -204,7 +223,7 @@ public abstract class ServerLog implements FailoverLog {
     connections.call(
         "reporting to",
         connection -> {
-          // A replica would let some users write.
+          // Reading the head rejects a replica, which might otherwise let a privileged user write.
           var _ = reads.headOfAnyServer(connection, null);
           try (PreparedStatement put = database.sql().prepare(connection, Rendered.PUT_META)) {
             put.setString(1, row.bucket());
@@ -238,12 +257,14 @@ public abstract class ServerLog implements FailoverLog {
         });
   }
 
-  /** The transaction of an ordinary batch, for the server that the log is bound to. */
+  /**
+   * Creates the transaction that appends an ordinary batch on the server to which the log is bound.
+   */
   protected final Append transaction(Batch batch) {
     return new Append(batch, List.of(), false, reads.fingerprint());
   }
 
-  /** {@inheritDoc} Meanwhile it looks for a newer primary. */
+  /** {@inheritDoc} Also triggers a background check for a newer primary. */
   @Override
   public final long awaitAppend(Duration atMost) throws InterruptedException {
     database.hosts().checkSoon();
@@ -264,20 +285,20 @@ public abstract class ServerLog implements FailoverLog {
       return filling.closing(() -> connections.release(connection));
     } catch (SQLException e) {
       connections.release(connection);
-      throw database.errors().translate(e, "filling " + database.name());
+      throw database.errors().translate(e, "bulk loading " + database.name());
     } catch (LogException e) {
       connections.release(connection);
       throw e;
     }
   }
 
-  /** Begins the transaction of a filling. */
+  /** Starts the transaction for a bulk load. */
   protected abstract ServerFilling fill(Connection connection, Head base) throws SQLException;
 
   /**
-   * Appends a batch.
+   * Tries to append a batch.
    *
-   * @return null if it was appended, else what the log holds instead
+   * @return null if the batch was appended, otherwise the state of the log at the batch's position
    */
   protected final @Nullable Verdict tryToAppend(Connection connection, Append append)
       throws LogException {
@@ -291,7 +312,7 @@ public abstract class ServerLog implements FailoverLog {
       reads.checkServer(append.fingerprint(), verdict.fingerprint());
       return verdict;
     } catch (SQLException e) {
-      // An earlier attempt may have appended the batch. The next one will find out.
+      // An earlier attempt may have appended the batch. The next attempt will find out.
       throw new LogException.UnknownOutcome(
           "reading the head of " + database.name() + ": " + e.getMessage(), e);
     }
@@ -300,7 +321,7 @@ public abstract class ServerLog implements FailoverLog {
   private boolean appendedLarge(Connection connection, Append append) throws LogException {
     Batch batch = append.batch();
     try {
-      // The pool resets it.
+      // The pool restores the timeout when the connection is returned.
       connection.setNetworkTimeout(
           Runnable::run, appendTime.limitMillis(batch, connection.getNetworkTimeout()));
       boolean appended = appended(connection, append);
@@ -325,7 +346,7 @@ public abstract class ServerLog implements FailoverLog {
         if (!retryable || attempt == ATTEMPTS) {
           throw e;
         }
-        LOG.atDebug().addKeyValue("error", e.getMessage()).log("the batch is appended once more");
+        LOG.atDebug().addKeyValue("error", e.getMessage()).log("retrying the append");
       }
       try {
         rollBack(connection);
@@ -338,31 +359,31 @@ public abstract class ServerLog implements FailoverLog {
   /**
    * Inserts a batch and its head in one transaction.
    *
-   * @param doing what fails if this does
-   * @return false, with nothing changed, if the head or the server was not the expected one
+   * @param doing a description of the operation for error messages
+   * @return false, without changing anything, if the head or the server was not the expected one
    */
   protected abstract boolean insert(Connection connection, Append append, String doing)
       throws LogException;
 
-  /** Ends the transaction in which an insert failed, if it is still open. */
+  /** Rolls back the transaction in which an insert failed, if it is still open. */
   protected abstract void rollBack(Connection connection) throws SQLException;
 
-  /** Reads why an insert returned false. */
+  /** Queries the log to find out why an insert returned false. */
   protected abstract Verdict verdict(Connection connection, Batch batch)
       throws SQLException, LogException;
 
   /**
-   * Deletes old heads and notices if it is this instance's turn.
+   * Deletes old heads and notices if a trim is due at this position.
    *
-   * @param position where this instance has appended a batch
+   * @param position the position at which this instance has just appended a batch
    */
   protected final void trim(Connection connection, long position) {
     if (position % TRIM_EVERY != 0) {
       return;
     }
     long upTo = position - BATCHES_REMEMBERED;
-    // Without the lower bound, PostgreSQL would step over the heads that are deleted but not
-    // vacuumed yet.
+    // Without the lower bound, PostgreSQL would have to scan the heads that have been deleted but
+    // not yet vacuumed.
     try {
       connection.setAutoCommit(true);
       database.sql().update(connection, Rendered.DELETE_HEADS, upTo - TRIM_EVERY, upTo);
@@ -376,8 +397,8 @@ public abstract class ServerLog implements FailoverLog {
         delete.executeUpdate();
       }
     } catch (SQLException e) {
-      // The batch is appended. Pruning deletes the heads that are left.
-      LOG.warn("forgetting old heads failed", e);
+      // The batch has already been appended, and pruning will delete the remaining heads.
+      LOG.warn("could not delete old heads", e);
     }
   }
 
@@ -386,12 +407,13 @@ public abstract class ServerLog implements FailoverLog {
     prune(ids, known -> historyWrites.get().recordGap(known, ids));
   }
 
-  /** Makes the statements for the history that run before a step of pruning. */
+  /** Builds the statements that update the history before a pruning step. */
   protected interface HistoryStatements {
     /**
-     * Makes them.
+     * Returns the statements.
      *
-     * @param known null to let the statements select it
+     * @param known the log's pruned and compact revisions, or null to have the statements select
+     *     them
      */
     List<String> of(HistoryWrites.@Nullable Known known);
   }
@@ -409,26 +431,26 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   /**
-   * Deletes rows, and forgets old batches.
+   * Deletes the given rows, and the records of old batches.
    *
-   * @param before makes statements that run before, in the same transaction
+   * @param before builds the statements to run first, in the same transaction
    */
   protected abstract void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException;
 
   /**
-   * Runs statements in one transaction and one round trip. So no lock waits for the network, which
-   * may fail, or for this process, which may stand still.
+   * Runs statements in a single transaction and a single round trip, so that no lock is held while
+   * the server waits for the network, which may fail, or for this process, which may stall.
    */
   protected abstract void transact(Connection connection, List<String> statements)
       throws SQLException;
 
-  /** Whether the store has the history's tables, as far as this instance knows. */
+  /** Returns whether the store has the history tables, as far as this instance knows. */
   protected final boolean hasHistory() {
     return reads.hasHistory();
   }
 
-  /** Whether to store the time of a batch. */
+  /** Returns whether the batch's timestamp should be stored. */
   protected final boolean storesTime(Batch batch) {
     return hasHistory() && batch.timeMillis() != 0 && !batch.rows().isEmpty();
   }
@@ -439,9 +461,9 @@ public abstract class ServerLog implements FailoverLog {
     connections.closeIdle();
     database.addHistory();
     connections.call(
-        "settling the history of",
+        "setting up the history of",
         connection -> {
-          // Reading the head rejects a replica, and notes the new tables.
+          // Reading the head rejects a replica and detects the new tables.
           var _ = reads.head(connection);
           Exclusions.begin(connection, database.sql(), without);
           return connection;
@@ -481,7 +503,8 @@ public abstract class ServerLog implements FailoverLog {
     if (!found.contains(null)) {
       return found;
     }
-    // The missing rows are pruned, or this server hasn't applied them yet and its head is rejected.
+    // The missing rows were either pruned or haven't been applied on this server yet. In the latter
+    // case, reading the head fails.
     var _ = head();
     return connections.call("reading", read);
   }
@@ -496,7 +519,10 @@ public abstract class ServerLog implements FailoverLog {
     }
   }
 
-  /** Sends three statements in one round trip. Times are by the server's clock. */
+  /**
+   * Records this instance's heartbeat, removes expired instances and returns the live ones, all in
+   * one round trip. Timestamps come from the server's clock.
+   */
   protected List<InstanceRow> announce(Connection connection, InstanceRow self)
       throws SQLException, LogException {
     rejectOtherServer(connection);
@@ -536,12 +562,18 @@ public abstract class ServerLog implements FailoverLog {
         });
   }
 
-  /** Also rejects a replica, which would let some users write. */
+  /**
+   * Throws unless the connection leads to the bound server. This also rejects a replica, which
+   * might let a privileged user write.
+   */
   private void rejectOtherServer(Connection connection) throws SQLException, LogException {
     var _ = reads.head(connection);
   }
 
-  /** Does nothing: the server writes its pages and frees the space of deleted rows by itself. */
+  /**
+   * Does nothing, because the server flushes its pages and reclaims the space of deleted rows
+   * automatically.
+   */
   @Override
   public final boolean idle() {
     connections.checkOpen();
@@ -559,7 +591,7 @@ public abstract class ServerLog implements FailoverLog {
     return false;
   }
 
-  /** Frees the space of deleted rows, while all instances read and write. */
+  /** Reclaims the space of deleted rows without blocking any instance's reads or writes. */
   protected abstract void vacuum(Connection connection) throws SQLException;
 
   @Override

@@ -27,24 +27,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queries that read the log. Each gets a connection in autocommit and leaves it so. Where
- * several queries need one snapshot, they run in a transaction.
+ * The queries that read the log. Each method expects a connection in autocommit mode and leaves it
+ * in that mode. Queries that need a common snapshot run in a transaction.
  */
 public abstract class ServerReads {
-  /** The first columns of a query for the head, which {@link #snapshot} reads. */
+  /** The leading columns of a query for the head, in the order that {@link #snapshot} expects. */
   protected static final String HEAD =
       "SELECT h.position, h.revision, h.compact_revision, h.token, s.cluster_id,"
           + " s.pruned_revision, s.forgotten_position";
 
-  /** The fingerprint of no server. */
+  /** A fingerprint that matches no server. */
   static final long NONE = -1;
 
   private final ServerDatabase database;
 
-  /** Whether the store has the history's tables, as far as this instance knows. */
+  /** Whether the store has the history tables, as far as this instance knows. */
   private volatile boolean hasHistory;
 
-  /** The only server whose answers are accepted. */
+  /** The fingerprint of the only server whose results are accepted. */
   private volatile long fingerprint = Primary.ANY;
 
   protected ServerReads(ServerDatabase database) {
@@ -60,7 +60,7 @@ public abstract class ServerReads {
     this.fingerprint = fingerprint;
   }
 
-  /** Rejects the answer of a server that the log isn't bound to. */
+  /** Rejects a result that came from a server other than the one to which the log is bound. */
   public final void checkServer(long answered) throws LogException.ServerChanged {
     checkServer(fingerprint, answered);
   }
@@ -80,7 +80,7 @@ public abstract class ServerReads {
     return hasHistory;
   }
 
-  /** Takes note of the tables' version, which another instance may have raised. */
+  /** Checks the schema version to detect history tables that another instance has added. */
   protected final void noteVersion(Connection connection, int schemaVersion) throws SQLException {
     if (!hasHistory
         && Schema.ofTables(schemaVersion) >= Schema.HISTORY
@@ -90,10 +90,11 @@ public abstract class ServerReads {
   }
 
   /**
-   * The head, and how far the log is pruned.
+   * The head of the log, and how far the log has been pruned.
    *
-   * @param tokenThere token at the position that was asked for; null if the log doesn't have it
-   * @param fingerprint of the server
+   * @param tokenThere the token at the requested position, or null if the log doesn't contain that
+   *     position
+   * @param fingerprint the server's fingerprint
    */
   public record Snapshot(
       Head head,
@@ -101,14 +102,20 @@ public abstract class ServerReads {
       long forgottenPosition,
       @Nullable Long tokenThere,
       long fingerprint) {
-    /** Begins a page of what followed a head, if the log still has that head. */
+    /**
+     * Starts a page of the changes after the known head, after checking that the log still contains
+     * that head.
+     */
     public ChangesPage pageAfter(Head known, int rowsMax) throws LogException {
       ChangesPage.checkContinues(known, head, tokenThere);
       return new ChangesPage(known, head, rowsMax, prunedRevision, forgottenPosition);
     }
   }
 
-  /** Takes a head from the columns of {@link #HEAD}, which begin at {@code first}. */
+  /**
+   * Reads a snapshot from the columns of {@link #HEAD}, which start at column {@code first} of the
+   * result.
+   */
   protected static Snapshot snapshot(
       ResultSet result, int first, @Nullable Long tokenThere, long fingerprint)
       throws SQLException {
@@ -133,28 +140,29 @@ public abstract class ServerReads {
   }
 
   /**
-   * Reads the head, and the token at a position unless that is null.
+   * Reads the head and, if a position is given, the token at that position.
    *
-   * @throws LogException.Unavailable if the server takes no writes
+   * @throws LogException.Unavailable if the server doesn't accept writes
    */
   protected abstract Snapshot headOfAnyServer(Connection connection, @Nullable Long position)
       throws SQLException, LogException;
 
-  /** Begins a transaction whose queries all see the same state. */
+  /** Starts a transaction in which all queries see the same snapshot. */
   protected abstract void beginSnapshot(Connection connection) throws SQLException;
 
   protected abstract void endSnapshot(Connection connection) throws SQLException;
 
-  /** Reads what {@link dev.rowan.dialects.CommitLog#changesSince} returns. */
+  /** Implements {@link dev.rowan.dialects.CommitLog#changesSince}. */
   protected abstract Changes changesSince(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException;
 
-  /** Reads the rows with these ids, in the order of the ids. */
+  /** Reads the rows with the given IDs, in the order of the IDs. */
   protected abstract FoundRows rows(Connection connection, long[] ids, long bytesMax)
       throws SQLException, LogException;
 
   final Inspected inspect(Connection connection) throws SQLException, LogException {
-    // Outside the transaction, because a query that the server rejects would end it.
+    // This runs outside the transaction, because a query that the server rejects would abort the
+    // transaction.
     Primary primary = database.primary(connection);
     beginSnapshot(connection);
     Snapshot snapshot = headOfAnyServer(connection, null);
@@ -177,9 +185,9 @@ public abstract class ServerReads {
   }
 
   /**
-   * Reads what {@link dev.rowan.dialects.LogScans#scan} gives to a visitor.
+   * Implements {@link dev.rowan.dialects.LogScans#scan}.
    *
-   * @param check rejects the head before the visitor gets it
+   * @param check validates the head before it is passed to the visitor
    */
   final void scan(Connection connection, long throughId, ScanVisitor visitor, HeadCheck check)
       throws SQLException, LogException {
@@ -200,7 +208,7 @@ public abstract class ServerReads {
     endSnapshot(connection);
   }
 
-  /** Reads what followed a head, in a transaction with a query for each few rows. */
+  /** Reads the changes after the known head in one transaction, fetching a few rows per query. */
   protected final Changes changesInPages(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
     beginSnapshot(connection);

@@ -8,18 +8,27 @@ import java.util.logging.Logger;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Makes connections to a server, in the form that the pool and Flyway need. Any thread. */
+/**
+ * Opens connections to a server through the interface that the pool and Flyway require.
+ * Thread-safe.
+ */
 public abstract class ServerSource implements DataSource {
   @Override
   public final Connection getConnection(String user, String password) throws SQLException {
-    throw new SQLFeatureNotSupportedException("the endpoint has the login");
+    throw new SQLFeatureNotSupportedException("the credentials come from the endpoint");
   }
 
-  /** Doesn't limit logins: within this time the pool expects one host, not all, to be tried. */
+  /**
+   * Ignores the timeout, because the pool chooses it for trying a single host, whereas a login may
+   * have to try all hosts.
+   */
   @Override
   public final void setLoginTimeout(int seconds) {}
 
-  /** A pool that is closed would wait this long for a login, also at a server that hangs. */
+  /**
+   * Returns 0, because closing the pool would otherwise wait this long for a pending login, even if
+   * the server hangs.
+   */
   @Override
   public final int getLoginTimeout() {
     return 0;

@@ -24,39 +24,41 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unix socket in the form that JDBC drivers need. Java offers only a channel, whose reads have no
- * timeout. MariaDB's driver uses it so, and would wait indefinitely for a server that hangs. One
- * thread may read while another one writes. Any thread may close it.
+ * A Unix socket wrapped in the {@link Socket} API that JDBC drivers require. Java provides only a
+ * channel, whose reads have no timeout. MariaDB's driver uses that channel directly, and would wait
+ * indefinitely for a server that hangs. One thread may read while another writes, and any thread
+ * may close the socket.
  */
 public final class UnixSocket extends Socket {
-  /** The server runs as another user than the endpoint demands. */
+  /** Thrown if the server runs as a different user than the endpoint requires. */
   public static final class WrongPeer extends IOException {
     private WrongPeer(String message) {
       super(message);
     }
   }
 
-  /**
-   * @param peer the user that the server's process must have; null for any
-   */
+  /** @param peer the user that the server process must run as, or null to accept any user */
   public UnixSocket(String path, @Nullable String peer) throws IOException {
     super(new OverChannel(path, peer));
   }
 
-  /** Connects to the path, whatever address the driver names. */
+  /** Connects to the socket's path, ignoring the address that the driver passes. */
   @Override
   public void connect(SocketAddress ignored, int timeoutMillis) throws IOException {
     super.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), timeoutMillis);
   }
 
-  /** Ignores the options of TCP. */
+  /** Ignores TCP options. */
   @Override
   public <T> Socket setOption(SocketOption<T> name, T value) {
     return this;
   }
 
   private static final class OverChannel extends SocketImpl {
-    /** Bytes of one call of the channel, which copies them to direct memory first. */
+    /**
+     * The maximum number of bytes per read or write, because the channel copies them through direct
+     * memory.
+     */
     private static final int CHUNK_BYTES = 128 << 10;
 
     private final String path;
@@ -75,7 +77,7 @@ public final class UnixSocket extends Socket {
     protected void connect(SocketAddress ignored, int millis) throws IOException {
       try {
         channel.configureBlocking(false);
-        // The kernel accepts or rejects a unix socket's connection at once.
+        // The kernel accepts or rejects a connection to a Unix socket immediately.
         if (!channel.connect(UnixDomainSocketAddress.of(path)) && !channel.finishConnect()) {
           throw new SocketException("the server is busy");
         }
@@ -153,7 +155,7 @@ public final class UnixSocket extends Socket {
       };
     }
 
-    /** Fails if the server takes no byte within the timeout. */
+    /** Writes the buffer, and fails if the server accepts no data within the timeout. */
     private void send(ByteBuffer buffer) throws IOException {
       long movedNanos = System.nanoTime();
       while (buffer.hasRemaining()) {
@@ -162,7 +164,7 @@ public final class UnixSocket extends Socket {
           movedNanos = System.nanoTime();
         } else if (limitMillis > 0
             && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - movedNanos) >= limitMillis) {
-          // A part of a message may have been sent.
+          // Close the socket, because only part of a message may have been sent.
           close();
           throw new SocketTimeoutException("Write timed out");
         } else {
@@ -171,7 +173,10 @@ public final class UnixSocket extends Socket {
       }
     }
 
-    /** Like a TCP socket, it keeps a thread's interruption for later. */
+    /**
+     * Waits on the selector. As with a TCP socket, a pending interrupt is preserved instead of
+     * aborting the wait.
+     */
     private static void await(Selector selector, long millis) throws IOException {
       boolean interrupted = Thread.interrupted();
       try {

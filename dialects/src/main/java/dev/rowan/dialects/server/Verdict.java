@@ -5,26 +5,29 @@ import dev.rowan.dialects.LogException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log holds where a rejected batch would have been appended.
+ * The state of the log at the position where a rejected batch would have been appended.
  *
- * @param expectedToken token at the position that the batch expects; null if the log has none, or
- *     if the server never rejects a batch that follows the head
- * @param token token at the position after it; null if the log has none
- * @param fingerprint of the server that answered
+ * @param expectedToken the token at the position that the batch expects; null if the log has none,
+ *     or if the server never rejects a batch that follows the head
+ * @param token the token at the next position, or null if the log has none
+ * @param fingerprint the fingerprint of the server that responded
  */
 public record Verdict(
     @Nullable Long expectedToken, @Nullable Long token, long newestPosition, long fingerprint) {
-  /** Whether an earlier attempt appended the batch. */
+  /** Returns whether an earlier attempt appended the batch. */
   public boolean has(Batch batch) {
     return token != null && token == batch.token();
   }
 
-  /** Whether the head is where the batch expects it. */
+  /** Returns whether the head is where the batch expects it. */
   public boolean expects(Batch batch) {
     return token == null && expectedToken != null && expectedToken == batch.expectedToken();
   }
 
-  /** Returns if an earlier attempt appended the batch. Otherwise throws why it was rejected. */
+  /**
+   * Returns normally if an earlier attempt appended the batch. Otherwise throws an exception that
+   * explains the rejection.
+   */
   public void decide(Batch batch) throws LogException {
     if (has(batch)) {
       return;
@@ -36,7 +39,7 @@ public record Verdict(
       throw new LogException.Rewound("the database went backwards: " + positions);
     }
     if (token == null && newestPosition > expected) {
-      throw new LogException.Pruned(positions + ": too long ago to be remembered");
+      throw new LogException.Pruned(positions + ": that position is too old and is no longer retained");
     }
     if (expects(batch)) {
       throw new LogException.Corrupt(

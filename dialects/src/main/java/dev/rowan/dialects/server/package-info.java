@@ -1,4 +1,4 @@
-/** What the logs in PostgreSQL, MySQL and MariaDB have in common. */
+/** Code shared by the revision logs for PostgreSQL, MySQL and MariaDB. */
 @NullMarked
 package dev.rowan.dialects.server;
 

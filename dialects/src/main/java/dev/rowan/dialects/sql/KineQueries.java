@@ -17,17 +17,19 @@ import org.jooq.Query;
 import org.jooq.Select;
 import org.jooq.Table;
 
-/** The queries of kine's table, which has no migration here. Loads jOOQ. */
+/**
+ * The queries on kine's table, which Rowan's migrations don't define. Using this class loads jOOQ.
+ */
 public final class KineQueries {
   private static final Table<?> KINE = table(name("kine"));
   private static final Field<Long> ID = column("id");
   private static final Field<Long> DELETED = column("deleted");
   private static final Field<String> NAME = column("name").coerce(String.class);
 
-  /** The row in which kine keeps its compact revision. It is not a key. */
+  /** The name of the row in which kine stores its compact revision. It is not a real key. */
   public static final String COMPACT_KEY = "compact_rev_key";
 
-  /** The key that kine creates at its first start. Kubernetes reads it, but never writes it. */
+  /** The key that kine creates when it first starts. Kubernetes reads it but never writes it. */
   public static final String HEALTH_KEY = "/registry/health";
 
   private final Queries queries;
@@ -40,7 +42,10 @@ public final class KineQueries {
     return field(name("kine", column), Long.class);
   }
 
-  /** With MAX, MySQL would read the whole table. */
+  /**
+   * Selects the ID of the latest put by a client. It avoids MAX, which would make MySQL scan the
+   * whole table.
+   */
   static Query newestPut() {
     return select(ID)
         .from(KINE)
@@ -54,12 +59,15 @@ public final class KineQueries {
     return select(max(ID)).from(KINE);
   }
 
-  /** Passes the id of each key's newest row, in any order. The database sorts no values for it. */
+  /**
+   * Passes the ID of each key's latest row to the consumer, in no particular order. The query
+   * doesn't make the database sort any values.
+   */
   public void newestIds(Connection connection, LongConsumer ids) throws SQLException {
     queries.fetch(connection, newestOfEach(), row -> ids.accept(row.getLong(1)));
   }
 
-  /** Counts the ids of {@link #newestIds}. */
+  /** Counts the IDs that {@link #newestIds} finds. */
   public long keys(Connection connection) throws SQLException {
     return queries.number(connection, selectCount().from(newestOfEach().asTable("newest")));
   }
@@ -80,7 +88,10 @@ public final class KineQueries {
     return select(max(ID).as("id")).from(KINE).groupBy(NAME);
   }
 
-  /** Selects id, name, created, create_revision, lease, value and deleted, in the order of ids. */
+  /**
+   * Selects the columns id, name, created, create_revision, lease, value and deleted of the given
+   * rows, ordered by ID.
+   */
   public void rows(Connection connection, List<Long> ids, Queries.RowReader reader)
       throws SQLException {
     queries.fetch(

@@ -27,14 +27,14 @@ import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders jOOQ's queries for one database, and runs them with JDBC, so that callers get the
- * driver's own exceptions. The first use loads jOOQ. Any thread.
+ * Renders jOOQ queries for one database, and runs them through plain JDBC so that callers get the
+ * driver's own exceptions. The first use loads jOOQ. Thread-safe.
  */
 public final class Queries {
   private final Sql.Dialect dialect;
   private final DSLContext renderer;
 
-  /** Takes the rows of a result. */
+  /** Receives the rows of a result. */
   public interface RowReader {
     void take(ResultSet row) throws SQLException;
   }
@@ -53,12 +53,15 @@ public final class Queries {
     renderer = DSL.using(SQLDialect.valueOf(dialect.name()), settings);
   }
 
-  /** The text of a query, with a question mark for each bound value. */
+  /** Returns the SQL of a query, with a question mark for each bind value. */
   public String text(Query query) {
     return renderer.render(query);
   }
 
-  /** The text of a query with its values in it, so that one round trip can carry several. */
+  /**
+   * Returns the SQL of a query with its values inlined, so that several queries can be sent in one
+   * round trip.
+   */
   public String inlined(Query query) {
     return renderer.renderInlined(query);
   }
@@ -78,44 +81,49 @@ public final class Queries {
     }
   }
 
-  /** Runs a query for one number; -1 if it has no row. */
+  /** Runs a query that selects a single number. Returns -1 if the result is empty. */
   public long number(Connection connection, Select<?> query) throws SQLException {
     long[] found = {-1};
     fetch(connection, query, row -> found[0] = row.getLong(1));
     return found[0];
   }
 
-  /** The length of a column in bytes. */
+  /** Returns an expression for the length of a column in bytes. */
   public static Field<Integer> bytes(Field<byte[]> column) {
     return DSL.octetLength(column.coerce(String.class));
   }
 
-  /** The length of a column in bytes; 0 for NULL. */
+  /** Returns an expression for the length of a column in bytes, which is 0 for NULL. */
   public static Field<Integer> bytesOrZero(Field<byte[]> column) {
     return DSL.coalesce(bytes(column), inline(0));
   }
 
-  /** Selects the newest revision of which a row was deleted. SQLite has it in its only head. */
+  /**
+   * Selects the highest revision from which a row has been pruned. SQLite stores this in its single
+   * head row.
+   */
   public Field<Long> prunedRevision() {
     return dialect == Sql.Dialect.SQLITE
         ? field(select(field(name("head", "pruned_revision"), Long.class)).from(HEAD))
         : field(select(STORE.PRUNED_REVISION).from(STORE));
   }
 
-  /** Selects a column of the newest head. */
+  /** Selects a column of the latest head. */
   public static Field<Long> ofHead(Field<Long> column) {
     return field(select(column).from(HEAD).orderBy(HEAD.POSITION.desc()).limit(inline(1)));
   }
 
   /**
-   * Notes in the history's state that rows up to a revision leave the log. If the log was pruned
-   * further than the state knows, the history begins again at the compact revision.
+   * Records in the history's state that rows up to a revision are being removed from the log. If
+   * the log has been pruned further than the state records, the history restarts at the compact
+   * revision.
    *
-   * @param pruned how far the log is pruned before that
+   * @param pruned the log's pruned revision before this removal
    */
   public static Query settleHistory(Field<Long> pruned, Field<Long> compacted, long newest) {
     var state = HISTORY_STATE;
-    // MySQL assigns from left to right, so the column that both read is set last.
+    // MySQL evaluates assignments from left to right, so the column that both assignments read is
+    // set last.
     return update(state)
         .set(
             state.COMPLETE_FROM,

@@ -3,111 +3,155 @@ package dev.rowan.dialects.sql;
 import java.time.Duration;
 
 /**
- * The statements that the build renders, because a server runs them before its first request or
- * without a history. {@link StatementRenderer} builds them. Each comment names the parameters in
- * their order.
+ * The statements that are rendered at build time, because Rowan runs them before its first request
+ * or even when it keeps no history. {@link StatementRenderer} defines them. Each comment mentions
+ * the statement's parameters in order.
  */
 public enum Rendered {
-  /** Selects the meta rows that aren't removed, by bucket and id in byte order. */
+  /** Selects the meta rows that haven't been deleted, ordered bytewise by bucket and ID. */
   LIVE_META,
   /** Selects the meta rows that changed after a position. */
   META_AFTER,
-  /** Selects {@link #LOAD_ROWS} rows after an id, with the lengths of their values. */
+  /**
+   * Selects up to {@link #LOAD_ROWS} rows after an ID, with the lengths of their values instead of
+   * the values.
+   */
   KEYS_AFTER,
-  /** Selects {@link #VALUE_ROWS} rows after an id. */
+  /** Selects up to {@link #VALUE_ROWS} rows after an ID. */
   ROWS_AFTER,
-  /** Selects the rows after one id and up to another. */
+  /** Selects the rows after one ID and up to another. */
   ROWS_BETWEEN,
-  /** Selects id and size of {@link #LOAD_ROWS} rows after one id and up to another. */
+  /** Selects the ID and size of at most {@link #LOAD_ROWS} rows after one ID and up to another. */
   LENGTHS_BETWEEN,
-  /** Counts the rows after one id and up to another. */
+  /** Counts the rows after one ID and up to another. */
   COUNT_BETWEEN,
 
-  /** Counts the rows of {@link #LIVE_META}. */
+  /** Counts the rows that {@link #LIVE_META} selects. */
   COUNT_LIVE_META,
 
-  /** Counts the rows of {@link #META_AFTER}. */
+  /** Counts the rows that {@link #META_AFTER} selects. */
   COUNT_META_AFTER,
 
-  /** Selects rows with the lengths of their values. A list of ids replaces the only parameter. */
+  /**
+   * Selects rows with the lengths of their values instead of the values. The caller replaces the
+   * only parameter with a list of IDs.
+   */
   BARE_ROWS,
 
-  /** Selects position, revision, compact revision and token of the newest head. */
+  /** Selects the position, revision, compact revision and token of the latest head. */
   NEWEST_HEAD,
-  /** Selects the cluster ID of a server's store. */
+  /** Selects the cluster ID of a store on a database server. */
   CLUSTER_ID,
   /** Selects the key of the oldest row. */
   FIRST_KEY,
-  /** Selects the meta rows of one bucket that aren't removed. */
+  /** Selects the meta rows of one bucket that haven't been deleted. */
   META_IN_BUCKET,
-  /** Counts the keys that aren't deleted. Reads the whole log. */
+  /** Counts the keys that aren't deleted. This scans the entire log. */
   COUNT_KEYS,
 
-  /** Selects the greatest position of a server's heads. */
+  /** Selects the highest position in the head table on a database server. */
   NEWEST_POSITION,
-  /** Deletes a server's heads after one position and up to another. */
+  /** Deletes the heads after one position and up to another, on a database server. */
   DELETE_HEADS,
-  /** Selects {@link #HEADS} of a server's heads after a position, as {@link #NEWEST_HEAD} does. */
+  /**
+   * Selects up to {@link #HEADS} heads after a position on a database server, with the same columns
+   * as {@link #NEWEST_HEAD}.
+   */
   HEADS_AFTER,
   /** Deletes the meta rows that changed after one position and up to another, in one bucket. */
   DELETE_META_BETWEEN,
-  /** Sets a meta row at the first position: bucket, id, content, and the content again. */
+  /**
+   * Inserts or updates a meta row at the log's first position. The parameters are the bucket, the
+   * ID, and the content twice.
+   */
   PUT_META,
-  /** Raises the newest revision of which a server has deleted a row. */
+  /**
+   * Advances the pruned revision (the highest revision from which a row has been deleted) on a
+   * database server.
+   */
   RAISE_PRUNED,
-  /** Selects the time of the newest heartbeat of any instance. */
+  /** Selects the time of the latest heartbeat of any instance. */
   NEWEST_HEARTBEAT,
-  /** Selects a server's schema version. */
+  /** Selects the schema version of a store on a database server. */
   SCHEMA_VERSION,
-  /** Adds a number to a server's schema version, if that is above one number and up to another. */
+  /**
+   * Adds a number to the schema version, provided that the version is above a lower bound and at
+   * most an upper bound.
+   */
   MOVE_SCHEMA_VERSION,
-  /** Inserts or renews an instance: id, member id, name, client URLs, and the URLs again. */
+  /**
+   * Inserts an instance or renews its heartbeat. The parameters are the ID, the member ID, the
+   * name, and the client URLs twice.
+   */
   ANNOUNCE,
-  /** Deletes instances that were last seen a day ago, or in the future: the clock was set back. */
+  /**
+   * Deletes instances that were last seen over a day ago, or in the future, which means that the
+   * clock was set back.
+   */
   FORGET_INSTANCES,
-  /** Selects the live instances and the one with an id, in the order in which they joined. */
+  /**
+   * Selects the live instances plus the instance with the given ID, in the order in which they
+   * joined.
+   */
   LIVE_INSTANCES,
-  /** Deletes the instance with an id. */
+  /** Deletes the instance with the given ID. */
   LEAVE,
 
-  /** Selects the greatest id of the log. */
+  /** Selects the highest row ID in the log. */
   NEWEST_ID,
-  /** Selects the last id of the rows after one id and up to another, of so many rows at most. */
+  /**
+   * Selects the last ID among the rows after one ID and up to another, considering at most a given
+   * number of rows.
+   */
   LAST_OF_NEXT_IDS,
-  /** Selects the rows with small values after one id and up to another. */
+  /** Selects the rows with small values after one ID and up to another. */
   SMALL_ROWS,
-  /** Deletes those rows. */
+  /** Deletes the rows that {@link #SMALL_ROWS} selects. */
   DELETE_SMALL_ROWS,
 
-  /** Stores the time of a revision: the revision, and the time. Stored times ascend. */
+  /**
+   * Stores the timestamp of a revision, keeping the stored timestamps in ascending order. The
+   * parameters are the revision and the timestamp.
+   */
   MOMENT,
-  /** Stores that the times are unknown from a revision on, unless that holds already. */
+  /**
+   * Records that timestamps are unknown from a revision onwards, unless that is already the case.
+   */
   UNKNOWN_MOMENT,
-  /** Notes in the history what was pruned by an instance that didn't know of it. */
+  /**
+   * Updates the history's state to account for rows pruned by an instance that was unaware of the
+   * history.
+   */
   SETTLE_HISTORY,
-  /** Notes in the history that no row is missing up to a revision. */
+  /** Records in the history's state that no rows are missing up to a revision. */
   SKIP_HISTORY,
   /** Selects the prefixes that the history excludes. */
   EXCLUDED,
-  /** Sets these prefixes. */
+  /** Sets the prefixes that the history excludes. */
   EXCLUDE,
-  /** Lets the history begin again at the compact revision. */
+  /** Restarts the history at the compact revision. */
   RESTART_HISTORY,
 
-  /** Selects the greatest id of kine's table. */
+  /** Selects the highest ID in kine's table. */
   KINE_NEWEST_ID,
-  /** Selects the id of the newest put by a client in kine's table. */
+  /** Selects the ID of the latest put by a client in kine's table. */
   KINE_NEWEST_PUT;
 
-  /** Heads of one query. An instance that is further behind cannot replay what it reads. */
+  /**
+   * The maximum number of heads per query. An instance that lags further behind cannot replay the
+   * batches that it reads.
+   */
   public static final int HEADS = 10_000;
 
-  /** Rows of one query without values. */
+  /** The maximum number of rows per query that doesn't read values. */
   public static final int LOAD_ROWS = 10_000;
 
-  /** Rows of one query with values: up to 96 MB, as etcd's default limit allows 1.5 MiB a row. */
+  /**
+   * The maximum number of rows per query that reads values. This is up to 96 MB, since etcd's
+   * default limit allows 1.5 MiB per row.
+   */
   public static final int VALUE_ROWS = 64;
 
-  /** Time after its last announcement at which an instance counts as gone. */
+  /** The time after its last heartbeat at which an instance is considered dead. */
   public static final Duration INSTANCE_LIVES = Duration.ofSeconds(10);
 }

@@ -16,24 +16,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SQL of one database. It has the {@link Rendered} statements, and loads no class of jOOQ. Any
- * thread.
+ * Provides the {@link Rendered} statements for one database, without loading any jOOQ classes.
+ * Thread-safe.
  */
 public final class Sql {
-  /** Stands for PostgreSQL's schema in rendered statements. */
+  /** The placeholder for the PostgreSQL schema in rendered statements. */
   static final String ANY_SCHEMA = "$schema";
 
   private final Dialect dialect;
   private final @Nullable String schema;
   private final Map<Rendered, String> statements = new EnumMap<>(Rendered.class);
 
-  /** MariaDB takes the same statements as MySQL. */
+  /** The supported SQL dialects. MariaDB uses the same statements as MySQL. */
   public enum Dialect {
     SQLITE,
     POSTGRES,
     MYSQL;
 
-    /** The file of its rendered statements, next to this class. */
+    /**
+     * Returns the name of the resource that contains this dialect's rendered statements, relative
+     * to this class.
+     */
     String file() {
       return name().toLowerCase(Locale.ROOT) + ".sql";
     }
@@ -47,7 +50,7 @@ public final class Sql {
     this.dialect = dialect;
     this.schema = schema;
     List<String> lines = read(dialect.file());
-    // Each statement follows a comment with its name.
+    // Each statement is preceded by a comment line that contains its name.
     for (int i = 0; i < lines.size(); i += 2) {
       String text = lines.get(i + 1).replace('"' + ANY_SCHEMA + "\".", table(""));
       statements.put(Rendered.valueOf(lines.get(i).substring("-- ".length())), text);
@@ -63,9 +66,9 @@ public final class Sql {
   }
 
   /**
-   * PostgreSQL's statements.
+   * Returns the statements for PostgreSQL.
    *
-   * @param schema of Rowan's tables; null for the connection's search path
+   * @param schema the schema of Rowan's tables, or null to use the connection's search path
    */
   public static Sql postgres(@Nullable String schema) {
     return new Sql(Dialect.POSTGRES, schema);
@@ -87,7 +90,9 @@ public final class Sql {
     return schema;
   }
 
-  /** A table's name as statements have it. */
+  /**
+   * Returns a table's name as it appears in statements, qualified with the schema if there is one.
+   */
   public String table(String name) {
     return schema == null ? name : '"' + schema.replace("\"", "\"\"") + "\"." + name;
   }
@@ -96,7 +101,7 @@ public final class Sql {
     return Objects.requireNonNull(statements.get(statement), statement.name());
   }
 
-  /** Prepares a statement, and binds its first parameters. */
+  /** Prepares a statement and binds the given values to its first parameters. */
   public PreparedStatement prepare(Connection connection, Rendered statement, long... values)
       throws SQLException {
     PreparedStatement prepared = connection.prepareStatement(text(statement));
@@ -111,7 +116,7 @@ public final class Sql {
     }
   }
 
-  /** Runs a query for one number; 0 if there is none. */
+  /** Runs a query that selects a single number. Returns 0 if the result is empty. */
   public long number(Connection connection, Rendered query, long... values) throws SQLException {
     try (PreparedStatement select = prepare(connection, query, values);
         ResultSet result = select.executeQuery()) {
@@ -119,7 +124,7 @@ public final class Sql {
     }
   }
 
-  /** Runs a statement that writes. */
+  /** Runs a statement that modifies data. */
   public void update(Connection connection, Rendered statement, long... values)
       throws SQLException {
     try (PreparedStatement update = prepare(connection, statement, values)) {

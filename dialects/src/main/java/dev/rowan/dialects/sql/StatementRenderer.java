@@ -40,9 +40,14 @@ import org.jooq.SelectJoinStep;
 import org.jooq.Table;
 import org.jooq.impl.DSL;
 
-/** Builds the {@link Rendered} statements with jOOQ. The build runs it; a server never does. */
+/**
+ * Generates the {@link Rendered} statements with jOOQ. It runs during the build, never in a server.
+ */
 public final class StatementRenderer {
-  /** A larger value has pages of its own in SQLite, which become free when it is deleted. */
+  /**
+   * The size limit for a small value. SQLite stores a larger value in pages of its own, which are
+   * freed when the value is deleted.
+   */
   private static final int SMALL_BYTES = 4096;
 
   private static final Set<Rendered> OF_SERVERS =
@@ -58,13 +63,14 @@ public final class StatementRenderer {
     queries = new Queries(dialect, dialect == Sql.Dialect.POSTGRES ? Sql.ANY_SCHEMA : null);
   }
 
-  /** Writes a file for each dialect. Takes the directory of the compiled classes. */
+  /** Writes one file per dialect. The argument is the directory of the compiled classes. */
   public static void main(String[] args) throws IOException {
     Path folder = Path.of(args[0], Sql.class.getPackageName().split("\\.", -1));
     for (Sql.Dialect dialect : Sql.Dialect.values()) {
       Path file = folder.resolve(dialect.file());
       String text = new StatementRenderer(dialect).all();
-      // A newer file would make Maven compile all modules that depend on this one again.
+      // Leave an unchanged file alone, because a newer timestamp would make Maven recompile all
+      // dependent modules.
       if (Files.notExists(file) || !Files.readString(file).equals(text)) {
         Files.writeString(file, text);
       }
@@ -248,7 +254,7 @@ public final class StatementRenderer {
     };
   }
 
-  /** A parameter. */
+  /** Returns a placeholder for a numeric parameter. */
   private static Param<Long> number() {
     return val(1L);
   }
@@ -257,7 +263,10 @@ public final class StatementRenderer {
     return column.gt(number()).and(column.le(number()));
   }
 
-  /** A member's note has position 0, and belongs to its file. */
+  /**
+   * Matches the meta rows that haven't been deleted. A row at position 0 is a quorum member's own
+   * note, which belongs to that member's file rather than to the store.
+   */
   private static Condition liveMeta() {
     return META.BLOB.isNotNull().and(META.POSITION.gt(inline(0L)));
   }
@@ -278,7 +287,10 @@ public final class StatementRenderer {
     return insertInto(MOMENT, MOMENT.REVISION, MOMENT.TIME_MS).select(row).onDuplicateKeyIgnore();
   }
 
-  /** The database's clock. MySQL's columns have no time zone. */
+  /**
+   * Returns the current time on the database's clock. MySQL uses UTC here because its columns have
+   * no time zone.
+   */
   private Field<LocalDateTime> now() {
     return field(dialect == Sql.Dialect.MYSQL ? "utc_timestamp(6)" : "now()", LocalDateTime.class);
   }

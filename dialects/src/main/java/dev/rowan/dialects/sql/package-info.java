@@ -1,4 +1,7 @@
-/** The SQL that all databases share: built with jOOQ, and rendered in the build or on first use. */
+/**
+ * The SQL that is common to all databases. It is written with jOOQ, and rendered either at build
+ * time or on first use.
+ */
 @NullMarked
 package dev.rowan.dialects.sql;
 

@@ -18,22 +18,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the WAL into the database file on a thread of its own, so that commits don't wait for it.
+ * Copies the WAL into the database file on a dedicated thread, so that commits don't have to wait
+ * for checkpoints.
  *
- * <p>SQLite starts the WAL over only once all of it is in the file. While writes never pause, new
- * pages always come before that. So once few pages remain, the next commit copies them itself.
+ * <p>SQLite resets the WAL only after all of it has been copied. Under continuous writes, new pages
+ * always arrive before that happens. So once only a few pages remain, the next commit copies them
+ * itself.
  */
 final class Checkpointer implements AutoCloseable {
-  /** Pages in the WAL that are worth a checkpoint, 16 MB. */
+  /** The WAL size in pages (16 MB) that triggers a checkpoint. */
   private static final int PAGES = 4_000;
 
-  /** Pages that a commit copies in some 5 ms. */
+  /** The number of pages that a commit can copy in about 5 ms. */
   static final int FEW_PAGES = 250;
 
-  /** Pages in the WAL, 256 MB, after which a commit copies what remains, few pages or not. */
+  /**
+   * The WAL size in pages (256 MB) at which a commit copies all remaining pages, however many there
+   * are.
+   */
   private static final int PAGES_MAX = 64_000;
 
-  /** Time from a commit to the check of the WAL. */
+  /** The delay between a commit and the check of the WAL's size. */
   private static final long DELAY_MILLIS = 20;
 
   private static final Logger log = LoggerFactory.getLogger(Checkpointer.class);
@@ -52,12 +57,15 @@ final class Checkpointer implements AutoCloseable {
   private volatile @Nullable Exception syncFailure;
 
   /**
-   * Pages of the WAL.
+   * The state of the WAL, in pages.
    *
-   * @param copied how many of them are in the database file
+   * @param copied the number of pages that have been copied to the database file
    */
   record Wal(int pages, int copied) {
-    /** Runs a checkpoint in a mode. {@code NOOP} only counts the pages. */
+    /**
+     * Runs a checkpoint in the given mode and returns the resulting state. {@code NOOP} only counts
+     * the pages.
+     */
     static Wal after(Statement statement, String mode) throws SQLException {
       try (ResultSet result = statement.executeQuery("PRAGMA wal_checkpoint(" + mode + ")")) {
         result.next();
@@ -79,8 +87,8 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Starts a checkpointer. Close it after all other connections to the file: closing its own file
-   * channel releases their POSIX locks.
+   * Starts a checkpointer. It must be closed after all other connections to the file, because
+   * closing its file channel releases their POSIX locks.
    */
   static Checkpointer start(DatabaseFile file) throws SQLException, LogException {
     Connection connection = file.config().createConnection("jdbc:sqlite:" + file.path());
@@ -93,13 +101,15 @@ final class Checkpointer implements AutoCloseable {
     }
   }
 
-  /** Called after each commit. Returns whether that commit has to copy the remaining pages. */
+  /**
+   * Called after each commit. Returns whether the committing thread must copy the remaining pages.
+   */
   boolean committed() {
     schedule();
     return fewPagesRemain.get() && fewPagesRemain.getAndSet(false);
   }
 
-  /** Schedules a copy of the whole WAL, even if it is small. */
+  /** Schedules a checkpoint of the entire WAL, even if it is small. */
   void idle() {
     idle.set(true);
     schedule();
@@ -125,14 +135,16 @@ final class Checkpointer implements AutoCloseable {
     }
   }
 
-  /** Returns whether so few pages remain that a commit can copy them. */
+  /**
+   * Runs passive checkpoints, and returns whether the next commit should copy the remaining pages.
+   */
   private boolean copy(Wal before) throws SQLException, IOException {
     Wal copied = Wal.after(statement, "PASSIVE");
     if (file.syncs() && copied.copied() > before.copied()) {
-      data.force(false); // SQLite does that only if nothing was written meanwhile
+      data.force(false); // SQLite syncs only if there were no concurrent writes.
     }
     if (copied.copied() < before.pages()) {
-      return false; // a reader needs the file as it is
+      return false; // A reader still needs the current contents of the file.
     }
     Wal after = Wal.after(statement, "NOOP");
     if (after.remaining() < FEW_PAGES || after.pages() >= PAGES_MAX) {
@@ -142,24 +154,28 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Notes a failed checkpoint, or another failed sync. Any thread. After a failed sync the kernel
-   * treats pages as written that never reached the disk, and SQLite doesn't write them again. But
-   * the WAL still has them. SQLite copies them again at the next start, unless the file was closed
-   * before.
+   * Records a failed checkpoint or any other failed sync. May be called from any thread.
+   *
+   * <p>After a failed sync, the kernel treats pages that never reached the disk as written, and
+   * SQLite doesn't write them again. The WAL still contains them, though, and SQLite copies them
+   * again at the next startup unless the file has been closed first.
    */
   void failed(Exception e) {
-    log.atWarn().addKeyValue("error", e.toString()).log("a checkpoint or a sync failed");
+    log.atWarn().addKeyValue("error", e.toString()).log("a checkpoint or sync failed");
     if (!(e instanceof SQLException error) || SqliteErrors.sync(error)) {
       syncFailure = e;
     }
   }
 
-  /** The reason why this process can't use the file any more; null if there is none. */
+  /**
+   * Returns the sync failure that makes the file unusable for this process, or null if there is
+   * none.
+   */
   @Nullable Exception syncFailure() {
     return syncFailure;
   }
 
-  /** Waits for a running checkpoint. */
+  /** Waits for any running checkpoint to finish, then closes the connection. */
   @Override
   public void close() {
     thread.close();

@@ -26,39 +26,41 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteOpenMode;
 
 /**
- * The database file: its lock, which it holds until it is closed, its creation, and the settings of
- * connections to it.
+ * A SQLite database file. This class creates the file, holds its lock until it is closed, and
+ * configures the connections to it.
  */
 final class DatabaseFile implements AutoCloseable {
   static final Set<PosixFilePermission> FILE_MODE = PosixFilePermissions.fromString("rw-------");
   private static final Set<PosixFilePermission> FOLDER_MODE =
       PosixFilePermissions.fromString("rwx------");
 
-  /** Time that a call waits for the lock of another program, such as a backup. */
+  /** How long a call waits for a lock held by another program, such as a backup tool. */
   private static final int BUSY_TIMEOUT_MILLIS = 5_000;
 
   /**
-   * Bytes of a page. A million rows of 512 B load in 2.8 s with 4,096 and with 8,192. A single put
-   * writes whole pages to the WAL, which favours the smaller size.
+   * The page size in bytes. Loading a million rows of 512 B takes 2.8 s with both 4,096 and 8,192.
+   * The smaller size is better because even a single put writes whole pages to the WAL.
    */
   private static final int PAGE_BYTES = 4096;
 
   /**
-   * Pages that a reading connection caches, in place of SQLite's 500. Each commit empties that
-   * cache, and the kernel has the pages too.
+   * The number of pages that a read connection caches, instead of SQLite's default of 500. Every
+   * commit invalidates this cache, and the kernel caches the pages anyway.
    */
   private static final int READER_CACHE_PAGES = 100;
 
   /**
-   * Largest size of file and WAL at which a file that wasn't closed is checked entirely at the
-   * start. The check of 587 MB, a million rows of 512 B, took 1.0 s on two busy cores. In a larger
-   * file, only the load checks the log: it reads all rows and notices a missing revision.
+   * The maximum combined size of the file and its WAL for a full integrity check at startup after
+   * an unclean shutdown. Checking 587 MB (a million rows of 512 B) took 1.0 s on two busy cores. A
+   * larger file is checked only by loading the log, which reads all rows and detects missing
+   * revisions.
    */
   private static final long CHECK_BYTES_MAX = 256 << 20;
 
   /**
-   * Free space below which a disk lacks space, 256 MiB. A quorum's member ends if it finds none, so
-   * this must last from one call of {@link MemberFile#lacksSpace} to the next.
+   * The amount of free space (256 MiB) below which a disk is considered nearly full. A quorum
+   * member exits if it runs out of space, so this reserve must last from one call of {@link
+   * MemberFile#lacksSpace} to the next.
    */
   static final long FREE_BYTES_MIN = 256 << 20;
 
@@ -66,22 +68,25 @@ final class DatabaseFile implements AutoCloseable {
   private final FileLock lock;
   private final Sync sync;
 
-  /** Whether the store has the history's tables. */
+  /** Whether the store has the history tables. */
   private volatile boolean hasHistory;
 
-  /** Whether the store has the mark of a follower. */
+  /** Whether the store is marked as a mirror. */
   private volatile boolean follower;
 
-  /** Identifies the file even if it is renamed; null if the file system doesn't support that. */
+  /**
+   * The file key, which identifies the file even if it is renamed, or null if the file system has
+   * no such keys.
+   */
   private @Nullable Object served;
 
-  /** What is synced to the disk. */
+  /** When data is synced to disk. */
   enum Sync {
-    /** Every commit, before it returns. */
+    /** Every commit is synced before it returns. */
     COMMITS(SQLiteConfig.SynchronousMode.FULL),
-    /** Every checkpoint. A power cut loses only the newest commits. */
+    /** Only checkpoints are synced. A power failure loses only the latest commits. */
     CHECKPOINTS(SQLiteConfig.SynchronousMode.NORMAL),
-    /** Nothing. A power cut may damage the file. */
+    /** Nothing is synced. A power failure may corrupt the file. */
     NOTHING(SQLiteConfig.SynchronousMode.OFF);
 
     private final SQLiteConfig.SynchronousMode mode;
@@ -97,7 +102,10 @@ final class DatabaseFile implements AutoCloseable {
     this.sync = sync;
   }
 
-  /** Locks the file if it is Rowan's. Creates it and its directory if they are missing. */
+  /**
+   * Locks the file after checking that it belongs to Rowan. Creates the file and its directory if
+   * they are missing.
+   */
   static DatabaseFile claim(Path name, Sync sync) throws LogException {
     try {
       Path path = realPath(name);
@@ -105,7 +113,7 @@ final class DatabaseFile implements AutoCloseable {
       FileLock lock = FileLock.take(path);
       try {
         DatabaseFile file = new DatabaseFile(path, lock, sync);
-        // Again, because another process may have created the file before it released the lock.
+        // Check again, because another process may have created the file before releasing the lock.
         if (FileOwner.check(path)) {
           file.create();
         }
@@ -121,8 +129,8 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Moves a checked copy to this file's name, once all connections are closed. The returned file
-   * takes the lock over; a failure releases it.
+   * Replaces this file with a verified copy. All connections must be closed first. The lock passes
+   * to the returned file, or is released on failure.
    */
   DatabaseFile replaceWith(Path copy, Path name) throws LogException {
     try {
@@ -130,7 +138,7 @@ final class DatabaseFile implements AutoCloseable {
       Files.deleteIfExists(path.resolveSibling(path.getFileName() + "-shm"));
       Files.move(copy, name, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       if (!realPath(name).equals(path)) {
-        close(); // the name was a link, and the lock is its target's
+        close(); // The name was a symlink, and the lock belongs to its old target.
         return claim(name, sync);
       }
       DatabaseFile file = new DatabaseFile(path, lock, sync);
@@ -147,19 +155,20 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Fails if the file was deleted or replaced, for example by a restore while Rowan runs. The next
-   * start would not find later writes, and new connections would open the other file.
+   * Throws if the file has been deleted or replaced, for example by a restore while Rowan is
+   * running. Otherwise later writes would be missing at the next startup, and new connections would
+   * open the other file.
    */
   void checkInPlace() throws LogException.Unavailable {
     try {
       if (!Objects.equals(served, key(path))) {
-        throw new FileSystemException(path.toString(), null, "another file has this name");
+        throw new FileSystemException(path.toString(), null, "the name now refers to a different file");
       }
     } catch (IOException e) {
       throw new LogException.Unavailable(
           path
-              + " was deleted or replaced while Rowan served it. Move the original file back, or stop"
-              + " Rowan and restore a backup into a new data directory: "
+              + " was deleted or replaced while Rowan was serving it. Move the original "
+                  + "file back, or stop Rowan and restore a backup into a new data directory: "
               + e,
           e);
     }
@@ -179,10 +188,10 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Creates a database without tables. Its first transaction writes the application id and the
-   * settings that can't change later. So after a crash the file is either empty or Rowan's. Another
-   * program may have written to the file in the meantime, so this checks it again under SQLite's
-   * write lock.
+   * Creates a database without tables. The first transaction writes the application ID and the
+   * settings that can't be changed later, so after a crash the file is either empty or recognizable
+   * as Rowan's. Another program may have written to the file in the meantime, so this method checks
+   * it again while holding SQLite's write lock.
    */
   private void create() throws LogException, IOException {
     if (!Files.exists(path)) {
@@ -212,13 +221,13 @@ final class DatabaseFile implements AutoCloseable {
     }
   }
 
-  /** Creates or migrates the tables. A new store gets the cluster id. */
+  /** Creates or migrates the tables. The cluster ID is used only for a new store. */
   void migrate(long clusterId) throws SQLException, LogException {
     int version;
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
         Statement statement = connection.createStatement()) {
       boolean copied = !isWal(statement);
-      // VACUUM INTO doesn't copy this mode.
+      // A copy made with VACUUM INTO isn't in WAL mode.
       statement.execute("PRAGMA journal_mode = WAL");
       int stored = number(statement, "PRAGMA user_version");
       version = Schema.ofTables(stored);
@@ -240,8 +249,8 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Runs the missing migrations. Each sets the version in its own transaction, and nobody else
-   * migrates the file while this process has its lock.
+   * Runs the pending migrations. Each one sets the version within its own transaction, and no other
+   * process can migrate the file while this one holds the lock.
    */
   private void migrate(int found, int wanted, long clusterId) throws LogException {
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
@@ -270,7 +279,7 @@ final class DatabaseFile implements AutoCloseable {
     }
   }
 
-  /** Creates the history's tables if they are missing. Returns whether they were. */
+  /** Creates the history tables if they are missing. Returns whether it created them. */
   boolean addHistory() throws LogException {
     if (hasHistory) {
       return false;
@@ -280,7 +289,10 @@ final class DatabaseFile implements AutoCloseable {
     return true;
   }
 
-  /** Sets or removes the mark of a follower, between two transactions of the writer. */
+  /**
+   * Marks or unmarks the store as a mirror. Must be called between two of the writer's
+   * transactions.
+   */
   void markFollower(boolean follows) throws LogException {
     if (follows == follower) {
       return;
@@ -305,30 +317,32 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Opens the connection that writes, in manual commit. The driver begins the next transaction with
-   * each commit, but SQLite takes its write lock only at the first statement. So other programs can
-   * write and checkpoint between two batches. A transaction that writes has to begin with a write,
-   * which waits for the lock. After a read, SQLite can't wait for it.
+   * Opens the write connection, with autocommit disabled. The driver starts the next transaction
+   * after each commit, but SQLite acquires its write lock only at the first statement, so other
+   * programs can write and checkpoint between batches. A write transaction must start with a write
+   * statement, which waits for the lock; SQLite can't wait for the lock once the transaction has
+   * read something.
    */
   Connection openWriter() throws SQLException, LogException.Unavailable {
     checkInPlace();
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
-    config.setWalAutocheckpoint(0); // Checkpointer does it
-    // A statement keeps a copy of each page that it changes, by default in a temporary file.
+    config.setWalAutocheckpoint(0); // Checkpointer runs the checkpoints.
+    // SQLite saves a copy of each page that a statement changes, by default in a temporary file.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     Connection connection = config.createConnection("jdbc:sqlite:" + path);
     connection.setAutoCommit(false);
     return connection;
   }
 
-  /** Opens a connection that only reads, in autocommit. */
+  /** Opens a read-only connection in autocommit mode. */
   Connection openReader() throws SQLException, LogException.Unavailable {
     checkInPlace();
     SQLiteConfig config = config();
     config.setReadOnly(true);
     config.setCacheSize(READER_CACHE_PAGES);
-    // The driver serializes the calls of a connection, and SQLite would lock again for each column.
+    // The driver already serializes the calls on a connection, and SQLite would take its own mutex
+    // again for each column.
     config.setOpenMode(SQLiteOpenMode.NOMUTEX);
     return config.createConnection("jdbc:sqlite:" + path);
   }
@@ -339,7 +353,7 @@ final class DatabaseFile implements AutoCloseable {
     config.setSynchronous(sync.mode);
     // On macOS, a plain fsync leaves the data in the drive's cache. Linux ignores this.
     config.enableFullSync(true);
-    // Otherwise each insert costs another query.
+    // Otherwise the driver runs an extra query after each insert.
     config.setGetGeneratedKeys(false);
     return config;
   }
@@ -356,12 +370,15 @@ final class DatabaseFile implements AutoCloseable {
     return sync != Sync.NOTHING;
   }
 
-  /** Bytes of the WAL; 0 if there is none, as after a clean stop. */
+  /** Returns the size of the WAL in bytes, or 0 if there is none, as after a clean shutdown. */
   long walBytes() {
     return wal().toFile().length();
   }
 
-  /** Whether to check the whole file at the start: it wasn't closed, and isn't large. */
+  /**
+   * Returns whether the whole file should be checked at startup, which is the case if it wasn't
+   * closed cleanly and isn't too large.
+   */
   boolean toCheck() {
     return walBytes() > 0 && path.toFile().length() + walBytes() <= CHECK_BYTES_MAX;
   }
@@ -370,7 +387,7 @@ final class DatabaseFile implements AutoCloseable {
     return path.resolveSibling(path.getFileName() + "-wal");
   }
 
-  /** Waits until the WAL is on the disk. It exists while the writer's connection is open. */
+  /** Syncs the WAL to disk. The WAL exists as long as the write connection is open. */
   void sync() throws LogException {
     try (FileChannel channel = FileChannel.open(wal(), StandardOpenOption.WRITE)) {
       channel.force(false);

@@ -4,15 +4,15 @@ import dev.rowan.dialects.LogException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Opens a file that must exist. */
+/** Opens a store file that must already exist. */
 public final class ExistingFile {
   private ExistingFile() {}
 
   /**
-   * Opens a file that has the whole store.
+   * Opens a file that contains the complete store.
    *
-   * @throws LogException.Unavailable if the file is missing, in use, or belongs to a member of a
-   *     quorum
+   * @throws LogException.Unavailable if the file is missing, is in use, or belongs to a quorum
+   *     member
    */
   public static SqliteLog open(Path file) throws LogException {
     SqliteLog log = openAny(file);
@@ -27,15 +27,16 @@ public final class ExistingFile {
     if (!whole) {
       throw new LogException.Unavailable(
           file
-              + " is of a quorum's member, and may lack what the member's log has. Put the"
-              + " member's directory raft next to it, or name an earlier moment with --at",
-          new IllegalStateException("a member's note"));
+              + " belongs to a quorum member, and may be missing changes that are in the "
+                  + "member's log. Put the member's raft directory next to it, or name an "
+                  + "earlier point in time with --at",
+          new IllegalStateException("the file is marked as a quorum member's"));
     }
     return log;
   }
 
   /**
-   * Opens a file that may also belong to a member of a quorum.
+   * Opens a file, even if it belongs to a quorum member.
    *
    * @throws LogException.Unavailable if the file is missing or in use
    */

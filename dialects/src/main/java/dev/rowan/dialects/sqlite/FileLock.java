@@ -15,13 +15,14 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Locks a database file against other processes, and against a second open in this one, with a lock
- * file next to it. The kernel releases the lock when the process ends, even after a crash.
+ * Prevents a database file from being opened by another process, or a second time by this one,
+ * using a lock file next to it. The kernel releases the lock when the process exits, even if it
+ * crashes.
  */
 final class FileLock implements AutoCloseable {
   /**
-   * The databases that this process has open. They are checked before the lock file is opened,
-   * because closing any channel of a file releases the process's POSIX locks on it.
+   * The databases that this process has open. This set is checked before the lock file is opened,
+   * because closing any channel to a file releases the process's POSIX locks on that file.
    */
   private static final Set<Path> OPEN = ConcurrentHashMap.newKeySet();
 
@@ -44,15 +45,15 @@ final class FileLock implements AutoCloseable {
   }
 
   /**
-   * Takes the lock. Leaves no lock file next to another program's database.
+   * Acquires the lock. No lock file is created next to a database that belongs to another program.
    *
-   * @param database the real path, so that two names of a file share one lock
+   * @param database the file's real path, so that different names for the same file share one lock
    */
   static FileLock take(Path database) throws LogException, IOException {
     return take(database, true);
   }
 
-  /** Takes the lock of a file that may still be another program's, in order to replace it. */
+  /** Acquires the lock in order to replace the file, which may still belong to another program. */
   static FileLock takeToReplace(Path database) throws LogException, IOException {
     return take(database, false);
   }
@@ -68,8 +69,8 @@ final class FileLock implements AutoCloseable {
       }
       FileOwner.checkLockFile(database);
       Path file = database.resolveSibling(database.getFileName() + SUFFIX);
-      // An existing lock file keeps its mode. Only its owner could change it, and the volume may
-      // come from another user.
+      // An existing lock file keeps its permissions, because only its owner could change them, and
+      // the volume may have been written by another user.
       channel =
           FileChannel.open(
               file, OPTIONS, PosixFilePermissions.asFileAttribute(DatabaseFile.FILE_MODE));
@@ -96,7 +97,7 @@ final class FileLock implements AutoCloseable {
   private static LogException held(Path database, String holder) {
     IllegalStateException cause = new IllegalStateException("the file is locked");
     return new LogException.Unavailable(
-        database + " is in use by " + holder + ". A SQLite file serves one process", cause);
+        database + " is in use by " + holder + ". A SQLite file can be served by only one process", cause);
   }
 
   @Override

@@ -19,36 +19,36 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Proves that a database file and the files next to it are Rowan's. It only reads, and it does so
- * before SQLite opens the file: opening could already roll back or checkpoint the database of
- * another program, and it deletes a journal that it can't read.
+ * Verifies that a database file and its companion files belong to Rowan. The check is read-only,
+ * and runs before SQLite opens the file, because merely opening it could roll back or checkpoint
+ * another program's database, or delete a journal that SQLite can't read.
  */
 final class FileOwner {
-  /** "Rown" in ASCII, in the header of every file of Rowan's. */
+  /** "Rown" in ASCII. Every database file that Rowan creates has this ID in its header. */
   static final int APPLICATION_ID = 0x526F776E;
 
-  /** Bytes of SQLite's header, and the offset of the application id in it. */
+  /** The size of SQLite's file header, and the offset of the application ID within it. */
   private static final int HEADER_BYTES = 100;
 
   private static final int APPLICATION_ID_OFFSET = 68;
   private static final String MAGIC = "SQLite format 3\0";
 
   /*
-   * The first bytes of the files next to a database, in hexadecimal. After a crash each may be
-   * empty, or begin with zeros.
+   * Patterns for the first bytes of a database's companion files, in hexadecimal. After a crash,
+   * each file may be empty or start with zeros.
    */
   private static final Pattern JOURNAL = Pattern.compile("d9d505f920a163d7.*|0{16}.*|0*");
   private static final Pattern WAL = Pattern.compile("377f068[23].*|0*");
   private static final Pattern WAL_INDEX = Pattern.compile("(18e22d00|002de218).*|0*");
 
-  /** A process id and a line feed. */
+  /** Matches a process ID followed by a line feed. */
   private static final Pattern LOCK = Pattern.compile("(3[0-9]){1,19}0a|0*");
 
   private FileOwner() {}
 
   /**
-   * Rejects the files of other programs. The process must not have the database open, because
-   * closing any channel of a file releases the process's POSIX locks on it.
+   * Rejects files that belong to other programs. This process must not have the database open,
+   * because closing any channel to a file releases the process's POSIX locks on that file.
    *
    * @return whether the database is missing, or its creation may be incomplete
    */
@@ -56,13 +56,15 @@ final class FileOwner {
     boolean journal = checkNeighbour(database, "-journal", JOURNAL);
     if (Files.exists(database, LinkOption.NOFOLLOW_LINKS) && !Files.isRegularFile(database)) {
       throw new LogException.Corrupt(
-          database + " is not a regular file; it was left as it is. Name another file", null);
+          database + " is not a regular file; it was left unchanged. Specify a different file", null);
     }
     byte[] header = Files.exists(database) ? beginning(database) : new byte[0];
-    // A power cut may have interrupted the creation. The journal makes the file empty again.
+    // A power failure may have interrupted the file's creation. Rolling back the journal empties
+    // the file again.
     boolean blank = journal && ByteBuffer.wrap(header).equals(ByteBuffer.allocate(HEADER_BYTES));
     if (header.length == 0 || blank) {
-      // Next to a store these two are the store's, whatever a power cut has left in them.
+      // These two files are checked only if there is no store. Next to a store they belong to it,
+      // whatever a power failure has left in them.
       checkNeighbour(database, "-wal", WAL);
       checkNeighbour(database, "-shm", WAL_INDEX);
       return true;
@@ -71,12 +73,13 @@ final class FileOwner {
         || !new String(header, StandardCharsets.ISO_8859_1).startsWith(MAGIC)) {
       throw new LogException.Corrupt(
           database
-              + " is not a SQLite database, or its header is damaged. Restore a backup, or name"
-              + " another file",
+              + " is not a SQLite database, or its header is damaged. Restore a backup, or "
+                  + "specify a different file",
           null);
     }
     int application = ByteBuffer.wrap(header).getInt(APPLICATION_ID_OFFSET);
-    // Even a reader would change the files next to another program's database.
+    // Open the file only if it has no journal or WAL, because even a reader would modify those
+    // files of another program's database.
     if (application == 0 && !journal && Files.notExists(Path.of(database + "-wal"))) {
       ReadOnlyFile.rejectDump(database);
     }
@@ -84,7 +87,10 @@ final class FileOwner {
     return journal;
   }
 
-  /** Rejects another program's file in the place of the lock file, before the lock is taken. */
+  /**
+   * Rejects another program's file that has the lock file's name. Called before the lock is
+   * acquired.
+   */
   static void checkLockFile(Path database) throws LogException.Corrupt, IOException {
     checkNeighbour(database, FileLock.SUFFIX, LOCK);
   }
@@ -95,12 +101,15 @@ final class FileOwner {
           database
               + " is a SQLite database of another program (application id "
               + application
-              + "); it was left as it is. Name another file",
+              + "); it was left unchanged. Specify a different file",
           null);
     }
   }
 
-  /** Rejects a store without a history in which another program has taken one of its names. */
+  /**
+   * Throws if another program has created an object with a name that the history needs. Used for a
+   * store that has no history yet.
+   */
   static void checkNamesOfHistory(Path database, Statement statement)
       throws SQLException, LogException.Corrupt {
     List<String> taken = new ArrayList<>();
@@ -116,14 +125,17 @@ final class FileOwner {
     }
     if (!taken.isEmpty()) {
       throw new LogException.Corrupt(
-          ("%s: %s. The history needs such a name, and Rowan has changed nothing. Rename what is in"
-                  + " the way, or start without --history-retention")
+          ("%s: %s. The history needs these names, and Rowan has changed nothing. Rename "
+              + "the conflicting objects, or start without --history-retention")
               .formatted(database, String.join("; ", taken)),
           null);
     }
   }
 
-  /** Rejects a file that Rowan or SQLite would overwrite or delete. Returns whether it exists. */
+  /**
+   * Rejects another program's file that Rowan or SQLite would overwrite or delete. Returns whether
+   * the file exists.
+   */
   private static boolean checkNeighbour(Path database, String suffix, Pattern own)
       throws LogException.Corrupt, IOException {
     Path file = database.resolveSibling(database.getFileName() + suffix);

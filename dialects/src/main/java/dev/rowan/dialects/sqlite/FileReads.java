@@ -5,7 +5,10 @@ import dev.rowan.dialects.RevisionLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads of this member's file, which another member's copy may replace meanwhile. Any thread. */
+/**
+ * Reads from this member's file, which may be replaced with a copy from another member during a
+ * read. Thread-safe.
+ */
 public final class FileReads {
   private static final Logger LOG = LoggerFactory.getLogger(FileReads.class);
 
@@ -19,12 +22,12 @@ public final class FileReads {
     T of(RevisionLog log) throws LogException;
   }
 
-  /** The file was replaced with another member's during a read. */
+  /** Thrown if the file was replaced with another member's copy during a read. */
   private static final class Replaced extends Exception {
     private static final long serialVersionUID = 1L;
 
     Replaced(Exception cause) {
-      super("the file was replaced with another member's during the read", cause);
+      super("the file was replaced with another member's copy during the read", cause);
     }
   }
 
@@ -41,7 +44,7 @@ public final class FileReads {
     }
   }
 
-  /** Reads, and reads again if the file was replaced. */
+  /** Runs the read, and retries it if the file was replaced in the meantime. */
   public <T> T read(Read<T> read) throws LogException {
     return read(Long.MAX_VALUE, read);
   }
@@ -52,12 +55,15 @@ public final class FileReads {
       try {
         return attempt(revision, read);
       } catch (Replaced e) {
-        LOG.debug("reading again", e);
+        LOG.debug("retrying the read", e);
       }
     }
   }
 
-  /** Reads without a retry, because a visitor may have seen a part of the replaced file. */
+  /**
+   * Runs the read without retrying, because a visitor may already have seen part of the replaced
+   * file.
+   */
   public <T> T readOnce(Read<T> read) throws LogException {
     try {
       return attempt(Long.MAX_VALUE, read);

@@ -5,11 +5,14 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.sqlite.ProgressHandler;
 
-/** Ends long work when the server stops. Any thread may set it, once. */
+/**
+ * A flag that aborts long-running operations at shutdown. Any thread may set it, and it is never
+ * cleared.
+ */
 final class Interruption {
   /**
-   * Steps of SQLite's virtual machine between two checks within a statement. They take some
-   * microseconds.
+   * The number of SQLite virtual machine steps between checks of the flag within a statement. This
+   * many steps take a few microseconds.
    */
   private static final int STEPS = 10_000;
 
@@ -19,10 +22,10 @@ final class Interruption {
     set = true;
   }
 
-  /** Throws if it is set. Cheap enough to call for each row. */
+  /** Throws if the flag is set. This is cheap enough to call for every row. */
   void check() throws LogException.Unavailable {
     if (set) {
-      throw new LogException.Unavailable("the server stops", new SQLException("interrupted"));
+      throw new LogException.Unavailable("Rowan is shutting down", new SQLException("interrupted"));
     }
   }
 
@@ -31,8 +34,8 @@ final class Interruption {
   }
 
   /**
-   * Runs statements that fail if it is set before or while they run. A single step of SQLite's
-   * virtual machine isn't interrupted, even if it copies pages.
+   * Runs statements, making them fail if the flag is set before or while they run. A single step of
+   * SQLite's virtual machine can't be interrupted, even if it copies pages.
    */
   <T> T during(Connection connection, Work<T> work) throws SQLException {
     ProgressHandler.setHandler(

@@ -29,11 +29,12 @@ import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteOpenMode;
 
 /**
- * Replaces kine's SQLite file with a store, so that the file which backup jobs copy holds the
- * current data. Used by one thread.
+ * Replaces kine's SQLite file with a Rowan store, so that the file that existing backup jobs copy
+ * contains the current data. Used by a single thread.
  *
- * <p>The store is built in a staging file, which is also where earlier versions served it. Each
- * step is one atomic change of the directory, and the next start continues after a crash:
+ * <p>The store is built in a staging file, which is also the file from which earlier versions
+ * served it. Each step is a single atomic change to the directory, so after a crash the next
+ * startup can resume:
  *
  * <pre>
  *                 state.db  state.db.kine  state.db.rowan  state.db.rowan.link
@@ -44,22 +45,25 @@ import org.sqlite.SQLiteOpenMode;
  * publish link    store     kine           to state.db     -
  * </pre>
  *
- * <p>The link serves backup jobs that name the staging file. A store that was never served there
- * gets none.
+ * <p>The link exists for backup jobs that refer to the staging file. No link is created for a store
+ * that was never served from there.
  */
 public final class KineFile {
   private static final String STAGING = ".rowan";
   private static final String WAL = "-wal";
 
-  /** The files that SQLite keeps next to a database. */
+  /** The suffixes of the companion files that SQLite keeps next to a database. */
   private static final List<String> COMPANIONS = List.of(WAL, "-shm", "-journal");
 
   private static final int BUSY_TIMEOUT_MILLIS = 2_000;
 
-  /** Time in which a running kine reads its file at least once. It polls every second. */
+  /**
+   * The time within which a running kine server reads its file at least once. It polls every
+   * second.
+   */
   private static final Duration KINE_POLLS = Duration.ofMillis(2_500);
 
-  /** Linux follows at most so many symbolic links. */
+  /** The maximum number of symbolic links that Linux follows. */
   private static final int LINKS_MAX = 40;
 
   private final Path named;
@@ -67,7 +71,10 @@ public final class KineFile {
   private final Path pendingLink;
   private final Runnable afterStep;
 
-  /** Confirms, while no other Rowan process can use the files, that a change is still right. */
+  /**
+   * Confirms that a change is still appropriate, at a point when no other Rowan process can use the
+   * files.
+   */
   public interface Check {
     boolean passes() throws LogException;
   }
@@ -86,7 +93,10 @@ public final class KineFile {
     this.afterStep = afterStep;
   }
 
-  /** The file of kine's that a staging file belongs to; null for any other name. */
+  /**
+   * Returns the kine file that a staging file belongs to, or null if the name isn't that of a
+   * staging file.
+   */
   public static @Nullable Path ofStaging(Path file) {
     String name = String.valueOf(file.getFileName());
     return name.endsWith(STAGING) && !name.equals(STAGING)
@@ -94,7 +104,7 @@ public final class KineFile {
         : null;
   }
 
-  /** A database and those of its companion files that exist. */
+  /** Returns the database file together with its existing companion files. */
   public static List<Path> withCompanions(Path database) {
     return Stream.concat(
             Stream.of(database),
@@ -106,18 +116,23 @@ public final class KineFile {
     return staging;
   }
 
-  /** Whether the staging file's name is only a link to the named file. */
+  /** Returns whether the staging path is just a symbolic link to the named file. */
   public boolean isLinked() {
     return Files.isSymbolicLink(staging) && target(staging).equals(target(named));
   }
 
-  /** The file that most recently received kine's data; null if there is none. */
+  /**
+   * Returns the file in which kine's data was most recently preserved, or null if there is none.
+   */
   public @Nullable Path kept() {
     int number = newestKept();
     return number == 0 ? null : kept(number);
   }
 
-  /** The highest number of a kept file; 0 if there is none. Lower ones may have been deleted. */
+  /**
+   * Returns the highest number among the preserved files, or 0 if there are none. Files with lower
+   * numbers may have been deleted.
+   */
   private int newestKept() {
     Path first = kept(1);
     var numbered = Pattern.compile(Pattern.quote(first.getFileName() + ".") + "([0-9]{1,9})");
@@ -135,9 +150,10 @@ public final class KineFile {
   }
 
   /**
-   * Completes what a crash interrupted, so that both files can be read. Changes no data.
+   * Completes any step that a crash interrupted, so that both files can be read. Doesn't change any
+   * data.
    *
-   * @throws LogException.Corrupt if a restore through the link may have left an outdated WAL
+   * @throws LogException.Corrupt if a restore through the link may have left a stale WAL
    */
   public void recover() throws LogException {
     checkWal();
@@ -160,8 +176,9 @@ public final class KineFile {
   }
 
   /**
-   * A restore deletes the WAL and then overwrites the database. Under the staging file's name, that
-   * deletes only the link to the WAL, and SQLite would apply the real one to the backup.
+   * Throws if a restore through the link may have left a stale WAL. A restore deletes the WAL and
+   * then overwrites the database. If it uses the staging file's name, it deletes only the link to
+   * the WAL, and SQLite would then apply the real WAL to the restored database.
    */
   private void checkWal() throws LogException.Corrupt {
     Path wal = with(target(named), WAL);
@@ -178,9 +195,9 @@ public final class KineFile {
   }
 
   /**
-   * Empties the staging file, so that a store can be built in it.
+   * Deletes the staging file and its companions, so that a store can be built there.
    *
-   * @return false if the check fails; nothing was changed then
+   * @return false if the check fails, in which case nothing was changed
    */
   public boolean clearStaging(Check check) throws LogException {
     try (FileLock _ = FileLock.takeToReplace(target(named));
@@ -197,19 +214,20 @@ public final class KineFile {
   }
 
   /**
-   * Keeps kine's file under another name, and moves the staging file into its place.
+   * Preserves kine's file under another name, and replaces it with the staging file.
    *
-   * @param link whether the staging file's name must continue to lead to the store
-   * @return false if the check fails or kine has written in the meantime; nothing was moved then
-   * @throws LogException if another process has one of the files open, or a step fails. Both files'
-   *     data is intact then
+   * @param link whether the store must remain reachable under the staging file's name
+   * @return false if the check fails or kine has written in the meantime, in which case nothing was
+   *     moved
+   * @throws LogException if another process has one of the files open, or a step fails. The data in
+   *     both files remains intact
    */
   public boolean replace(boolean link, Check check) throws LogException {
     Path file = target(named);
     try (FileLock _ = FileLock.takeToReplace(file);
         FileLock _ = FileLock.takeToReplace(target(staging))) {
       if (Files.exists(file) && !Files.isWritable(file)) {
-        // Only a writer can lock the file against a running kine.
+        // Locking out a running kine server requires write access.
         throw new AccessDeniedException(file.toString(), null, "the file is not writable");
       }
       KineSummary before = ReadOnlyFile.findKine(file);
@@ -217,7 +235,8 @@ public final class KineFile {
       if (!check.passes()) {
         return false;
       }
-      // Closing the connection leaves the whole store in one file.
+      // Opening and closing an exclusive connection merges the WAL, so that the whole store is in
+      // one file.
       exclusive(target(staging)).close();
       if (ReadOnlyFile.isMissing(file)) {
         swap(file, false, link);
@@ -227,7 +246,8 @@ public final class KineFile {
         exposeRunningKine(file);
       }
       try (Connection kine = exclusive(file)) {
-        // A process that hasn't read yet holds no lock, and would open the store's WAL as its own.
+        // A process that has opened the file but not read it yet holds no lock, and would later use
+        // the store's WAL as its own.
         if (OpenFiles.isOpenElsewhere(file)) {
           throw inUse(file, new FileSystemException(file.toString()));
         }
@@ -261,7 +281,8 @@ public final class KineFile {
   }
 
   /**
-   * A second name takes no space, which matters because a bloated file may have filled the disk.
+   * Preserves kine's file, preferably as a hard link. A link takes no extra space, which matters
+   * because a bloated file may have filled the disk.
    */
   private void keep(Path file) throws IOException {
     int number = newestKept() + 1;
@@ -279,7 +300,7 @@ public final class KineFile {
   private void moveStaging(Path file) throws IOException {
     Path next = with(file, ".new");
     if (Files.isSymbolicLink(staging)) {
-      // The store stays on the volume that its operator chose.
+      // The staging file is a link, so keep the store on the volume that the operator chose.
       Files.deleteIfExists(next);
       rename(Files.createSymbolicLink(next, target(staging)), file);
       return;
@@ -303,7 +324,10 @@ public final class KineFile {
     }
   }
 
-  /** Litestream and copies of a running store derive the WAL's name from the link's. */
+  /**
+   * Maintains a link to the WAL next to the staging link, because Litestream and tools that copy a
+   * running store derive the WAL's name from the link's name.
+   */
   private void linkWal() throws IOException {
     Path wal = with(staging, WAL);
     if (!isLinked() && Files.isSymbolicLink(wal)) {
@@ -315,8 +339,9 @@ public final class KineFile {
   }
 
   /**
-   * An idle connection holds a lock only in WAL mode. In any other mode, a running kine would go
-   * unnoticed, and would later open the store's WAL as its own.
+   * Switches the file to WAL mode and waits for kine to poll it, because an idle connection holds a
+   * lock only in WAL mode. In any other mode a running kine server would go undetected, and would
+   * later use the store's WAL as its own.
    */
   private static void exposeRunningKine(Path file) throws SQLException, IOException {
     try (Connection connection = connect(file);
@@ -335,8 +360,8 @@ public final class KineFile {
   }
 
   /**
-   * Locks a file against all other connections, and moves its WAL into it. SQLite leaves WAL mode
-   * only if no other connection has the file open.
+   * Locks a file against all other connections, and merges its WAL into it. This relies on SQLite
+   * leaving WAL mode only if no other connection has the file open.
    */
   private static Connection exclusive(Path file) throws SQLException, LogException {
     Connection connection = connect(file);
@@ -380,7 +405,7 @@ public final class KineFile {
     sync(to);
   }
 
-  /** Makes the changes of a file's directory durable. */
+  /** Syncs the file's directory, so that changes to its entries are durable. */
   private void sync(Path file) throws IOException {
     try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
       directory.force(true);
@@ -388,7 +413,7 @@ public final class KineFile {
     afterStep.run();
   }
 
-  /** Resolves symbolic links, also those whose target is missing. */
+  /** Resolves symbolic links, including dangling ones. */
   private static Path target(Path name) {
     Path file = name.toAbsolutePath();
     try {
@@ -398,7 +423,7 @@ public final class KineFile {
       Path directory = file.getParent();
       return directory == null ? file : directory.toRealPath().resolve(file.getFileName());
     } catch (IOException e) {
-      // The directory is missing or unreadable, which opening the file reports.
+      // The directory is missing or unreadable. That error is reported when the file is opened.
       return file;
     }
   }

@@ -15,13 +15,16 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A policy hides a row from everything but counts, as a limit of results would. */
+/**
+ * Simulates a truncated result with a row security policy that hides one row from all queries
+ * except counts.
+ */
 @Suite.Ci
 final class PostgresCutResultsTest {
 
   @ParameterizedTest
   @CsvSource({"log, key, 5 of 6", "meta, id, 2 of 3"})
-  void readThatLacksARowFails(String table, String column, String counts) throws Exception {
+  void readFailsIfResultIsMissingARow(String table, String column, String counts) throws Exception {
     String database = Server.newStore();
     try (RevisionLog log = Server.open(database)) {
       Batches batches = new Batches(log.head());

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Endpoints and libpq's variables at a server without TLS. */
+/** Tests endpoint options and libpq's environment variables against a server without TLS. */
 final class PostgresEndpointTest {
   private static final String USER = "listed";
   private static final String SERVER = "postgres://postgres@" + Server.host() + "/";
@@ -69,14 +69,14 @@ final class PostgresEndpointTest {
     "PGCHANNELBINDING, require",
     "PGREQUIREAUTH, scram-sha-256"
   })
-  void serverWithoutTheProtectionIsRejected(String variable, String value) {
+  void serverWithoutRequiredSecurityIsRejected(String variable, String value) {
     assertThatThrownBy(() -> parse(SERVER + "postgres", Map.of(variable, value)).open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
         .hasMessageContaining(variable);
   }
 
   @Test
-  void settingsReachTheServerUnlessTheyLoseWrites() throws Exception {
+  void settingsArePassedToServerExceptSynchronousCommitOff() throws Exception {
     Endpoint.Postgres endpoint =
         parse(
             SERVER + "postgres?lock_timeout=7s&my.text=a%20b%5C&synchronous_commit=off",
@@ -99,7 +99,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void settingThatTheServerLacksIsRejected() {
+  void unknownServerSettingIsRejected() {
     assertThatThrownBy(() -> parse(SERVER + "postgres?lock_timout=1", Map.of()).open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
         .hasMessageContaining("lock_timout");
@@ -107,7 +107,7 @@ final class PostgresEndpointTest {
 
   @ParameterizedTest
   @CsvSource({"UTF-8, '', ''", "UTF-8, \uFEFF, ' '", "UTF-16LE, \uFEFF, ''"})
-  void passfileIsReadAsItWasWritten(Charset encoding, String mark, String space) throws Exception {
+  void passfileToleratesByteOrderMarkUtf16AndTrailingSpace(Charset encoding, String mark, String space) throws Exception {
     String line = "localhost:%d:other:%s:s3\\:cr\\\\t".formatted(Server.port(), USER);
     Path file = folder.resolve("data");
     Files.write(file, (mark + line + space + "\r\n*:*:*:another:p").getBytes(encoding));
@@ -120,7 +120,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void passfileWithoutTheLoginIsNamed() throws Exception {
+  void errorNamesPassfileThatHasNoMatchingLine() throws Exception {
     Path file = Files.writeString(folder.resolve("passfile"), "elsewhere:*:*:*:s3cret\n");
     String url = "postgres://" + USER + "@" + Server.host() + "/postgres?passfile=" + file;
 
@@ -130,7 +130,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void unixSocketCarriesLargeValues() throws Exception {
+  void largeValueRoundTripsOverUnixSocket() throws Exception {
     String large = "x".repeat(1 << 20);
 
     assertThat(ask(overSocket(""), "SELECT '" + large + "' WHERE inet_client_addr() IS NULL"))
@@ -138,7 +138,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void silentServerBehindAUnixSocketTimesOut() throws Exception {
+  void queryOverUnixSocketTimesOutIfServerDoesNotRespond() throws Exception {
     try (Connection connection = overSocket("").server().source().getConnection();
         Statement statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, 50);
@@ -149,7 +149,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void ownerOfTheServersProcessIsChecked() throws Exception {
+  void requirepeerChecksOwnerOfServerProcess() throws Exception {
     assertThat(ask(overSocket("&requirepeer=" + PostgresServer.systemUser()), "SELECT 1"))
         .isEqualTo("1");
     assertThatThrownBy(() -> overSocket("&requirepeer=another").open(false))
@@ -158,13 +158,13 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void missingSocketIsNamedAndAwaited() {
+  void missingSocketIsTransientErrorThatNamesThePath() {
     assertThatThrownBy(() -> parse("postgres:///d?host=" + folder, Map.of()).open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isTrue())
         .hasMessageContaining(folder + "/.s.PGSQL.5432");
   }
 
-  /** Opens a store, and moves its head as writes do. */
+  /** Creates a store and advances its head, as if it had been written to. */
   private static void fill(Endpoint.Postgres endpoint, String schema) throws Exception {
     endpoint.open(false).close();
     Server.execute(endpoint.database(), "UPDATE " + schema + ".head SET position = 7");
@@ -177,7 +177,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void strayVariableDoesNotMoveAStore() throws Exception {
+  void existingStoreIsFoundDespiteStrayEnvironmentVariables() throws Exception {
     String other = Server.newDatabase();
     String url = "postgres://postgres@:" + Server.port();
     fill(parse(url + "?host=localhost", Map.of()), "public");

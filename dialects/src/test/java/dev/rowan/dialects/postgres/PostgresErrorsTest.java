@@ -15,7 +15,7 @@ import org.postgresql.util.PSQLException;
 import org.postgresql.util.PSQLState;
 import org.postgresql.util.ServerErrorMessage;
 
-/** What the log concludes from a server's error, or from its silence. */
+/** Tests how the log classifies server errors and missing responses. */
 final class PostgresErrorsTest {
   private static final PostgresErrors ERRORS = new PostgresErrors();
 
@@ -30,7 +30,7 @@ final class PostgresErrorsTest {
   /** Nothing was appended, and an immediate retry may succeed. */
   @ParameterizedTest
   @ValueSource(strings = {"40001", "40P01"})
-  void whatIsRolledBackForAnothersSakeWasNotAppended(String state) {
+  void serializationFailureAndDeadlockAreRetryable(String state) {
     assertThat(ERRORS.isRetryable(said(state))).isTrue();
     assertThat(ERRORS.translateAppend(said(state), "appending"))
         .isInstanceOf(LogException.Unavailable.class)
@@ -39,37 +39,41 @@ final class PostgresErrorsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"53300", "57014", "55P03", "55000", "25P02"})
-  void whatTheServerRejectsWasNotAppended(String state) {
+  void ordinaryServerErrorIsReportedAsUnavailable(String state) {
     assertThat(ERRORS.isRetryable(said(state))).isFalse();
     assertThat(ERRORS.translateAppend(said(state), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
   }
 
-  /** The server stops, a proxy reports a lost connection, or the server itself doesn't know. */
+  /**
+   * The server is shutting down, a proxy reports a lost connection, or the server itself doesn't
+   * know the outcome.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"57P01", "57P02", "08006", "08P01", "40003"})
-  void whatWasCutOffMayHaveBeenAppended(String state) {
+  void shutdownOrLostConnectionMeansUnknownOutcome(String state) {
     assertThat(ERRORS.isRetryable(said(state))).isFalse();
     assertThat(ERRORS.translateAppend(said(state), "appending"))
         .isInstanceOf(LogException.UnknownOutcome.class);
   }
 
   /**
-   * Poolers answer FATAL when they lose the server. PostgreSQL answers PANIC when it can't flush a
-   * commit.
+   * Poolers report FATAL when they lose their server connection. PostgreSQL reports PANIC when it
+   * can't flush a commit.
    */
   @ParameterizedTest
   @CsvSource({"FATAL, 58000", "FATAL, XX000", "FATAL, 53300", "PANIC, 58030", "PANIC, 53100"})
-  void whatEndedWithTheSessionMayHaveBeenAppended(String severity, String state) {
+  void fatalOrPanicErrorMeansUnknownOutcome(String severity, String state) {
     assertThat(ERRORS.translateAppend(said(severity, state), "appending"))
         .isInstanceOf(LogException.UnknownOutcome.class);
   }
 
   /**
-   * The driver appends the lost connection to the earlier error. The severity may be translated.
+   * The driver chains the connection failure to the earlier error. The severity isn't enough to go
+   * by, because it may be localized.
    */
   @Test
-  void errorWithWhichTheConnectionEndedMayHaveBeenAppended() {
+  void errorFollowedByLostConnectionMeansUnknownOutcome() {
     SQLException error = said("58000");
     error.setNextException(new PSQLException("lost", PSQLState.CONNECTION_FAILURE));
 
@@ -77,15 +81,15 @@ final class PostgresErrorsTest {
         .isInstanceOf(LogException.UnknownOutcome.class);
   }
 
-  /** The server ends the session of an instance that stood still during its turn. */
+  /** The server terminates the session of an instance that stalls while holding the write lock. */
   @Test
-  void whatCameAfterTheServerEndedAnIdleTransactionWasNotAppended() {
+  void idleInTransactionTimeoutIsReportedAsUnavailable() {
     assertThat(ERRORS.translateAppend(said("FATAL", "25P03"), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
   }
 
   @Test
-  void whatWasNotAnsweredMayHaveBeenAppended() {
+  void connectionResetMeansUnknownOutcome() {
     SQLException lost =
         new PSQLException("lost", PSQLState.CONNECTION_FAILURE, new IOException("reset"));
 
@@ -103,15 +107,15 @@ final class PostgresErrorsTest {
   }
 
   @Test
-  void wantOfSpaceIsFull() {
+  void diskFullErrorIsReportedAsFull() {
     assertThat(ERRORS.translateAppend(said("53100"), "appending"))
         .isInstanceOf(LogException.Full.class);
   }
 
-  /** Appends fail like this if they meet while an operator rebuilds an index concurrently. */
+  /** Concurrent appends can fail this way while an operator runs REINDEX CONCURRENTLY. */
   @ParameterizedTest
   @ValueSource(strings = {"head", "meta"})
-  void duplicateKeyOfAnUpsertMayBeTriedAgain(String table) {
+  void duplicateKeyInUpsertIsRetryable(String table) {
     SQLException met = said("ERROR\0t" + table, "23505");
 
     assertThat(ERRORS.isRetryable(met)).isTrue();
@@ -123,7 +127,7 @@ final class PostgresErrorsTest {
   }
 
   @Test
-  void valuesThatTheServerCannotHoldAreRejected() {
+  void valuesThatTheServerCannotStoreAreRejected() {
     assertThat(ERRORS.translateAppend(said("22021"), "appending"))
         .isInstanceOf(LogException.Rejected.class);
     assertThat(ERRORS.translateAppend(said("ERROR\0tmeta", "54000"), "appending"))
@@ -135,7 +139,7 @@ final class PostgresErrorsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"42P01", "23505", "XX001"})
-  void damageIsCorrupt(String state) {
+  void damagedSchemaOrDataIsReportedAsCorrupt(String state) {
     assertThat(ERRORS.translateAppend(said(state), "appending"))
         .isInstanceOf(LogException.Corrupt.class);
   }

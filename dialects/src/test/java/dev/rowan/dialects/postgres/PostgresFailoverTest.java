@@ -19,15 +19,15 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** After a failover, writes go on as soon as a server accepts them. */
+/** Tests that writes resume after a failover as soon as a server accepts them. */
 @Timeout(120)
 @Suite.Databases
 final class PostgresFailoverTest {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresFailoverTest.class);
 
   /**
-   * Allows for a slow machine: Rowan needs up to 11 s. Without its handling of failovers, it would
-   * take 30 s to 30 min.
+   * Rowan needs up to 11 s to recover; the rest is a margin for slow machines. Without Rowan's
+   * failover handling, recovery would take between 30 s and 30 min.
    */
   private static final Duration SOON = Duration.ofSeconds(25);
 
@@ -48,11 +48,11 @@ final class PostgresFailoverTest {
   }
 
   /**
-   * The pool is full of connections to a server that rejects writes, for example because DNS
-   * changed late.
+   * The pool is full of connections to a server that rejects writes, for example because a DNS
+   * update was delayed.
    */
   @Test
-  void connectionsThatTakeNoWritesAreNotKept() throws Exception {
+  void readOnlyConnectionsAreEvictedFromPool() throws Exception {
     String setting = "ALTER DATABASE " + database + " %s default_transaction_read_only";
     try (RevisionLog log = open(Server.host())) {
       Batches batches = new Batches(log.head());
@@ -73,7 +73,7 @@ final class PostgresFailoverTest {
     }
   }
 
-  /** Makes five reads wait for a lock, so that each takes a connection. */
+  /** Blocks five reads on a lock so that each occupies a connection. */
   private void fillPool(RevisionLog log) throws Exception {
     String waiting =
         "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = '"
@@ -92,8 +92,9 @@ final class PostgresFailoverTest {
   }
 
   @Test
-  void hostThatSaysNothingIsPassedOver() throws Exception {
-    // Creating the database would try the silent host once more.
+  void unresponsiveHostIsSkipped() throws Exception {
+    // Create the database first, because doing so later would cost another attempt on the
+    // unresponsive host.
     open(Server.host()).close();
     try (Relay silent = Relay.silent();
         RevisionLog log = open(silent.host() + "," + Server.host())) {
@@ -105,7 +106,7 @@ final class PostgresFailoverTest {
   }
 
   @Test
-  void hostThatVanishedIsLeftWithinSeconds() throws Exception {
+  void failsOverWithinSecondsWhenHostBecomesUnreachable() throws Exception {
     try (Relay first = Relay.open();
         RevisionLog log = open(first.host() + "," + Server.host())) {
       Batches batches = new Batches(log.head());
@@ -119,9 +120,9 @@ final class PostgresFailoverTest {
     }
   }
 
-  /** A name may have addresses of several servers, or of IPv4 and IPv6. */
+  /** A host name may resolve to several servers, or to both IPv4 and IPv6 addresses. */
   @Test
-  void everyAddressOfANameIsTried() throws Exception {
+  void everyAddressOfAHostNameIsTried() throws Exception {
     try (Relay second = Relay.open();
         RevisionLog log = open(TwoAddresses.HOST + ":" + second.port())) {
       assertThat(log.head().revision()).isEqualTo(1);
@@ -129,7 +130,7 @@ final class PostgresFailoverTest {
   }
 
   @Test
-  void failureNamesWhatAServerAnswered() throws IOException {
+  void serverErrorIsReportedInPreferenceToConnectionFailure() throws IOException {
     String closed;
     try (Relay relay = Relay.open()) {
       closed = relay.host();

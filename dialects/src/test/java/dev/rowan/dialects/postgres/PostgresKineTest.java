@@ -36,9 +36,12 @@ final class PostgresKineTest extends KineTableContract {
     return new Endpoint.Postgres(Server.host(), database, Server.login());
   }
 
-  /** Otherwise a store of Rowan's own user would begin empty next to kine's data. */
+  /**
+   * If the table were ignored, Rowan running under its own user would create an empty store next to
+   * kine's data.
+   */
   @Test
-  void aTableOfAnotherUserIsNotOverlooked() throws SQLException {
+  void unreadableKineTableOfAnotherUserIsReported() throws SQLException {
     Server.execute(database, table());
     Server.execute(database, "CREATE ROLE " + database + " LOGIN");
     Map<String, String> login = Map.of("user", database);

@@ -74,7 +74,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void livingInstancesStandInTheOrderInWhichTheyJoined() throws Exception {
+  void liveInstancesAreListedInJoinOrder() throws Exception {
     InstanceRow first = new InstanceRow(7, 1, "first", List.of("http://first:2379"));
     InstanceRow second = new InstanceRow(3, 2, "second", List.of());
     log.announce(first);
@@ -89,7 +89,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void othersAreToldOfAnAppendAndTheAppendingOneIsNot() throws Exception {
+  void appendNotifiesOtherInstancesButNotItself() throws Exception {
     Duration soon = Duration.ofMillis(100);
     Duration atLast = Duration.ofSeconds(20);
     try (SharedLog other = open()) {
@@ -103,7 +103,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void oneInstanceHasTheTurnAtATimeAndAppendsGoOnWithoutOne() throws Exception {
+  void writeLockIsExclusiveButNotRequiredToAppend() throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
       assertThat(take(log)).isNotNull();
@@ -122,7 +122,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void turnEndsWithTheAppend() throws Exception {
+  void appendReleasesWriteLock() throws Exception {
     try (SharedLog other = open()) {
       assertThat(take(log)).isNotNull();
       log.append(batches.next(batches.put("a", "1")));
@@ -136,7 +136,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void turnEndsWithAnAppendThatIsOvertaken() throws Exception {
+  void conflictingAppendReleasesWriteLock() throws Exception {
     try (SharedLog other = open()) {
       Batches stale = new Batches(batches.head());
       Batch late = stale.next(stale.put("a", "1"));
@@ -150,10 +150,12 @@ final class PostgresLogTest extends ServerLogContract {
     }
   }
 
-  /** Revisions of five rows meet no limit, that of rows, and that of bytes. */
+  /**
+   * Each revision has five rows. The cases hit no limit, the row limit (twice), and the byte limit.
+   */
   @ParameterizedTest
   @CsvSource({"300, 10, 1000, 300", "300, 10, 102, 105", "300, 10, 3, 5", "20, 1048576, 1000, 15"})
-  void turnReturnsWholeRevisionsAndTheRestFollows(int count, int valueBytes, int rowsMax, int first)
+  void acquiringWriteLockReturnsFirstPageOfWholeRevisions(int count, int valueBytes, int rowsMax, int first)
       throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
@@ -183,7 +185,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void turnWithManyRowsEndsWithItsAppend() throws Exception {
+  void appendCommitsAfterWriteLockReturnedManyRows() throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
       for (int i = 0; i <= Rendered.VALUE_ROWS; i++) {
@@ -197,7 +199,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void whoStandsStillLosesTheTurn() throws Exception {
+  void stalledInstanceLosesWriteLock() throws Exception {
     try (SharedLog other = open()) {
       assertThat(take(log)).isNotNull();
       await().until(() -> take(other) != null);
@@ -213,14 +215,14 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void whatAnybodyNotifiesIsNoPosition() throws Exception {
+  void notificationFromAnotherApplicationIsIgnored() throws Exception {
     assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
     Server.execute(database, "NOTIFY rowan, 'hello'");
     assertThat(log.awaitAppend(Duration.ofMillis(300))).isEqualTo(SharedLog.NO_NOTIFICATION);
   }
 
   @Test
-  void listensAgainAfterItsConnectionWasCut() throws Exception {
+  void listenerReconnectsAfterLosingItsConnection() throws Exception {
     Duration soon = Duration.ofMillis(100);
     try (SharedLog other = open()) {
       assertThat(log.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
@@ -241,10 +243,10 @@ final class PostgresLogTest extends ServerLogContract {
     }
   }
 
-  /** With a stricter isolation, the server rolls back the second of two appends. */
+  /** At a stricter isolation level, the server rolls back the second of two concurrent appends. */
   @ParameterizedTest
   @ValueSource(strings = {"repeatable read", "serializable"})
-  void stricterIsolationLetsRacingInstancesAppend(String isolation) throws Exception {
+  void concurrentAppendsSucceedAtStricterIsolationLevels(String isolation) throws Exception {
     Server.execute(
         database,
         "ALTER DATABASE %s SET default_transaction_isolation = '%s'"
@@ -254,7 +256,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void databaseThatTakesNoWritesIsUnavailable() throws Exception {
+  void appendToReadOnlyDatabaseFailsAsUnavailable() throws Exception {
     log.close();
     Server.execute(
         "postgres", "ALTER DATABASE " + database + " SET default_transaction_read_only = on");
@@ -266,9 +268,9 @@ final class PostgresLogTest extends ServerLogContract {
     assertThat(log.head().revision()).isEqualTo(1);
   }
 
-  /** CFG-4. The lock makes the VACUUM take as long as on a large table. */
+  /** CFG-4. The table lock makes the VACUUM run as long as it would on a large table. */
   @Test
-  void interruptionEndsAVacuumForTheServerToo() throws Exception {
+  void interruptCancelsVacuumOnServer() throws Exception {
     String vacuuming =
         "SELECT count(*) FROM pg_stat_activity WHERE datname = '"
             + database

@@ -25,7 +25,7 @@ final class PostgresOwnershipTest extends OwnershipContract {
   }
 
   @Test
-  void indexesSequencesAndTypesTakeNamesToo() throws Exception {
+  void nameClashWithIndexSequenceOrTypeIsRejected() throws Exception {
     execute("CREATE TABLE theirs (x int); CREATE INDEX meta_position ON theirs (x)");
     assertRejected(this::open, "the index meta_position");
 
@@ -36,9 +36,9 @@ final class PostgresOwnershipTest extends OwnershipContract {
     assertRejected(database()::checkNamesWithHistory, "the type moment");
   }
 
-  /** The migration drops the history's tables by names without a schema. */
+  /** The migration drops the history tables by their unqualified names. */
   @Test
-  void tablesLaterInTheSearchPathStay() throws Exception {
+  void tablesLaterInSearchPathAreNotDropped() throws Exception {
     execute(
         "CREATE SCHEMA app; CREATE TABLE app.history (x int); INSERT INTO app.history VALUES (1);"
             + "CREATE TABLE app.store (schema_version int); INSERT INTO app.store VALUES (1);"
@@ -52,7 +52,7 @@ final class PostgresOwnershipTest extends OwnershipContract {
   }
 
   @Test
-  void storeIsFoundBehindAnotherProgramsTableOfItsName() throws Exception {
+  void storeIsFoundDespiteUnrelatedStoreTableEarlierInSearchPath() throws Exception {
     open();
     execute("CREATE SCHEMA postgres; CREATE TABLE postgres.store (schema_version int)");
 
@@ -62,7 +62,7 @@ final class PostgresOwnershipTest extends OwnershipContract {
   }
 
   @Test
-  void operatorsColumnIsNoObstacle() throws Exception {
+  void columnAddedByOperatorIsTolerated() throws Exception {
     open();
     execute("ALTER TABLE log ADD COLUMN written timestamptz DEFAULT now()");
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Passwords that change while Rowan runs. */
+/** Tests password rotation while Rowan is running. */
 final class PostgresPasswordTest {
   private static final String USER = "rotating";
 
@@ -45,7 +45,7 @@ final class PostgresPasswordTest {
   }
 
   @Test
-  void eachConnectionHasThePasswordThatTheFileHoldsThen() throws Exception {
+  void passwordFileIsReadForEachConnection() throws Exception {
     try (RevisionLog log = open("?password_file=" + file)) {
       change("second");
       Files.writeString(file, "second\n");
@@ -56,7 +56,7 @@ final class PostgresPasswordTest {
   }
 
   @Test
-  void wrongPasswordIsNotShown() throws Exception {
+  void errorDoesNotRevealWrongPassword() throws Exception {
     Files.writeString(file, "s3cret");
 
     assertThatThrownBy(() -> open("?password_file=" + file))
@@ -66,15 +66,15 @@ final class PostgresPasswordTest {
   }
 
   @Test
-  void missingFileIsNamed() {
+  void errorNamesMissingPasswordFile() {
     assertThatThrownBy(() -> open("?password_file=/nowhere/password"))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("password_file=/nowhere/password cannot be read");
   }
 
-  /** libpq's own password file, which the driver also finds by PGPASSFILE. */
+  /** Uses libpq's password file, which the driver can also locate through PGPASSFILE. */
   @Test
-  void driversPasswordFileIsReadForEachConnection() throws Exception {
+  void pgpassFileIsReadForEachConnection() throws Exception {
     Path all = folder.resolve("pgpass");
     Files.writeString(all, "*:*:*:" + USER + ":first\n");
     Files.setPosixFilePermissions(all, PosixFilePermissions.fromString("rw-------"));

@@ -12,11 +12,11 @@ import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import org.junit.jupiter.api.Test;
 
-/** Stops and starts the server of an open log. */
+/** Tests restarting the server while a log is open. */
 @Suite.Ci
 final class PostgresRestartTest {
   @Test
-  void stoppedServerIsUnavailableAndServesAgain() throws Exception {
+  void logIsUnavailableWhileServerIsDownAndRecoversAfterRestart() throws Exception {
     try (PostgresServer server = PostgresServer.start();
         RevisionLog log = Server.open("localhost:" + server.port(), "rowan", Server.login())) {
       Batches batches = new Batches(log.head());
@@ -27,12 +27,12 @@ final class PostgresRestartTest {
       assertThatThrownBy(log::head)
           .isInstanceOf(LogException.Unavailable.class)
           .hasMessageNotContaining("postgres:postgres");
-      // The outcome is unknown if the connection hadn't noticed the end of the server.
+      // The outcome is unknown if the connection hasn't yet detected that the server stopped.
       assertThatThrownBy(() -> log.append(waiting))
           .isInstanceOfAny(LogException.Unavailable.class, LogException.UnknownOutcome.class);
 
       server.startAgain();
-      // The first attempts may get a lost connection, or none while the pool pauses.
+      // The first attempts may get a broken connection, or no connection while the pool backs off.
       await().ignoreExceptions().untilAsserted(() -> log.append(waiting));
       assertThat(log.head()).isEqualTo(batches.head());
     }

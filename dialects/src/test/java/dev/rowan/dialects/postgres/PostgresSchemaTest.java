@@ -14,7 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Finds the tables whatever a connection's search path is. */
+/** Tests that Rowan finds its tables regardless of a connection's search path. */
 final class PostgresSchemaTest {
   private static final Duration SOON = Duration.ofMillis(100);
 
@@ -59,9 +59,12 @@ final class PostgresSchemaTest {
     }
   }
 
-  /** A pg_dump leaves a pooler's connection with an empty path. Here every session has one. */
+  /**
+   * pg_dump leaves a pooled connection with an empty search path. In this test, every session has
+   * an empty path.
+   */
   @Test
-  void searchPathThatSomebodyEmptiedDoesNotMatter() throws Exception {
+  void openLogKeepsWorkingWithEmptySearchPath() throws Exception {
     try (SharedLog log = open()) {
       Batches batches = new Batches(log.head());
       Server.execute("postgres", "ALTER DATABASE " + database + " SET search_path = ''");
@@ -69,7 +72,7 @@ final class PostgresSchemaTest {
       try (SharedLog named = open("public")) {
         named.append(batches.next(batches.put("a", "1")));
 
-        // The first attempts get connections that the server closed.
+        // The first attempts get connections that the server has closed.
         await().ignoreExceptions().until(() -> log.head().equals(batches.head()));
       }
     }
@@ -78,7 +81,9 @@ final class PostgresSchemaTest {
         .hasMessageContaining("currentSchema");
   }
 
-  /** The user's own path decides, not the path that another client set on the connection. */
+  /**
+   * The user's default search path applies, not the path that another client set on the connection.
+   */
   @Test
   void schemaIsFoundOnAConnectionWhosePathWasChanged() throws Exception {
     open().close();
@@ -90,11 +95,11 @@ final class PostgresSchemaTest {
   }
 
   /**
-   * The store stays in its schema after somebody creates a schema with the user's name, which comes
-   * first in the path.
+   * The store is still found in its original schema after a schema named after the user is created,
+   * although that schema comes first in the search path.
    */
   @Test
-  void storeIsFoundWhereItIs() throws Exception {
+  void storeIsStillFoundAfterUserSchemaIsCreated() throws Exception {
     long clusterId;
     try (SharedLog log = open()) {
       clusterId = log.head().clusterId();
@@ -106,9 +111,12 @@ final class PostgresSchemaTest {
     }
   }
 
-  /** Credentials rotate to a member of the first role, whose path lacks that role's schema. */
+  /**
+   * The credentials are rotated to a member of the original role, and the member's search path
+   * doesn't include that role's schema.
+   */
   @Test
-  void anotherRoleBeginsNoEmptyStore() throws Exception {
+  void roleWithDifferentSearchPathDoesNotCreateEmptyStore() throws Exception {
     String app = "app_" + database;
     Server.execute(
         database,
@@ -139,9 +147,12 @@ final class PostgresSchemaTest {
     Server.open(Server.host(), database, byOptions).close();
   }
 
-  /** Instances of the first releases, which knew no schemas, take turns with new ones. */
+  /**
+   * Instances of the first releases, which didn't support schemas, must share the write lock with
+   * newer instances.
+   */
   @Test
-  void turnInTheDefaultSchemaIsThatOfOlderReleases() throws Exception {
+  void defaultSchemaUsesSameWriteLockAsOlderReleases() throws Exception {
     try (SharedLog log = open();
         Connection older = Server.connect(database)) {
       older.setAutoCommit(false);

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** M-10: the size of a store, also when the server's statistics are old. */
+/** M-10: tests the reported size of a store, including when the server's statistics are stale. */
 @Suite.Databases
 final class PostgresSpaceTest {
   private static final int ROWS = 10_000;
@@ -66,7 +66,7 @@ final class PostgresSpaceTest {
   }
 
   @Test
-  void valuesThatGrewSinceTheLastAnalysisAreCounted() throws Exception {
+  void sizeIncludesValuesThatGrewSinceLastAnalyze() throws Exception {
     append(16);
     log.defragment();
     awaitInUse(0, 2_500_000);
@@ -77,7 +77,7 @@ final class PostgresSpaceTest {
   }
 
   @Test
-  void valuesOfSeveralPiecesAreCounted() throws Exception {
+  void sizeIncludesToastedValues() throws Exception {
     append(16);
     log.defragment();
 
@@ -86,9 +86,9 @@ final class PostgresSpaceTest {
     awaitInUse(50_000_000, 72_000_000);
   }
 
-  /** A crash or a failover resets these counts too. */
+  /** A crash or a failover also resets the server's row counts. */
   @Test
-  void countsThatTheServerForgotAreNotBelieved() throws Exception {
+  void sizeEstimateSurvivesStatisticsReset() throws Exception {
     append(1500);
     awaitInUse(15_000_000, Long.MAX_VALUE);
 
@@ -97,9 +97,9 @@ final class PostgresSpaceTest {
     assertThat(log.size().bytesInUse()).isGreaterThan(13_000_000);
   }
 
-  /** M-11: an alarm that is disarmed after the defragmentation stays so. */
+  /** M-11: an alarm that is disarmed after defragmentation must not be raised again. */
   @Test
-  void whatIsPrunedIsFreeOnceDefragmentedThoughTheRestIsLarger() throws Exception {
+  void prunedRowsCountAsFreeSpaceAfterDefragmentation() throws Exception {
     List<LogRow> rows = append(1500);
     append(16);
     for (int i = 0; i < ROWS; i += LogUpkeep.PRUNE_ROWS_MAX) {

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * The server's synchronous standby is missing. Commits wait for it in databases that have
- * synchronous_commit on, which the tests' server switches off.
+ * Tests a server whose synchronous standby is missing. Commits wait for the standby only in
+ * databases that enable synchronous_commit, which is off by default on the test server.
  */
 @Timeout(120)
 @Suite.Databases
@@ -35,7 +35,10 @@ final class PostgresStandbyTest {
   private Batches batches;
   private Repeating notifying;
 
-  /** Another program's commit with a notification waits during each test. */
+  /**
+   * Throughout each test, another application's commit, which includes a notification, is blocked
+   * waiting for the standby.
+   */
   @BeforeEach
   void loseStandby() throws Exception {
     log = Server.open(database);
@@ -66,15 +69,17 @@ final class PostgresStandbyTest {
         .formatted(what, where, reason);
   }
 
-  /** Counts the sessions in a database that wait. */
+  /** Counts the sessions in a database that are waiting for the given reason. */
   private static long waiting(String where, String reason) throws SQLException {
     return Server.number("postgres", select("count(*)", where, reason));
   }
 
-  /** A transaction with a notification holds a lock of the whole server until its commit ends. */
+  /**
+   * A transaction that sends a notification holds a server-wide lock until its commit completes.
+   */
   @Test
   void appendsDoNotWaitForNotificationsInOtherDatabases() throws Exception {
-    // An instance notifies others only if it could listen itself.
+    // An instance sends notifications only after its own LISTEN has succeeded.
     assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
 
     log.append(batches.next(batches.put("a", "1")));
@@ -83,11 +88,11 @@ final class PostgresStandbyTest {
   }
 
   /**
-   * The first attempt's session waits for the standby, even after its client has gone. The second
-   * one waits for the first one's row.
+   * The first attempt's session keeps waiting for the standby even after its client has
+   * disconnected. The second attempt blocks on the row that the first inserted.
    */
   @Test
-  void appendIsAcknowledgedOnlyAfterTheStandbyAndLeavesOneSession() throws Exception {
+  void appendWaitsForStandbyWithoutPilingUpSessions() throws Exception {
     String set = "ALTER DATABASE " + database + " SET ";
     Server.execute("postgres", set + "synchronous_commit = on");
     Server.execute("postgres", set + "client_connection_check_interval = '200ms'");
@@ -100,7 +105,7 @@ final class PostgresStandbyTest {
       await().until(() -> waiting(database, LOCK) == 0);
       assertThat(waiting(database, STANDBY)).isEqualTo(1);
 
-      // This ends its wait, and everybody sees the commit.
+      // Terminating the session aborts its wait and makes the commit visible to all sessions.
       Server.execute("postgres", select("pg_terminate_backend(pid)", database, STANDBY));
       await().until(() -> log.head().equals(batches.head()));
       assertThatThrownBy(() -> waiting.append(batch)).isInstanceOf(LogException.class);

@@ -31,7 +31,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An operator's timeouts end short statements, but not Rowan's long work. */
+/**
+ * Tests that timeouts configured by the operator apply to short statements but not to Rowan's
+ * long-running operations.
+ */
 @Timeout(120)
 @Suite.Databases
 final class PostgresTimeoutsTest {
@@ -48,12 +51,15 @@ final class PostgresTimeoutsTest {
     log.close();
   }
 
-  /** Sets a timeout of half a second for all sessions that begin later. */
+  /** Sets a timeout to half a second for all new sessions. */
   private void limit(String timeout) throws SQLException {
     Server.execute("postgres", "ALTER DATABASE " + database + " SET " + timeout + " = '500ms'");
   }
 
-  /** Another program locks a table until the call has waited for twice the timeouts. */
+  /**
+   * Asserts that the call succeeds even though another session's table lock blocks it for twice as
+   * long as the timeouts.
+   */
   private void outlastsTimeouts(String table, Callable<?> call) throws Exception {
     String waiting =
         "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
@@ -74,11 +80,14 @@ final class PostgresTimeoutsTest {
   }
 
   @Test
-  void defragmentationOutlastsThem() throws Exception {
+  void defragmentationIsExemptFromServerTimeouts() throws Exception {
     outlastsTimeouts("log", () -> log.defragment());
   }
 
-  /** A pooler would give the settings of a session to its other clients. */
+  /**
+   * Opens a log with the given pooler option. Behind a pooler Rowan can't use session settings,
+   * because they would leak to other clients.
+   */
   private SharedLog open(String pooler) throws LogException {
     Map<String, String> properties = new HashMap<>(Server.login());
     properties.put("pooler", pooler);
@@ -87,7 +96,7 @@ final class PostgresTimeoutsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"false", "true"})
-  void loadOutlastsThem(String pooler) throws Exception {
+  void loadingTheLogIsExemptFromServerTimeouts(String pooler) throws Exception {
     try (SharedLog loading = open(pooler)) {
       outlastsTimeouts("log", () -> Loaded.from(loading));
     }
@@ -95,7 +104,7 @@ final class PostgresTimeoutsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"false", "true"})
-  void importOutlastsThem(String pooler) throws Exception {
+  void bulkLoadIsExemptFromServerTimeouts(String pooler) throws Exception {
     Batches rows = new Batches(log.head());
     try (SharedLog empty = open(pooler)) {
       outlastsTimeouts(
@@ -111,7 +120,7 @@ final class PostgresTimeoutsTest {
   }
 
   @Test
-  void readingKinesTableOutlastsThem() throws Exception {
+  void readingKineTableIsExemptFromServerTimeouts() throws Exception {
     Server.execute(database, "CREATE TABLE kine (id BIGSERIAL PRIMARY KEY)");
     Endpoint endpoint = new Endpoint.Postgres(Server.host(), database, Server.login());
 
@@ -124,9 +133,12 @@ final class PostgresTimeoutsTest {
         });
   }
 
-  /** The server needs four seconds, and the first tries get less. */
+  /**
+   * The server needs four seconds for the batch, which is longer than the timeouts of the first
+   * attempts.
+   */
   @Test
-  void largeDeletionOutlastsThemAndRowansOwn() throws Exception {
+  void largeDeletionSucceedsDespiteServerAndSocketTimeouts() throws Exception {
     Server.execute(
         database,
         "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS"
@@ -148,7 +160,7 @@ final class PostgresTimeoutsTest {
   }
 
   @Test
-  void instanceListensLongerThanSessionsMayBeIdle() throws Exception {
+  void listenerIsExemptFromIdleSessionTimeout() throws Exception {
     Batches batches = new Batches(log.head());
     assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
     limit("idle_session_timeout");
@@ -161,9 +173,9 @@ final class PostgresTimeoutsTest {
     }
   }
 
-  /** Only the wait for the turn has a limit of Rowan's. */
+  /** Rowan's own lock timeout applies only to acquiring the write lock. */
   @Test
-  void appendInATurnWaitsForLocksAsLongAsTheOperatorAllows() throws Exception {
+  void appendUnderWriteLockHonorsServerLockTimeout() throws Exception {
     Batches batches = new Batches(log.head());
     Batch batch = batches.next(batches.put("a", "1"));
     limit("lock_timeout");

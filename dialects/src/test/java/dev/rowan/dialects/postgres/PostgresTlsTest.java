@@ -30,7 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** libpq's variables at a server with TLS, whose certificate names localhost. */
+/**
+ * Tests libpq's environment variables against a TLS server whose certificate is issued for
+ * localhost.
+ */
 final class PostgresTlsTest {
   @TempDir static Path files;
   private static PostgresServer server;
@@ -91,7 +94,7 @@ final class PostgresTlsTest {
         .formatted(Base64.getMimeEncoder().encodeToString(der));
   }
 
-  /** The version of TLS and the client's name, as the server sees them. */
+  /** Returns the TLS version and the name in the client certificate, as the server sees them. */
   private static String session(String host, String variables) throws SQLException {
     Map<String, String> env = new HashMap<>();
     env.put("PGSSLMODE", "verify-full");
@@ -116,7 +119,7 @@ final class PostgresTlsTest {
     "HOME=@home, TLSv1.3/CN=client",
     "HOME=@home PGSSLCERTMODE=disable, TLSv1.3",
   })
-  void variablesShapeTheSession(String variables, String session) throws SQLException {
+  void environmentVariablesConfigureTlsSession(String variables, String session) throws SQLException {
     assertThat(session("localhost", variables)).isEqualTo(session);
   }
 
@@ -130,14 +133,14 @@ final class PostgresTlsTest {
     "PGSSLCERT=@client.crt PGSSLKEY=@client.key PGSSLPASSWORD=wr0ng, PGSSLPASSWORD does not",
     "PGSSLCERT=@client.crt PGSSLKEY=@client.key, set sslpassword",
   })
-  void serverOrKeyThatFailsACheckIsRejected(String variables, String reason) {
+  void untrustedServerOrUndecryptableKeyIsRejected(String variables, String reason) {
     assertThatThrownBy(() -> session("localhost", variables))
         .hasMessageContaining(reason)
         .hasMessageNotContaining("wr0ng");
   }
 
   @Test
-  void onlyVerifyFullChecksTheName() throws SQLException {
+  void onlyVerifyFullChecksTheHostName() throws SQLException {
     assertThat(session("127.0.0.1", "PGSSLMODE=verify-ca")).isEqualTo("TLSv1.3");
     assertThatThrownBy(() -> session("127.0.0.1", "PGSSLMODE=verify-full"))
         .hasMessageContaining("could not be verified");

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An operator's maintenance of the tables, and rows that the server can't store. */
+/**
+ * Tests the log while an operator performs maintenance on its tables, and with rows that the server
+ * can't store.
+ */
 @Timeout(300)
 @Suite.Databases
 final class PostgresUpkeepTest {
@@ -42,9 +45,9 @@ final class PostgresUpkeepTest {
     log.close();
   }
 
-  /** For example a long user name, which is in an index. */
+  /** A very long user name, for example, exceeds the maximum size of an index entry. */
   @Test
-  void rowThatTheServerCannotHoldIsRejectedAndTheNextBatchIsAppended() throws Exception {
+  void oversizedRowIsRejectedAndNextBatchSucceeds() throws Exception {
     byte[] id = new byte[8_000];
     new Random(1).nextBytes(id);
     Batch rejected =
@@ -54,7 +57,7 @@ final class PostgresUpkeepTest {
   }
 
   @Test
-  void appendsThatMeetGoOnWhileTheIndexIsRebuilt() throws Exception {
+  void concurrentAppendsSucceedDuringReindex() throws Exception {
     String rebuild = "REINDEX TABLE CONCURRENTLY head";
     try (RevisionLog other = Server.open(database);
         Repeating rebuilding = new Repeating(() -> Server.execute(database, rebuild));
@@ -66,7 +69,10 @@ final class PostgresUpkeepTest {
     assertThat(log.head().position()).isGreaterThan(100);
   }
 
-  /** Writers wait for each step, and a busy store has a quarter of a million heads. */
+  /**
+   * Pruning steps must be fast because writers wait for each one, and a busy store has a quarter of
+   * a million heads.
+   */
   @Test
   void pruningDoesNotScanTheHeadsOrTheMetaRows() throws Exception {
     Server.execute(
@@ -79,7 +85,7 @@ final class PostgresUpkeepTest {
       log.prune(new long[0]);
     }
 
-    // A session reports its statistics when it ends.
+    // A session flushes its statistics when it closes.
     log.close();
     String tables = " FROM pg_stat_user_tables WHERE relname ";
     await()
@@ -88,9 +94,11 @@ final class PostgresUpkeepTest {
     assertThat(Server.number(database, read)).isLessThan(1_000);
   }
 
-  /** Each attempt leaves a session that waits, until the server notices the closed connection. */
+  /**
+   * Each attempt leaves a blocked session behind until the server notices the closed connection.
+   */
   @Test
-  void sessionsThatWaitForALockDoNotPileUp() throws Exception {
+  void appendBlockedOnLockLeavesNoSessionBehind() throws Exception {
     try (Connection holder = Server.connect(database)) {
       holder.setAutoCommit(false);
       holder.createStatement().execute("LOCK TABLE log");
@@ -106,7 +114,7 @@ final class PostgresUpkeepTest {
   }
 
   @Test
-  void startsThatWaitForALockDoNotPileUp() throws Exception {
+  void startupBlockedOnLockLeavesNoSessionBehind() throws Exception {
     Map<String, String> impatient = new HashMap<>(Server.login());
     impatient.put("socketTimeout", "1");
     PostgresDatabase opening = new PostgresDatabase(Server.host(), database, impatient);

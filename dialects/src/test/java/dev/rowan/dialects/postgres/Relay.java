@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Forwards a port to the tests' server. After it vanished it neither answers nor closes
- * connections, like a machine without power.
+ * Forwards a local port to the test server. After {@link #vanish} it neither responds nor closes
+ * its connections, like a machine that has lost power.
  */
 final class Relay implements AutoCloseable {
   private final ServerSocket port;
@@ -28,7 +28,7 @@ final class Relay implements AutoCloseable {
     return new Relay(false);
   }
 
-  /** Accepts connections and never answers. */
+  /** Returns a relay that accepts connections but never responds. */
   static Relay silent() throws IOException {
     return new Relay(true);
   }
@@ -58,7 +58,7 @@ final class Relay implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // The relay is closed.
+      // The relay has been closed.
     }
   }
 
@@ -74,7 +74,7 @@ final class Relay implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // One end is closed.
+      // One side has closed its connection.
     }
   }
 

@@ -14,7 +14,7 @@ import java.sql.Statement;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Databases in the shared PostgreSQL server. */
+/** Helpers for creating and querying databases on the shared PostgreSQL test server. */
 final class Server {
   private static final AtomicInteger DATABASES = new AtomicInteger();
 
@@ -31,7 +31,10 @@ final class Server {
     return "test" + DATABASES.incrementAndGet();
   }
 
-  /** Creates a database with an empty store. Copying one takes less time than migrating it. */
+  /**
+   * Creates a database that contains an empty store. It copies a template, which is faster than
+   * running the migrations.
+   */
   static String newStore() throws SQLException, LogException {
     synchronized (Server.class) {
       if (!hasTemplate) {
@@ -73,7 +76,7 @@ final class Server {
     return PostgresServer.shared().port();
   }
 
-  /** Ends the sessions of a database, like a failover. */
+  /** Terminates all sessions of a database, as a failover would. */
   static void endSessions(String database) throws SQLException {
     execute(
         "postgres",
@@ -87,7 +90,7 @@ final class Server {
         "postgres", "SELECT count(*) FROM pg_stat_activity WHERE datname = '" + database + "'");
   }
 
-  /** Makes the server ask this user for a password. It doesn't ask the others. */
+  /** Makes the server require a password from this user. Other users still log in without one. */
   static void askForPassword(String user) throws SQLException, IOException {
     try (Connection connection = connect("postgres");
         Statement statement = connection.createStatement();
@@ -100,7 +103,7 @@ final class Server {
     }
   }
 
-  /** Returns the result of a query for one number. */
+  /** Runs a query that returns a single number. */
   static long number(String database, String sql) throws SQLException {
     try (Connection connection = connect(database);
         Statement statement = connection.createStatement();

@@ -7,11 +7,11 @@ import java.net.spi.InetAddressResolverProvider;
 import java.util.stream.Stream;
 
 /**
- * Gives one name two loopback addresses, whatever this machine's hosts file says. The JVM finds
- * this class through {@code META-INF/services}.
+ * Resolves one host name to two loopback addresses, regardless of the local hosts file. The JVM
+ * finds this class through {@code META-INF/services}.
  */
 public final class TwoAddresses extends InetAddressResolverProvider {
-  /** Resolves to 127.0.0.2, and then to 127.0.0.1. */
+  /** A host name that resolves to 127.0.0.2 and 127.0.0.1, in that order. */
   static final String HOST = "two-addresses.test";
 
   @Override

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The server accepts the connection in its kernel, and never reads or answers. */
+/** Uses a server socket whose connection the kernel accepts, but which never reads or responds. */
 final class AddressedSocketTest {
   private final String group = UUID.randomUUID().toString();
   private ServerSocket server;
@@ -35,7 +35,7 @@ final class AddressedSocketTest {
   }
 
   @Test
-  void writeThatTheServerDoesNotTakeTimesOut() throws IOException {
+  void writeTimesOutIfServerDoesNotRead() throws IOException {
     socket.setSoTimeout(100);
     OutputStream out = socket.getOutputStream();
 
@@ -57,9 +57,9 @@ final class AddressedSocketTest {
     assertThat(socket.isClosed()).isTrue();
   }
 
-  /** TLS reads after it has shut the output down. */
+  /** When it closes a connection, TLS shuts down the output and then reads. */
   @Test
-  void readAfterTheOutputWasShutDownDoesNotWait() throws IOException {
+  void readAfterShutdownOutputDoesNotBlock() throws IOException {
     InputStream in = socket.getInputStream();
 
     socket.shutdownOutput();

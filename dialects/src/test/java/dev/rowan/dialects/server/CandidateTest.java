@@ -14,10 +14,10 @@ class CandidateTest {
   private static final LocalDateTime NOON = LocalDateTime.of(2026, 1, 1, 12, 0);
 
   /**
-   * Parses a server.
+   * Parses the description of a server.
    *
-   * @param text its fingerprint, lineage and branch; then the number and branch of the store's
-   *     epoch and the seconds of the last heartbeat, unless it has no store
+   * @param text the server's fingerprint, lineage and branch; if it has a store, these are followed
+   *     by the number and branch of the store's epoch and the time of the last heartbeat in seconds
    */
   private static Candidate server(String text) {
     String[] parts = text.split(" ", -1);
@@ -49,7 +49,7 @@ class CandidateTest {
     "two replicas promoted at once,     2 my b 1 a 0,   3 my c 1 a 0,  UNKNOWN, UNKNOWN",
     "two servers that have both served, 2 my b 2 b 0,   3 my c 2 c 0,  UNKNOWN, UNKNOWN"
   })
-  void serversAreOrdered(String description, String one, String other, Order order, Order reverse) {
+  void serversAreOrderedByEpochTimelineAndHeartbeat(String description, String one, String other, Order order, Order reverse) {
     assertThat(server(one).compareTo(server(other))).isEqualTo(order);
     assertThat(server(other).compareTo(server(one))).isEqualTo(reverse);
   }

@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Elections among hosts whose connections are in-memory SQLite databases. */
+/** Tests elections among fake hosts, which use in-memory SQLite databases as their connections. */
 final class HostsTest {
   private static final String LOCKED = "locked";
 
-  // Two hosts with different stores. The abandoned one has the later epoch.
+  // These two hosts contain different stores. The abandoned store has the later epoch.
   private static final String RESTORED = "restored";
   private static final String ABANDONED = "abandoned";
 
@@ -41,7 +41,10 @@ final class HostsTest {
     unlocked.complete(null);
   }
 
-  /** Every host accepts writes, and the queries of one of them fail or wait. */
+  /**
+   * Returns a dialect in which every host accepts writes, but queries to the locked host fail or
+   * block.
+   */
   private Hosts.Dialect dialect(long fingerprint, boolean waits) {
     return new Hosts.Dialect() {
       @Override
@@ -95,17 +98,17 @@ final class HostsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void clusterMemberThatCannotBeReadIsLeftOut(boolean waits) throws SQLException {
+  void unreadableClusterMemberIsSkipped(boolean waits) throws SQLException {
     assertThat(elect(Primary.ANY, waits)).isEqualTo("healthy");
   }
 
   @Test
-  void otherServerThatCannotBeReadMayBeTheNewestPrimary() {
+  void electionFailsIfStandaloneServerIsUnreadable() {
     assertThatThrownBy(() -> elect(1, false)).hasMessageContaining("Lock wait");
   }
 
   @Test
-  void callToAFormerAddressIsEndedOnlyOnceTheServerHasChanged() throws IOException, SQLException {
+  void callToPreviousAddressIsAbortedOnlyAfterServerChanges() throws IOException, SQLException {
     List<Hosts.Address> asked = new CopyOnWriteArrayList<>();
     try (var server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"));
         var election = new Hosts(List.of("one", "other"), dialect(1, false))) {
@@ -131,7 +134,7 @@ final class HostsTest {
   }
 
   @Test
-  void instanceStaysWithItsStoreWhenTheServerOfAnotherOneReturns() throws SQLException {
+  void instanceDoesNotSwitchToServerWithDifferentStore() throws SQLException {
     List<Hosts.Address> asked = new CopyOnWriteArrayList<>();
     try (var election = new Hosts(List.of(ABANDONED, RESTORED), dialect(1, false))) {
       election.connect(address -> loginAt(RESTORED, address, asked)).connection().close();
@@ -155,7 +158,7 @@ final class HostsTest {
   }
 
   @Test
-  void clusterMemberWhoseLockTimedOutIsLeftForAnother() throws SQLException {
+  void lockTimeoutSwitchesToAnotherClusterMember() throws SQLException {
     try (var election = new Hosts(List.of("one", "other"), dialect(Primary.ANY, false))) {
       election.connect(this::login).connection().close();
 
@@ -168,7 +171,7 @@ final class HostsTest {
   }
 
   @Test
-  void standbyThatIsPromotedDuringAnElectionIsFoundWhileAnotherHostIsSilent() throws SQLException {
+  void standbyPromotedDuringElectionIsFoundDespiteUnresponsiveHost() throws SQLException {
     var logins = new AtomicInteger();
     Hosts.Login login =
         address -> {

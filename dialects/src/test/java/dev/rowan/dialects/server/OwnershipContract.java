@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Rowan changes no table of another program, whatever its name is. */
+/** Tests that Rowan never modifies another application's table, whatever its name. */
 public abstract class OwnershipContract {
   private static final List<String> LOG_NAMES =
       List.of("log", "head", "meta", "instance", "store", "rowan_schema_history");
@@ -30,13 +30,13 @@ public abstract class OwnershipContract {
   private static final List<String> HISTORY_NAMES =
       List.of("history", "history_value", "history_state", "moment");
 
-  /** Leaves the history's tables as a dump without a history does. */
+  /** Leaves the history tables orphaned, as restoring a dump without history would. */
   protected static final String FORGET_HISTORY =
       "UPDATE store SET schema_version = 1; DELETE FROM rowan_schema_history WHERE version = '2'";
 
   private Connection connection;
 
-  /** Creates this test's database, and connects to it. */
+  /** Creates this test's database and connects to it. */
   protected abstract Connection create() throws SQLException;
 
   protected abstract ServerDatabase database();
@@ -67,7 +67,7 @@ public abstract class OwnershipContract {
     }
   }
 
-  /** The rows of all tables and views in the database, by schema and name. */
+  /** Returns the rows of all tables and views in the database, keyed by schema and name. */
   protected final Map<String, List<String>> content() throws SQLException {
     Map<String, List<String>> content = new TreeMap<>();
     String[] kinds = {"TABLE", "VIEW"};
@@ -103,7 +103,10 @@ public abstract class OwnershipContract {
     assertThat(content()).isEqualTo(before);
   }
 
-  /** Gives each name to an empty table, a table with a row, and a view. */
+  /**
+   * Asserts that the call is rejected if any of the names is used by an empty table, a non-empty
+   * table, or a view.
+   */
   private void assertEachRejected(List<String> names, ThrowingCallable call) throws SQLException {
     for (String name : names) {
       execute("CREATE TABLE " + name + " (id bigint PRIMARY KEY, schema_version int)");
@@ -119,13 +122,13 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void takenNameIsRejectedBeforeAnythingIsCreated() throws Exception {
+  void nameConflictIsRejectedBeforeAnythingIsCreated() throws Exception {
     assertEachRejected(LOG_NAMES, this::open);
     assertEachRejected(HISTORY_NAMES, database()::checkNamesWithHistory);
   }
 
   @Test
-  void takenNameOfTheHistoryRejectsOnlyTheHistory() throws Exception {
+  void historyTableNameConflictRejectsOnlyTheHistory() throws Exception {
     try (RevisionLog log = database().openLog()) {
       assertEachRejected(HISTORY_NAMES, () -> log.keepHistory(List.of()));
     }
@@ -138,7 +141,7 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void tableWithRowansDefinitionIsNotEnough() throws Exception {
+  void matchingTableOutsideAStoreIsRejected() throws Exception {
     keepHistory();
     execute(FORGET_HISTORY);
     execute("DROP TABLE history_value, history_state, moment");
@@ -150,7 +153,7 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void recordsOfOtherProgramsMigrationsStay() throws Exception {
+  void migrationRecordsOfOtherApplicationsArePreserved() throws Exception {
     open();
     execute("DROP TABLE log, head, meta, instance, store");
     assertRejected(this::open, "records migration 1, but the table store doesn't");
@@ -167,16 +170,19 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void strangerAmongTheLogsTablesIsRejected() throws Exception {
+  void logTableWithWrongDefinitionIsRejected() throws Exception {
     open();
     execute("DROP TABLE instance; CREATE TABLE instance (id bigint PRIMARY KEY, seen date)");
 
     assertRejected(this::open, "the table instance is not Rowan's");
   }
 
-  /** An older Rowan took the table over: before this instance started, or while it ran. */
+  /**
+   * Simulates an older release having adopted another application's table, either before an
+   * instance started or while it was running.
+   */
   @Test
-  void strangerAmongTheHistorysTablesIsNotWritten() throws Exception {
+  void historyTableWithWrongDefinitionIsNeverWritten() throws Exception {
     try (RevisionLog running = database().openLog()) {
       keepHistory();
       execute("DROP TABLE moment; CREATE TABLE moment (revision bigint, time_ms numeric)");
@@ -196,7 +202,7 @@ public abstract class OwnershipContract {
     }
     assertRejected(this::keepHistory, "the table moment is not Rowan's");
 
-    // As the message advises.
+    // Apply the remedy that the error message recommends.
     execute(
         "ALTER TABLE moment RENAME TO theirs; DROP TABLE history, history_value, history_state");
     execute(FORGET_HISTORY);
@@ -204,7 +210,7 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void operatorsIndexIsNoObstacle() throws Exception {
+  void indexAddedByOperatorIsTolerated() throws Exception {
     keepHistory();
     execute("CREATE INDEX mine ON log (lease); CREATE INDEX mine_too ON history (lease)");
 

@@ -26,7 +26,7 @@ final class PasswordFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {" s3cret/?", " s3cret/?\n", " s3cret/?\r\n"})
-  void lineBreakAtTheEndIsIgnored(String content) throws IOException {
+  void trailingLineBreakIsIgnored(String content) throws IOException {
     Files.writeString(path, content);
 
     assertThat(file.read()).isEqualTo(" s3cret/?");
@@ -34,14 +34,14 @@ final class PasswordFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void byteOrderMarkNamesTheEncoding(Charset encoding) throws IOException {
+  void byteOrderMarkDeterminesEncoding(Charset encoding) throws IOException {
     Files.write(path, "\uFEFFs3crét\r\n\r\n".getBytes(encoding));
 
     assertThat(file.read()).isEqualTo("s3crét");
   }
 
   @Test
-  void eachReadSeesTheFileAsItIsNow() throws IOException {
+  void eachReadReturnsCurrentContent() throws IOException {
     Files.writeString(path, "old\n");
     assertThat(file.read()).isEqualTo("old");
 
@@ -51,7 +51,7 @@ final class PasswordFileTest {
   }
 
   @Test
-  void missingFileIsNamed() {
+  void errorNamesMissingFile() {
     assertThatThrownBy(file::read)
         .isInstanceOf(IOException.class)
         .hasMessage("password_file=" + path + " cannot be read: NoSuchFileException");
@@ -66,7 +66,7 @@ final class PasswordFileTest {
   }
 
   @Test
-  void contentThatIsNoPasswordIsNotShown() throws IOException {
+  void invalidContentIsRejectedWithoutBeingRevealed() throws IOException {
     Files.write(path, new byte[] {'s', '3', (byte) 0xff});
     assertThatThrownBy(file::read).hasMessage("password_file=" + path + " is not a text in UTF-8");
 

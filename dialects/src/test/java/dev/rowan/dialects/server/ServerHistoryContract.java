@@ -22,18 +22,21 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a history must do that several instances share, some of them of older versions. */
+/**
+ * The contract for a history that is shared by several instances, some of which may run older
+ * versions.
+ */
 public interface ServerHistoryContract extends LogFixture {
   Logger LOG = LoggerFactory.getLogger(ServerHistoryContract.class);
 
-  /** The database of this test. */
+  /** Returns the name of this test's database. */
   String databaseName();
 
-  /** Runs statements in a database, or in none if its name is empty. */
+  /** Runs statements in the named database, or outside any test database if the name is empty. */
   void execute(String databaseName, String sql) throws SQLException;
 
   @Test
-  default void instancesThatKeepAHistoryAtOnceShareIt() throws Exception {
+  default void instancesEnablingHistoryConcurrentlyShareOneHistory() throws Exception {
     Callable<History.State> keep =
         () -> {
           try (RevisionLog opened = open()) {
@@ -48,9 +51,9 @@ public interface ServerHistoryContract extends LogFixture {
     }
   }
 
-  /** The dump replaces only the tables that it names. */
+  /** Restoring a dump replaces only the tables that the dump contains. */
   @Test
-  default void historyOfAStoreThatADumpWithoutOneReplacedIsForgotten() throws Exception {
+  default void restoringDumpWithoutHistoryDiscardsOldHistory() throws Exception {
     LogRow row = batches().put("a", "1");
     long[] ids = {row.id()};
     log().append(batches().next(row, batches().put("a", "2")));
@@ -71,9 +74,9 @@ public interface ServerHistoryContract extends LogFixture {
     assertThat(history.rows(ids)).containsExactly(row);
   }
 
-  /** The one that prunes was opened before the store had a history. */
+  /** The instance that prunes was opened before the store had a history. */
   @Test
-  default void historyKnowsWhatOtherInstancesPruned() throws Exception {
+  default void historyRecordsGapWhenAnotherInstancePrunes() throws Exception {
     LogRow first = batches().put("a", "1");
     LogRow second = batches().put("a", "2");
     try (RevisionLog other = open()) {
@@ -83,7 +86,8 @@ public interface ServerHistoryContract extends LogFixture {
       assertThat(other.history()).isNull();
       assertThat(history.state().completeFrom()).isEqualTo(1);
 
-      assertThat(other.head()).isEqualTo(batches().head()); // as each instance looks now and then
+      // Every instance reads the head periodically.
+      assertThat(other.head()).isEqualTo(batches().head());
       other.prune(new long[] {first.id()});
 
       assertThat(history.state().completeFrom()).isEqualTo(4);
@@ -91,9 +95,12 @@ public interface ServerHistoryContract extends LogFixture {
     }
   }
 
-  /** Instances of older versions run on until they are upgraded. They know of no history. */
+  /**
+   * Instances of older versions keep running until they are upgraded, and are unaware of the
+   * history.
+   */
   @Test
-  default void historyNoticesWhatAnOlderVersionPruned() throws Exception {
+  default void historyDetectsRowsPrunedByOlderVersion() throws Exception {
     LogRow first = batches().put("a", "1");
     LogRow second = batches().put("a", "2");
     log().append(batches().next(first, second, batches().put("a", "3")));
@@ -108,9 +115,9 @@ public interface ServerHistoryContract extends LogFixture {
     assertThat(history.state().completeFrom()).isEqualTo(4);
   }
 
-  /** A key that changes rarely has older garbage than others. */
+  /** The obsolete rows of a key that rarely changes are older than those of other keys. */
   @Test
-  default void historyNoticesThatAnOlderVersionPrunedAnOlderRow() throws Exception {
+  default void historyDetectsEarlierRowPrunedByOlderVersion() throws Exception {
     LogRow first = batches().put("a", "1");
     LogRow second = batches().put("b", "1");
     log().append(batches().next(first, second, batches().put("b", "2"), batches().put("a", "2")));
@@ -125,9 +132,9 @@ public interface ServerHistoryContract extends LogFixture {
     assertThat(history.state().completeFrom()).isEqualTo(5);
   }
 
-  /** While they are restarted one after the other, each has its own list of prefixes. */
+  /** During a rolling restart, instances can have different lists of excluded prefixes. */
   @Test
-  default void historyBeginsAgainWhileAnInstanceDropsRowsThatOthersKeep() throws Exception {
+  default void historyRestartsWhenInstanceDropsRowsThatOthersRetain() throws Exception {
     ByteString some = ByteString.copyFromUtf8("some/");
     ByteString more = ByteString.copyFromUtf8("more/");
     LogRow first = batches().put("some/a", "1");
@@ -149,9 +156,9 @@ public interface ServerHistoryContract extends LogFixture {
     }
   }
 
-  /** Two may lead for a moment. */
+  /** Two instances may briefly both act as the leader. */
   @Test
-  default void instancesThatMoveTheSameRowsKeepEachOnce() throws Exception {
+  default void rowsMovedByTwoInstancesAreStoredOnlyOnce() throws Exception {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 3_000; i++) {
       rows.add(batches().put("key" + i, "value"));

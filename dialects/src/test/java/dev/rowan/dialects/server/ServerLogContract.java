@@ -43,16 +43,14 @@ import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What a log on a database server must do, where several instances append to it. */
+/** The contract for a log on a database server, to which several instances append. */
 public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     implements FillingContract, ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
 
   protected final String database;
 
-  /**
-   * @param database the database of this test, which doesn't exist or has an empty store
-   */
+  /** @param database this test's database, which must either not exist or contain an empty store */
   protected ServerLogContract(String database) {
     this.database = database;
   }
@@ -65,12 +63,12 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   /** Returns the name of a database that doesn't exist. */
   protected abstract String newDatabase();
 
-  /** A database as a user who may do everything. */
+  /** Returns the named database, accessed as a user with all privileges. */
   protected abstract ServerDatabase database(String name);
 
   protected abstract ServerDatabase database(String name, String user, String password);
 
-  /** Creates a user without rights. */
+  /** Creates a user without any privileges. */
   protected abstract void createUser(String name, String password) throws SQLException;
 
   /** Kills a session of this test's database. */
@@ -86,7 +84,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void instancesThatStartAtOnceMakeOneStore() throws Exception {
+  void instancesStartingConcurrentlyCreateOneStore() throws Exception {
     String fresh = newDatabase();
     Callable<Long> start =
         () -> {
@@ -106,11 +104,11 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void racingInstancesTakeEachRevisionOnce() throws Exception {
+  void racingInstancesAssignEachRevisionExactlyOnce() throws Exception {
     raceInstances();
   }
 
-  /** Lets two new instances append at the same time, and checks the log. */
+  /** Appends concurrently from two new instances, and verifies the resulting log. */
   protected final void raceInstances() throws Exception {
     int each = 300;
     try (SharedLog one = open();
@@ -131,7 +129,9 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     assertThat(loaded.head().position()).isEqualTo(2 * each + 1);
   }
 
-  /** Appends a batch that the server can't hold, and then another one. */
+  /**
+   * Asserts that a batch that the server can't store is rejected, and that the next batch succeeds.
+   */
   public static void assertRejectedAlone(RevisionLog log, Batch rejected, String why)
       throws LogException {
     assertThatThrownBy(() -> log.append(rejected))
@@ -143,7 +143,10 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     assertThat(log.head()).isEqualTo(batches.head());
   }
 
-  /** Appends batches of a row and a meta row while others append too. */
+  /**
+   * Appends batches of one row and one meta row each, retrying after conflicts with other
+   * instances.
+   */
   public static int race(RevisionLog log, String key, int count) throws LogException {
     int appended = 0;
     while (appended < count) {
@@ -160,7 +163,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void batchIsRecognisedAfterOthersFollowedIt() throws LogException {
+  void retriedBatchIsRecognizedAfterLaterAppends() throws LogException {
     Batch first = batches.next(batches.put("a", "1"));
     log.append(first);
     log.append(batches.next(batches.put("b", "1")));
@@ -172,7 +175,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
 
   @Test
   @Timeout(600)
-  void killedConnectionsLeaveABatchWholeOrAbsent() throws Exception {
+  void appendIsAtomicWhenConnectionsAreKilled() throws Exception {
     Assumptions.assumeTrue(killsSessions(), "the test kills sessions only on a server of its own");
     int rounds = 400;
     int unknown = 0;
@@ -208,15 +211,15 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     }
   }
 
-  /** Somebody wrote past the lost batches, so revisions and positions alone don't show the loss. */
+  /** New batches were written after the loss, so revisions and positions alone don't reveal it. */
   @Test
-  void databaseThatWentBackwardsAndWasWrittenOnIsNoticed() throws LogException {
+  void lostBatchesAreDetectedEvenAfterNewWrites() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
     Head known = log.head();
     Head other =
         new Head(known.position(), known.revision(), -1, known.token() + 1, known.clusterId());
     Head forgotten = new Head(0, 1, -1, 0, known.clusterId());
-    // After about ten executions, PostgreSQL keeps a statement's plan.
+    // Repeat the check, because PostgreSQL switches to a cached plan after about ten executions.
     for (int i = 0; i < 15; i++) {
       log.append(batches.next(batches.put("a", "" + i)));
       assertThat(log.changesSince(known, 10).rows()).isNotEmpty();
@@ -229,7 +232,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void messagesDoNotHoldThePassword() {
+  void errorMessageDoesNotContainPassword() {
     assertThatThrownBy(() -> database(database, "nobody", "s3cret").openLog())
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("connecting to")
@@ -237,7 +240,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void missingDatabaseThatMayNotBeMadeNamesTheRight() throws Exception {
+  void failureToCreateDatabaseNamesRequiredPrivilege() throws Exception {
     createUser("rowan_poor", "p-1-Poor");
 
     assertThatThrownBy(() -> database("missing", "rowan_poor", "p-1-Poor").openLog())
@@ -246,7 +249,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void tablesOfOthersAreLeftAlone() throws Exception {
+  void storeCanBeCreatedAlongsideUnrelatedTables() throws Exception {
     String shared = newDatabase();
     execute("", "CREATE DATABASE " + shared);
     execute(shared, "CREATE TABLE theirs (x int); INSERT INTO theirs VALUES (1)");
@@ -257,7 +260,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void fillingIsRejectedIfAnInstanceWasFaster() throws Exception {
+  void bulkLoadIsRejectedIfAnInstanceAppendsFirst() throws Exception {
     LogRow row = batches.put("a", "1");
     try (SharedLog other = open();
         Filling filling = log.fill()) {
@@ -272,7 +275,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void fillingIsRejectedIfAnotherAddedTheSameRowsFirst() throws Exception {
+  void bulkLoadIsRejectedIfAnotherLoadedTheSameRowsFirst() throws Exception {
     LogRow row = batches.put("a", "1");
     List<LogRow> rows = List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0));
     try (SharedLog other = open();
@@ -289,7 +292,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void storeOfANewerRowanIsRejected() throws Exception {
+  void storeWithNewerSchemaVersionIsRejected() throws Exception {
     log.close();
     execute(database, "UPDATE store SET schema_version = 7");
 
@@ -298,9 +301,9 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
         .hasMessageContaining("version 7");
   }
 
-  /** A version that knows no followers rejects any number above 2. */
+  /** Releases that don't support mirrors reject any schema version above 2. */
   @Test
-  void aFollowerHasAnotherVersionUntilItsMarkIsRemoved() throws Exception {
+  void mirrorHasDistinctSchemaVersionUntilUnmarked() throws Exception {
     log.markFollower(true);
     log.markFollower(true);
     reopen();
@@ -325,7 +328,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     }
   }
 
-  /** The next batch, which deletes this many keys. */
+  /** Returns the next batch, which deletes the given number of keys. */
   protected final Batch deletions(int count) {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -342,7 +345,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void instanceThatWasSeenBeforeTheClockWasSetBackIsForgotten() throws Exception {
+  void instanceWithHeartbeatInTheFutureIsRemoved() throws Exception {
     InstanceRow self = new InstanceRow(2, 2, "b", List.of());
     log.announce(new InstanceRow(1, 1, "a", List.of()));
     execute(database, "UPDATE instance SET seen = seen + INTERVAL '1' HOUR");
@@ -352,7 +355,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void instanceThatAnnouncesItselfLivesUntilItLeaves() throws LogException {
+  void announcedInstanceIsListedOnceAndCanRejoin() throws LogException {
     InstanceRow self =
         new InstanceRow(Long.MIN_VALUE, -1, "a \u00e9", List.of("http://a:1", "http://b"));
 
@@ -363,7 +366,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void batchesThatWereReadAreAppendedElsewhereWithTheirPositionsAndTokens() throws LogException {
+  void replayOnAnotherDatabasePreservesPositionsAndTokens() throws LogException {
     Head first = log.head();
     log.append(batches.next(batches.put("a", "1")));
     Head second = batches.head();
@@ -389,7 +392,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Test
-  void logThatIsBoundToAnotherServerNeitherReadsNorAppends() throws LogException {
+  void logBoundToAnotherServerRejectsReadsAndAppends() throws LogException {
     var bound = (FailoverLog) log;
     Primary primary = bound.inspect().primary();
     Head fresh = log.head();
