@@ -4,9 +4,10 @@ import org.w3c.dom.NodeList;
 
 static final int SLOWEST = 20;
 
-/** Prints the slowest classes of JUnit's XML reports, the skipped tests and the totals. */
+/** Prints the slowest test classes, the skipped tests and the totals from JUnit's XML reports. */
 void main(String[] reports) throws Exception {
-  // Reports hold the tests' output, with more escaped characters than Java allows by default.
+  // The reports include test output, which has more escaped characters than Java's XML parser
+  // allows by default.
   System.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
   System.setProperty("jdk.xml.totalEntitySizeLimit", "0");
   Map<String, Double> seconds = new HashMap<>();
@@ -25,7 +26,7 @@ void main(String[] reports) throws Exception {
     failed += Integer.parseInt(suite.getAttribute("failures"));
     failed += Integer.parseInt(suite.getAttribute("errors"));
   }
-  IO.println("The slowest classes, of which several run at once:");
+  IO.println("Slowest test classes (several run in parallel):");
   seconds.entrySet().stream()
       .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
       .limit(SLOWEST)

@@ -3,16 +3,16 @@ package dev.rowan.dialects;
 import com.google.protobuf.ByteString;
 
 /**
- * A row without its value, which may be large.
+ * A log row without its value, for reads that avoid loading potentially large values.
  *
- * @param id revision and sub, see {@link RowId}
- * @param createRevision as in {@link LogRow}, like version and lease: 0 for a deletion
- * @param valueBytes length of the value
+ * @param id the revision and sub-revision, see {@link RowId}
+ * @param createRevision as in {@link LogRow}, as are the version and the lease: 0 for a deletion
+ * @param valueBytes the length of the value
  */
 public record BareRow(
     long id, ByteString key, long createRevision, long version, long leaseId, int valueBytes) {
 
-  /** The row without its value. */
+  /** Returns the given row without its value. */
   public static BareRow of(LogRow row) {
     return new BareRow(
         row.id(),

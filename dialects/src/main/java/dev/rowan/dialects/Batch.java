@@ -5,19 +5,20 @@ import java.util.List;
 /**
  * The content of one append: rows, changed meta rows, and the next head.
  *
- * @param token a random number, never 0. It shows whether the batch is in the log if the connection
- *     was lost during its commit
- * @param expectedPosition position of the head that the batch builds on
- * @param expectedToken token of that head
- * @param revision revision of the next head
- * @param compactRevision compact revision of the next head
- * @param rows in id order. They have every revision after the current head's, up to {@code
- *     revision}
+ * @param token a random, non-zero number. If the connection is lost during the commit, the token
+ *     shows whether the batch reached the log
+ * @param expectedPosition the position of the head that the batch builds on
+ * @param expectedToken the token of that head
+ * @param revision the revision of the next head
+ * @param compactRevision the compact revision of the next head
+ * @param rows the rows in id order. They cover every revision after that of the current head, up to
+ *     {@code revision}
  * @param meta at most one change for each (bucket, id)
- * @param timeMillis time of the batch's first revision, since 1970; 0 for none. A log with a {@link
- *     History} stores it, or the newest stored time if that is later: clocks differ, and go back.
- *     The time also holds for the later batches of the next second. Without rows it is ignored.
- *     {@link #UNKNOWN_TIME} for a batch of an instance that keeps no history
+ * @param timeMillis the timestamp of the batch's first revision, in milliseconds since the epoch; 0
+ *     for none. A log with a {@link History} stores it, or the latest stored timestamp if that is
+ *     later, because clocks differ and can go backwards. The timestamp also applies to the batches
+ *     that follow within the next second. It is ignored if the batch has no rows. An instance that
+ *     retains no history passes {@link #UNKNOWN_TIME}
  */
 public record Batch(
     long token,
@@ -29,12 +30,12 @@ public record Batch(
     List<MetaRow> meta,
     long timeMillis) {
   /**
-   * Shows that the last stored time doesn't hold for this batch and later ones. One batch a second
-   * needs it, because other instances may store times.
+   * Indicates that the last stored timestamp doesn't apply to this batch or to later ones. One
+   * batch per second must carry this value, because other instances may be storing timestamps.
    */
   public static final long UNKNOWN_TIME = -1;
 
-  /** Creates a batch without a time. */
+  /** Creates a batch without a timestamp. */
   public Batch(
       long token,
       long expectedPosition,

@@ -5,13 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of the changes after a known head. It takes row by row and ends with a whole revision.
- * Not thread safe.
+ * Collects one page of the changes after a known head. Rows are added one at a time, and the page
+ * always ends at a revision boundary. Not thread safe.
  */
 public final class ChangesPage {
   /**
-   * Bytes of keys and values after which a page ends at the next revision, however few rows it has.
-   * 1,000 rows of the largest request that etcd accepts would be 1.5 GB.
+   * The total size of keys and values after which a page ends at the next revision boundary,
+   * however few rows it has. Without this limit, 1,000 rows of the largest size that etcd accepts
+   * would take 1.5 GB.
    */
   public static final long BYTES_MAX = 16 << 20;
 
@@ -24,12 +25,15 @@ public final class ChangesPage {
   private boolean full;
 
   /**
-   * @param known the head that the page follows
-   * @param head the log's head in the snapshot that the rows come from
-   * @param prunedRevision newest revision of which a row was deleted
-   * @param forgottenPosition newest position whose removals of meta rows may be deleted
+   * Creates an empty page.
+   *
+   * @param known the head after which the page starts
+   * @param head the head of the log in the snapshot that the rows are read from
+   * @param prunedRevision the latest revision that has had a row deleted
+   * @param forgottenPosition the latest position for which the records of removed meta rows may
+   *     have been deleted
    * @throws LogException.Rewound if the log went backwards
-   * @throws LogException.Pruned if some of the changes are deleted already
+   * @throws LogException.Pruned if some of the changes have already been deleted
    */
   public ChangesPage(
       Head known, Head head, int rowsMax, long prunedRevision, long forgottenPosition)
@@ -37,7 +41,7 @@ public final class ChangesPage {
     checkOrder(known, head);
     if (known.revision() < prunedRevision || known.position() < forgottenPosition) {
       throw new LogException.Pruned(
-          "what followed revision " + known.revision() + " was pruned in part: load the log again");
+          "the changes after revision " + known.revision() + " have been partly pruned: the log must be reloaded");
     }
     this.known = known;
     this.head = head;
@@ -45,18 +49,18 @@ public final class ChangesPage {
     this.continuity = new Continuity(known.revision());
   }
 
-  /** Rejects the head of another store. */
+  /** Throws if {@code head} belongs to a different store than {@code known}. */
   public static void checkSameStore(Head known, Head head) throws LogException.Vanished {
     if (head.clusterId() != known.clusterId()) {
       throw new LogException.Vanished(
-          "the database holds another store than before: cluster id "
+          "the database contains a different store than before: cluster id "
               + Long.toHexString(head.clusterId())
               + " instead of "
               + Long.toHexString(known.clusterId()));
     }
   }
 
-  /** Rejects a head that can't follow the known one. */
+  /** Throws if {@code head} can't be a successor of the known head. */
   public static void checkOrder(Head known, Head head) throws LogException.Corrupt {
     checkSameStore(known, head);
     boolean rewritten = head.position() == known.position() && head.token() != known.token();
@@ -75,30 +79,31 @@ public final class ChangesPage {
   }
 
   /**
-   * Rejects a head that can't follow the known one. It also notices a log that went backwards and
-   * was then written on, so that other revisions have the known numbers.
+   * Throws if {@code head} can't be a successor of the known head. This also detects a log that
+   * went backwards and then received new writes, so that known revision numbers were reused for
+   * different changes.
    *
    * @param tokenThere the token that the log has at the known position; null if it has none
-   * @throws LogException.Pruned if the log has forgotten the known position
+   * @throws LogException.Pruned if the log no longer retains the known position
    */
   public static void checkContinues(Head known, Head head, @Nullable Long tokenThere)
       throws LogException {
     checkOrder(known, head);
     if (tokenThere == null) {
       throw new LogException.Pruned(
-          "position " + known.position() + " is too long ago to be remembered: load the log again");
+          "position " + known.position() + " is older than the log retains: the log must be reloaded");
     }
     if (tokenThere != known.token()) {
       throw new LogException.Rewound(
           "the database went backwards and was written on: what it has at position "
               + known.position()
-              + " is not what was at revision "
+              + " differs from what was there at revision "
               + known.revision()
-              + " there. Was a backup restored, or an old replica promoted?");
+              + ". Was a backup restored, or an old replica promoted?");
     }
   }
 
-  /** Adds the next row. Returns false if the page is full and ends before that row. */
+  /** Adds the next row. Returns false, without adding the row, if the page is full. */
   public boolean add(LogRow row) throws LogException.Corrupt {
     boolean begins = row.revision() != continuity.revision();
     if (begins && (rows.size() >= rowsMax || bytes >= BYTES_MAX)) {
@@ -111,15 +116,15 @@ public final class ChangesPage {
     return true;
   }
 
-  /** Whether a row was rejected. */
+  /** Returns whether a row was rejected because the page was full. */
   public boolean full() {
     return full;
   }
 
   /**
-   * Ends the page.
+   * Finishes the page and returns its changes.
    *
-   * @param meta every change of meta rows after the known head; ignored if the page is full
+   * @param meta every change to meta rows after the known head; ignored if the page is full
    */
   public CommitLog.Changes end(List<MetaRow> meta) throws LogException.Corrupt {
     if (full) {
@@ -129,7 +134,7 @@ public final class ChangesPage {
     return new CommitLog.Changes(head, rows, meta, false);
   }
 
-  /** Ends the page after a whole revision, although more follow. */
+  /** Finishes the page at a revision boundary, and reports that more changes follow. */
   public CommitLog.Changes endEarly() {
     Head reached =
         new Head(

@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads rows of the tables. All dialects select the columns in the same order. */
+/** Converts JDBC results into rows. All dialects select the columns in the same order. */
 public final class Columns {
   private Columns() {}
 
@@ -37,7 +37,7 @@ public final class Columns {
         leaseId);
   }
 
-  /** Takes position, revision, compact revision and token, from column {@code first} on. */
+  /** Reads the position, revision, compact revision and token, starting at column {@code first}. */
   public static Head head(ResultSet result, int first, long clusterId) throws SQLException {
     return new Head(
         result.getLong(first),
@@ -58,13 +58,13 @@ public final class Columns {
         blob == null ? null : UnsafeByteOperations.unsafeWrap(blob));
   }
 
-  /** Takes id, member id, name and client URLs. Line feeds separate the URLs. */
+  /** Reads the id, member id, name and client URLs. The URLs are separated by line feeds. */
   public static InstanceRow instance(ResultSet result) throws SQLException {
     List<String> clientUrls = result.getString(4).lines().toList();
     return new InstanceRow(result.getLong(1), result.getLong(2), result.getString(3), clientUrls);
   }
 
-  /** Takes a row whose last column is the length of its value. */
+  /** Reads a row whose last column is the length of its value. */
   public static BareRow bareRow(ResultSet row) throws SQLException {
     return new BareRow(
         row.getLong(1),

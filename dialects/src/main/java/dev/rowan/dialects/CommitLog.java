@@ -4,47 +4,53 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What commits and reads need of a log. One thread at a time appends, and any thread may read. */
+/**
+ * The log operations that commits and reads depend on. Only one thread may append at a time, but
+ * any thread may read.
+ */
 public interface CommitLog {
-  /** Reads the newest committed head. Never reads from a replica or a cache. */
+  /** Reads the latest committed head. Never reads from a replica or a cache. */
   Head head() throws LogException;
 
   /**
-   * Reads the whole log in one snapshot, without values: first all meta rows that aren't removed,
-   * then all rows in id order.
+   * Reads the whole log in one snapshot, without values: first all meta rows that haven't been
+   * removed, then all rows in id order.
    *
    * @return the head of that snapshot
-   * @throws LogException.Corrupt if the store is damaged; the message says where
+   * @throws LogException.Corrupt if the store is damaged; the message identifies the damaged part
    */
   Head load(LoadVisitor visitor) throws LogException;
 
-  /** Receives the content of {@link #load}. */
+  /** Receives the rows that {@link #load} reads. */
   interface LoadVisitor {
     void meta(MetaRow row);
 
-    /** Takes a row. Version 0 is a deletion. The visitor may keep the array. */
+    /**
+     * Receives a row. Version 0 means a deletion. The visitor may keep a reference to the key
+     * array.
+     */
     void row(long id, byte[] key, long createRevision, long version, long leaseId, int valueBytes);
   }
 
   /**
-   * Reads the changes after a head: whole revisions in id order, with values, and about {@code
-   * rowsMax} rows.
+   * Reads roughly {@code rowsMax} rows of changes after a head, in id order and with values. A
+   * revision is never split.
    *
-   * @throws LogException.Pruned if some of these changes are deleted already
-   * @throws LogException.Corrupt if the log went backwards, or isn't the known one
+   * @throws LogException.Pruned if some of these changes have already been deleted
+   * @throws LogException.Corrupt if the log went backwards, or belongs to a different store
    */
   Changes changesSince(Head known, int rowsMax) throws LogException;
 
   /**
-   * Changes after a known head.
+   * A page of changes after a known head.
    *
-   * @param head the head that the changes lead to; while more changes follow, its revision is that
-   *     of the last row
-   * @param rows in id order, whole revisions
+   * @param head the head after these changes; if more changes follow, its revision is that of the
+   *     last row
+   * @param rows complete revisions, in id order
    * @param meta every changed meta row, including removals; empty except on the last page
-   * @param more whether more changes are committed already
-   * @param heads the head after each batch that follows the known head. Only the last page of a
-   *     database server has them, and only up to a limit
+   * @param more whether further changes have already been committed
+   * @param heads the head after each batch that follows the known head. Only the last page read
+   *     from a database server includes them, and only up to a limit
    */
   record Changes(Head head, List<LogRow> rows, List<MetaRow> meta, boolean more, List<Head> heads) {
     public Changes(Head head, List<LogRow> rows, List<MetaRow> meta, boolean more) {
@@ -57,51 +63,58 @@ public interface CommitLog {
   }
 
   /**
-   * Appends a batch in one transaction, if the head is where the batch expects it. On return the
-   * batch is durable, and visible to every instance. If the log's newest batch has the same token,
-   * the batch is there already and the call succeeds.
+   * Appends a batch in one transaction, provided that the head is the one the batch expects. On
+   * return the batch is durable and visible to every instance. If the latest batch in the log has
+   * the same token, the batch was already appended and the call succeeds.
    *
-   * @throws LogException.Conflict if the head moved; nothing was appended
+   * @throws LogException.Conflict if the head has moved; nothing was appended
    * @throws LogException.Unavailable if the database cannot be reached; nothing was appended
    * @throws LogException.UnknownOutcome if the batch may have been appended
    * @throws LogException.Full if the database has no space left; nothing was appended
    * @throws LogException.Rejected if the database can't store something in the batch
-   * @throws LogException.Pruned if the expected head is older than {@link #BATCHES_REMEMBERED}
-   *     batches. This call appended nothing, and the outcome of an earlier attempt is lost
+   * @throws LogException.Pruned if the expected head is more than {@link #BATCHES_REMEMBERED}
+   *     batches old. This call appended nothing, and the outcome of an earlier attempt can't be
+   *     determined
    */
   void append(Batch batch) throws LogException;
 
   /**
-   * Number of batches after which the log forgets removed meta rows, and whether a batch was
-   * appended. PostgreSQL took at most 4,000 batches a second from one instance. At that rate an
-   * instance may be cut off for 65 s before it gets {@link LogException.Pruned} and loads the log
-   * again. So the number limits space, and correctness doesn't depend on it.
+   * The number of batches for which the log remembers removed meta rows, and whether a batch was
+   * appended. PostgreSQL accepted at most 4,000 batches per second from one instance. At that rate,
+   * an instance can be disconnected for 65 s before it gets {@link LogException.Pruned} and reloads
+   * the log. The number therefore only limits disk usage; correctness doesn't depend on it.
    */
   long BATCHES_REMEMBERED = 1 << 18;
 
-  /** Reads rows, in the order of the ids; null for rows that the log no longer has. */
+  /**
+   * Reads the rows with the given ids, in the same order. An element is null if the log no longer
+   * has that row.
+   */
   default List<@Nullable LogRow> rows(long[] ids) throws LogException {
     return Objects.requireNonNull(rows(ids, Long.MAX_VALUE));
   }
 
   /**
-   * Reads rows as {@link #rows(long[])} does, and holds little more than {@code bytesMax}.
+   * Reads rows as {@link #rows(long[])} does, but keeps little more than {@code bytesMax} in
+   * memory.
    *
-   * @return null if the rows' values have more bytes than that
+   * @return null if the total size of the values exceeds that limit
    */
   @Nullable List<@Nullable LogRow> rows(long[] ids, long bytesMax) throws LogException;
 
-  /** Whether rows are read from a file of this machine, whose pages the kernel caches. */
+  /** Returns whether rows are read from a local file, whose pages the kernel caches. */
   boolean local();
 
-  /** The number of threads that may read rows at a time without holding up an append. */
+  /** Returns the number of threads that may read rows concurrently without delaying an append. */
   default int readers() {
     return READERS_MAX;
   }
 
-  /** Two readers for large reads, and one for small ones. */
+  /** The minimum number of reader threads: two for large reads, and one for small reads. */
   int READERS_MIN = 3;
 
-  /** One reader for each processor up to eight, and one for small reads. */
+  /**
+   * The maximum number of reader threads: one per processor, up to eight, plus one for small reads.
+   */
   int READERS_MAX = Math.clamp(Runtime.getRuntime().availableProcessors() + 1L, READERS_MIN, 9);
 }

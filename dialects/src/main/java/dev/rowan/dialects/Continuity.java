@@ -1,10 +1,10 @@
 package dev.rowan.dialects;
 
 /**
- * Checks that rows come in id order and that no revision is missing. Not thread safe.
+ * Checks that rows arrive in id order and that no revision is missing. Not thread safe.
  *
- * <p>Example: after {@code new Continuity(7)}, ids of the revisions 3, 5, 8, 8, 9 are accepted,
- * because pruning may have left gaps up to 7. The revisions 3, 9 are rejected.
+ * <p>For example, {@code new Continuity(7)} accepts rows with the revisions 3, 5, 8, 8, 9, because
+ * pruning may have left gaps up to revision 7. It rejects the sequence 3, 9.
  */
 public final class Continuity {
   private final long completeAfter;
@@ -48,7 +48,7 @@ public final class Continuity {
     }
   }
 
-  /** The newest revision whose rows are all there. */
+  /** Returns the latest revision for which all rows are present. */
   public long revision() {
     return lastRevision;
   }

@@ -3,32 +3,33 @@ package dev.rowan.dialects;
 import java.util.List;
 
 /**
- * Adds a history from another store to a log, and keeps its revisions. All of it is one
- * transaction: nobody sees any of it before {@link #finish}, and nothing of it stays if the process
- * ends or the filling is closed before. Not thread safe.
+ * Bulk loads another store's rows into a log, preserving their revisions. The whole load is one
+ * transaction: nothing is visible before {@link #finish}, and nothing remains if the process exits
+ * or the load is closed earlier. Not thread safe.
  */
 public interface Filling extends AutoCloseable {
   /**
-   * Adds rows and meta rows. They are held in memory, so pass a few megabytes at a time.
+   * Adds rows and meta rows. They are buffered in memory, so pass only a few megabytes at a time.
    *
-   * @param rows in id order, after all earlier ones
-   * @param meta each (bucket, id) at most once in the whole filling
+   * @param rows rows in id order, following all rows added earlier
+   * @param meta meta rows; each (bucket, id) may occur at most once in the whole bulk load
    */
   void add(List<LogRow> rows, List<MetaRow> meta) throws LogException;
 
   /**
-   * Moves the head and commits. On return everything is durable and visible.
+   * Advances the head and commits. On return everything is durable and visible.
    *
-   * @param revision revision of the newest row, or higher if the newest rows are pruned
-   * @param compactRevision -1 if the history was never compacted
-   * @param prunedRevision every later revision has a row
-   * @return the head, with the log's own cluster id
-   * @throws LogException.Conflict if another instance appended in the meantime; nothing was filled
+   * @param revision the revision of the latest row, or a higher one if the latest rows have been
+   *     pruned
+   * @param compactRevision the compact revision; -1 if the store was never compacted
+   * @param prunedRevision the revision after which every revision has a row
+   * @return the new head, which keeps this log's cluster id
+   * @throws LogException.Conflict if another instance appended in the meantime; nothing was loaded
    * @throws LogException.UnknownOutcome if the commit may have happened
    */
   Head finish(long revision, long compactRevision, long prunedRevision) throws LogException;
 
-  /** Rolls back if the filling isn't finished. */
+  /** Rolls back the bulk load unless it has finished. */
   @Override
   void close();
 }

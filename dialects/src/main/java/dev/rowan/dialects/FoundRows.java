@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the result of {@link CommitLog#rows(long[], long)} from queries. For one thread. */
+/**
+ * Collects the result of {@link CommitLog#rows(long[], long)} from one or more queries. Not thread
+ * safe.
+ */
 public final class FoundRows {
   private final Places places;
   private final @Nullable LogRow[] found;
@@ -18,7 +21,7 @@ public final class FoundRows {
     this.bytesLeft = bytesMax;
   }
 
-  /** Takes the rows of a query, until they are too large. */
+  /** Adds the rows of a query result, stopping when their total size exceeds the limit. */
   public void take(ResultSet result) throws SQLException {
     while (!tooLarge() && result.next()) {
       LogRow row = Columns.row(result);
@@ -31,14 +34,14 @@ public final class FoundRows {
     return bytesLeft < 0;
   }
 
-  /** The rows in the order of their ids, or null if they are too large. */
+  /** Returns the rows in the order of the requested ids, or null if they exceed the size limit. */
   public @Nullable List<@Nullable LogRow> list() {
     return tooLarge() ? null : Arrays.asList(found);
   }
 
   /**
-   * Positions of ids in a list. A database returns rows in its own order, and this class puts them
-   * back into the order of the list. An id may occur several times. Immutable.
+   * Maps ids to their positions in the requested list. A database returns rows in any order, and
+   * this class restores the requested order. An id may occur several times. Immutable.
    */
   private static final class Places {
     private final boolean ascending;
@@ -67,7 +70,7 @@ public final class FoundRows {
       return Arrays.stream(places).mapToInt(Integer::intValue).toArray();
     }
 
-    /** Puts a row in every place of its id. */
+    /** Stores a row at every position where its id was requested. */
     void put(LogRow row, @Nullable LogRow[] found) {
       int at = Arrays.binarySearch(sorted, row.id());
       if (ascending) {

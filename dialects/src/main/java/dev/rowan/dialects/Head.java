@@ -1,33 +1,35 @@
 package dev.rowan.dialects;
 
 /**
- * The newest state of the log. The transaction that appends a batch also moves the head, which puts
- * all batches in one order.
+ * The latest state of the log. The transaction that appends a batch also advances the head, which
+ * gives all batches a total order.
  *
- * @param position number of batches appended so far, including those without rows
- * @param revision newest revision; 1 in a fresh store
- * @param compactRevision oldest revision that can be read; -1 if the store was never compacted
- * @param token token of the newest batch; 0 in a fresh store
- * @param clusterId drawn when the store is created; never 0
+ * @param position the number of batches appended so far, including batches without rows
+ * @param revision the current revision; 1 in a new, empty store
+ * @param compactRevision the oldest revision that can be read; -1 if the store was never compacted
+ * @param token the token of the latest batch; 0 in a new, empty store
+ * @param clusterId chosen randomly when the store is created; never 0
  */
 public record Head(long position, long revision, long compactRevision, long token, long clusterId) {
   /** The position of a new, empty store. */
   public static final long FRESH_POSITION = 1;
 
-  /** The position of a store that a restore or an import has filled, until it is first served. */
+  /**
+   * The position of a store that was loaded by a restore or an import and hasn't been served yet.
+   */
   public static final long FILLED_POSITION = 2;
 
-  /** Whether nothing was ever appended. */
+  /** Returns whether the log is new, meaning that no batch was ever appended. */
   public boolean isFresh() {
     return position == FRESH_POSITION;
   }
 
-  /** Whether a batch builds on this head. */
+  /** Returns whether a batch builds on this head. */
   public boolean precedes(Batch batch) {
     return position == batch.expectedPosition() && token == batch.expectedToken();
   }
 
-  /** The head once a batch is appended. */
+  /** Returns the head that results from appending a batch. */
   public Head after(Batch batch) {
     return new Head(
         batch.expectedPosition() + 1,
@@ -37,22 +39,24 @@ public record Head(long position, long revision, long compactRevision, long toke
         clusterId);
   }
 
-  /** Whether both heads end with the same batch. */
+  /** Returns whether both heads refer to the same latest batch. */
   public boolean isSameAs(Head other) {
     return position == other.position && token == other.token;
   }
 
-  /** Rejects a log that has left the head from which a filling was to continue. */
+  /** Throws if the log has moved past the head from which a bulk load was meant to continue. */
   public void checkAt(Head base) throws LogException.Conflict {
     if (!isSameAs(base)) {
-      throw new LogException.Conflict("an instance of Rowan has written to it meanwhile");
+      throw new LogException.Conflict("a Rowan instance has written to it in the meantime");
     }
   }
 
-  /** Rejects a log that has batches already: only a fresh log can be filled. */
+  /**
+   * Throws if the log already contains batches, because only a new, empty log can be bulk loaded.
+   */
   public void checkFresh() throws LogException.Conflict {
     if (!isFresh()) {
-      throw new LogException.Conflict("it holds a store already, at revision " + revision);
+      throw new LogException.Conflict("it already contains a store, at revision " + revision);
     }
   }
 }

@@ -7,11 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows that left the log and are kept for some time, and the times of revisions. Rows whose keys
- * have more than {@link #KEY_BYTES_MAX} bytes aren't kept.
+ * Stores rows that were pruned from the log but are retained for some time, and the timestamps of
+ * revisions. Rows whose keys are longer than {@link #KEY_BYTES_MAX} bytes aren't retained.
  *
- * <p>Each row has an end: the revision of its key's next change. So the row was its key's state at
- * every revision from its own up to the end, without it. A deletion ends with its own revision.
+ * <p>Each row has an end revision, which is the revision of the next change to its key. The row was
+ * the state of its key from its own revision (inclusive) to its end revision (exclusive). The end
+ * revision of a deletion is its own revision.
  *
  * <pre>
  * put a 1   revision 5   row 5, end 8
@@ -19,71 +20,82 @@ import org.jspecify.annotations.Nullable;
  * delete a  revision 9   row 9, end 9
  * </pre>
  *
- * <p>{@link LogUpkeep#keepHistory} creates it. The thread that appends to the log also calls {@link
- * #move}, and {@link #expire} unless the log is shared. Any thread may call the rest. All methods
- * block on the database.
+ * <p>{@link LogUpkeep#keepHistory} creates the history. {@link #move} must be called by the thread
+ * that appends to the log, as must {@link #expire} unless the log is shared. Any thread may call
+ * the other methods. All methods block on the database.
  */
 public interface History {
-  /** Rows that a call reads at most. */
+  /** The maximum number of rows that one call reads. */
   int ROWS_MAX = 1000;
 
-  /** Rows in which one call looks for {@link Keys#containing}, in a few milliseconds. */
+  /**
+   * The maximum number of rows that one call searches for {@link Keys#containing}. Searching this
+   * many takes a few milliseconds.
+   */
   int SEARCHED_MAX = 20_000;
 
-  /** Bytes of a key that every database can index. */
+  /** The maximum key length, in bytes, that every database can index. */
   int KEY_BYTES_MAX = 2000;
 
-  /** One time is stored for this long, so a change may be this much later than its time. */
+  /**
+   * One timestamp is stored per interval of this length, so a change may have happened up to this
+   * long after its timestamp.
+   */
   Duration TIME_PRECISION = Duration.ofSeconds(1);
 
   /**
-   * How much the clocks of instances may differ, or one clock may be set back. Times are at most so
-   * much too late. A time that lies further in the future is wrong.
+   * The maximum tolerated clock skew between instances, and the most that a clock may be set back.
+   * Timestamps are too late by at most this amount. A timestamp further in the future is invalid.
    */
   Duration CLOCKS_DIFFER_MAX = Duration.ofMinutes(10);
 
   /**
-   * Moves rows from the log into the history, in one transaction that also does what {@link
-   * LogUpkeep#prune} does. Rows that the log no longer has are left out: another instance has moved
-   * them. If the database has no space left, rows are deleted without a trace, because that is how
-   * it gets some.
+   * Moves rows from the log into the history, in one transaction that also does the work of {@link
+   * LogUpkeep#prune}. Rows that are missing from the log are skipped, because another instance has
+   * already moved them. If the database is out of space, the rows are deleted instead of retained,
+   * because that is how space is freed.
    *
-   * @param ids at most {@link LogUpkeep#PRUNE_ROWS_MAX}
-   * @param ends the end of each row; 0 to delete the row without a trace
-   * @return how many of the rows it has dealt with, the first ones: fewer if they are large, but at
-   *     least one
+   * @param ids at most {@link LogUpkeep#PRUNE_ROWS_MAX} row ids
+   * @param ends the end revision of each row; 0 to delete the row without retaining it
+   * @return the number of rows processed, counted from the start of {@code ids}. It is smaller than
+   *     requested if the rows are large, but at least one
    */
   int move(long[] ids, long[] ends) throws LogException;
 
   /**
-   * Deletes rows whose end is not after a revision, those with the oldest ends first. Then the
-   * history is complete from the newest of these ends on. A step ends early if its rows are large.
+   * Deletes rows whose end revision is at most {@code throughEnd}, oldest end revision first.
+   * Afterwards the history is complete from the latest of these end revisions onwards. A call stops
+   * early if the rows are large.
    *
-   * <p>Once no such row is left, it deletes the times of earlier revisions, except the newest of
-   * them, with which the history then begins. It also makes those times unknown that are more than
-   * {@link #CLOCKS_DIFFER_MAX} in the future, so this system's clock has to be right.
+   * <p>Once no such row is left, this deletes the timestamps of earlier revisions, except for the
+   * latest of them, which becomes the start of the history. It also marks timestamps as unknown if
+   * they are more than {@link #CLOCKS_DIFFER_MAX} in the future, so the local clock must be
+   * correct.
    *
-   * @param rowsMax at most {@link #ROWS_MAX} rows or times
-   * @return the number of deleted rows or times; 0 if none are left
+   * @param rowsMax the maximum number of rows or timestamps to delete, at most {@link #ROWS_MAX}
+   * @return the number of deleted rows or timestamps; 0 if none are left
    */
   int expire(long throughEnd, int rowsMax) throws LogException;
 
   /**
-   * Whether rows should leave early because the disk is nearly full. Only for a log that would fail
-   * for good without space, and if the rows leave theirs to it.
+   * Returns whether rows should expire early because the disk is nearly full. This applies only to
+   * a log that would fail permanently without free space, and only if the log can reuse the space
+   * that the rows occupy.
    */
   default boolean lacksSpace() throws LogException {
     return false;
   }
 
-  /** What the history holds. */
+  /** Returns the extent and size of the history. */
   State state() throws LogException;
 
   /**
-   * @param completeFrom revision at which the history and the log together have the whole state of
-   *     the keys that are kept, and every change after it
-   * @param bytes of keys and values
-   * @param excluded prefixes of keys that aren't kept
+   * The extent and size of the history.
+   *
+   * @param completeFrom the revision from which the history and the log together contain the full
+   *     state of the retained keys, and every later change
+   * @param bytes the total size of keys and values
+   * @param excluded the prefixes of keys that aren't retained
    */
   record State(long completeFrom, long bytes, List<ByteString> excluded) {
     public State {
@@ -92,27 +104,30 @@ public interface History {
   }
 
   /**
-   * The keys that a read asks for.
+   * The keys that a read selects.
    *
-   * @param from first key
-   * @param to key after the last one; null for no end
-   * @param containing bytes that each key contains; empty for all keys of the range
+   * @param from the first key of the range
+   * @param to the exclusive end of the range; null if the range is unbounded
+   * @param containing a byte sequence that each key must contain; empty to select all keys in the
+   *     range
    */
   record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {}
 
-  /** Where a row stands in the order of ids, and in that of keys. */
+  /** The position of a row, both in id order and in key order. */
   record Place(long id, ByteString key) {
-    /** The first key after this one. */
+    /** Returns the smallest key that sorts after this key. */
     public ByteString nextKey() {
       return key.concat(ByteString.copyFrom(new byte[] {0}));
     }
   }
 
   /**
-   * Rows of a read. A search for keys that contain some bytes may end before it has found any.
+   * A page of rows returned by a read. A substring search may stop before it has found any matching
+   * key.
    *
-   * @param last where the next read continues; null if no row follows. A search for changes may end
-   *     with a whole revision: then this has the revision's first id and an empty key
+   * @param last the position after which the next read continues; null if no rows follow. If a
+   *     search for changes stops at a revision boundary, this position has the first id of that
+   *     revision and an empty key
    */
   record Page(List<BareRow> rows, @Nullable Place last) {
     public static final Page EMPTY = new Page(List.of(), null);
@@ -128,36 +143,41 @@ public interface History {
   /**
    * Reads changes with ids below {@code beforeId} and above {@code afterId}, newest first.
    *
-   * @param deletionsOnly leaves out puts
+   * @param deletionsOnly whether to omit puts
    * @param rowsMax at most {@link #ROWS_MAX}
    */
   Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException;
 
   /**
-   * Reads the rows that changes replaced or deleted: each key's newest row before the change.
+   * Reads the rows that the given changes replaced or deleted: for each key, the latest row before
+   * its change.
    *
-   * @param keys at most {@link #ROWS_MAX}
-   * @param beforeIds the id of a change of each key
-   * @return one place for each key; null if the history has no such row
+   * @param keys at most {@link #ROWS_MAX} keys
+   * @param beforeIds for each key, the id of the change
+   * @return one element for each key, which is null if the history has no such row
    */
   List<@Nullable BareRow> before(List<ByteString> keys, long[] beforeIds) throws LogException;
 
-  /** Reads rows with values, in the order of the ids; null for rows that the history lacks. */
+  /**
+   * Reads the rows with the given ids, in the same order and with values. An element is null if the
+   * history doesn't have that row.
+   */
   List<@Nullable LogRow> rows(long[] ids) throws LogException;
 
   /**
-   * Reads the times of revisions, in their order: milliseconds since 1970, by the clocks of those
-   * that wrote them, and at most a second too early; 0 if a time isn't known.
+   * Reads the timestamps of the given revisions, in the same order. Each is in milliseconds since
+   * the epoch, by the clock of the instance that wrote the revision, and is at most one second too
+   * early. An unknown timestamp is 0.
    *
-   * @param revisions at most {@link #ROWS_MAX}
+   * @param revisions at most {@link #ROWS_MAX} revisions
    */
   long[] times(long[] revisions) throws LogException;
 
   /**
-   * The newest revision that is known to have been written by a time, or at most a second later.
-   * The revision after it may have been written by then too if its time isn't known. 0 if the
-   * history has no time that early.
+   * Returns the latest revision that is known to have been written by the given time, or at most
+   * one second later. If the timestamp of the next revision is unknown, that revision may also have
+   * been written by then. Returns 0 if the history has no timestamp that early.
    */
   long revisionAt(Instant time) throws LogException;
 }

@@ -3,11 +3,11 @@ package dev.rowan.dialects;
 import java.util.List;
 
 /**
- * One of the servers that run over a shared log.
+ * One of the Rowan instances that serve a shared log.
  *
- * @param id drawn by the process when it starts
- * @param memberId the same after every restart
- * @param clientUrls where clients reach the server
+ * @param id chosen randomly by the process at startup
+ * @param memberId an id that stays the same across restarts
+ * @param clientUrls the URLs at which clients reach the instance
  */
 public record InstanceRow(long id, long memberId, String name, List<String> clientUrls) {
   public InstanceRow {

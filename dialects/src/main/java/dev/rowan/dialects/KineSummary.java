@@ -9,10 +9,10 @@ import java.sql.SQLException;
 /**
  * The state of kine's table.
  *
- * @param revision the newest; 0 if the table is empty
- * @param newestPut the revision of the newest put by a client; 0 if there is none. This excludes
- *     the keys that kine creates when it starts, and deletions, because leases continue to expire
- *     in a kine server that has no clients
+ * @param revision the latest revision; 0 if the table is empty
+ * @param newestPut the revision of the latest put by a client; 0 if there is none. This excludes
+ *     the keys that kine creates at startup. It also excludes deletions, because leases continue to
+ *     expire in a kine server that has no clients
  */
 public record KineSummary(long revision, long newestPut) {
   /** The first key of every store that was imported from kine. */

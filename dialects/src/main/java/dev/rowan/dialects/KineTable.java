@@ -21,32 +21,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * kine's table, read in one snapshot of the database. kine may write at the same time. A row is a
+ * Reads kine's table in one database snapshot, so kine may keep writing concurrently. Each row is a
  * change, and its id is the revision:
  *
  * <pre>
  * id  name               created  deleted  create_revision  prev_revision  lease  value
  * 41  /registry/pods/a   1        0        0                0              0      …
  * 42  /registry/pods/a   0        0        41               41             0      …
- * 43  gap-43             0        1        …      an id that a rolled back transaction took
+ * 43  gap-43             0        1        …      an id used by a rolled-back transaction
  *     compact_rev_key                                       kine's own compact revision
  *     compact_rev_key_apiserver                             kube-apiserver's compact_rev_key
  * </pre>
  *
- * <p>The table has no versions of keys, and lacks the ids of failed transactions. So it only yields
- * the newest state, no history. Not thread safe.
+ * <p>The table doesn't store key versions, and the ids of failed transactions are missing from it.
+ * It can therefore provide only the current state, not earlier revisions. Not thread safe.
  */
 public final class KineTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KineTable.class);
 
-  /** A read fails after this silence of the server. */
+  /** A read fails if the server sends nothing for this long. */
   private static final int SILENCE_MAX_MILLIS = 10 * 60 * 1000;
 
   /** PostgreSQL, MariaDB and MySQL accept this before the first query of a transaction. */
   private static final String SNAPSHOT =
       "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY";
 
-  /** Rows of one query. The largest have 2 MB. */
+  /** The number of rows fetched per query. A row can be as large as 2 MB. */
   private static final int FETCH_ROWS = 100;
 
   private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8(KineQueries.COMPACT_KEY);
@@ -54,7 +54,8 @@ public final class KineTable implements AutoCloseable {
       ByteString.copyFromUtf8("compact_rev_key_apiserver");
 
   /**
-   * kine's value of {@link #APISERVERS_KEY}: the version, and in newer releases the client's value.
+   * The format of the value that kine stores under {@link #APISERVERS_KEY}: the version, followed
+   * in newer releases by the client's value.
    */
   private static final Pattern VERSIONED = Pattern.compile("(?s)([0-9]{1,18})(?:\\|(.*))?");
 
@@ -69,16 +70,16 @@ public final class KineTable implements AutoCloseable {
     LogException translate(SQLException e, String doing);
   }
 
-  /** Prepares a transaction that has begun. */
+  /** Sets up a transaction that has just started. */
   public interface Beginning {
     void with(Connection connection) throws SQLException;
   }
 
   public interface Visitor {
     /**
-     * Takes the newest row of a live key. The version is 1 if the key was never changed and 2
-     * otherwise, because kine doesn't count changes. The lease id is the time to live in seconds,
-     * because kine has no other id.
+     * Receives the latest row of a live key. The version is 1 if the key was never changed and 2
+     * otherwise, because kine doesn't count changes. The lease id is the TTL in seconds, because
+     * kine has no real lease ids.
      */
     void row(LogRow row) throws LogException;
   }
@@ -93,9 +94,9 @@ public final class KineTable implements AutoCloseable {
   }
 
   /**
-   * Begins the snapshot in a server's database.
+   * Opens a snapshot of the table on a database server.
    *
-   * @param name the database's name in messages
+   * @param name the name of the database, for use in messages
    */
   public static KineTable ofServer(
       DataSource source, Sql sql, String name, Errors errors, Beginning beginning)
@@ -107,7 +108,7 @@ public final class KineTable implements AutoCloseable {
         name,
         errors,
         () -> {
-          // The server may need long to sort a large table.
+          // The server may take a long time to sort a large table.
           connection.setNetworkTimeout(Runnable::run, SILENCE_MAX_MILLIS);
           connection.setReadOnly(true);
           connection.setAutoCommit(false);
@@ -118,7 +119,9 @@ public final class KineTable implements AutoCloseable {
         });
   }
 
-  /** Begins the snapshot in a file, where every transaction is one. */
+  /**
+   * Opens a snapshot of the table in an SQLite file, where every transaction reads from a snapshot.
+   */
   public static KineTable ofFile(DataSource source, Sql sql, String name, Errors errors)
       throws LogException {
     Connection connection = connect(source, name, errors);
@@ -151,7 +154,7 @@ public final class KineTable implements AutoCloseable {
     }
   }
 
-  /** The newest revision; 0 if the table is empty. */
+  /** Returns the latest revision, or 0 if the table is empty. */
   public long revision() {
     return revision;
   }
@@ -165,7 +168,7 @@ public final class KineTable implements AutoCloseable {
     }
   }
 
-  /** Passes every live key to a visitor, in the order of revisions. */
+  /** Passes every live key to a visitor, in revision order. */
   public void rows(Visitor visitor) throws LogException {
     try {
       LongStream.Builder newest = LongStream.builder();
@@ -209,8 +212,9 @@ public final class KineTable implements AutoCloseable {
   }
 
   /**
-   * The key as kube-apiserver knows it. A running kube-apiserver compares its version at each
-   * compaction, and panics if the key is missing (kubernetes/kubernetes#139252).
+   * Converts the stored row into the compaction key that kube-apiserver expects. A running
+   * kube-apiserver compares the key's version at each compaction, and panics if the key is missing
+   * (kubernetes/kubernetes#139252).
    */
   private static LogRow compactKey(LogRow stored) {
     Matcher parts = VERSIONED.matcher(stored.value().toStringUtf8());
@@ -229,7 +233,7 @@ public final class KineTable implements AutoCloseable {
   private static LogRow row(ResultSet result) throws SQLException {
     long id = result.getLong(1);
     if (id > RowId.REVISION_MAX) {
-      throw new SQLException("revision " + id + " is more than Rowan can hold");
+      throw new SQLException("revision " + id + " exceeds the highest revision that Rowan supports");
     }
     ByteString key =
         UnsafeByteOperations.unsafeWrap(result.getString(2).getBytes(StandardCharsets.UTF_8));
@@ -245,7 +249,10 @@ public final class KineTable implements AutoCloseable {
         result.getLong(5));
   }
 
-  /** Ends the transaction first. Otherwise a pooler closes its connection to the server. */
+  /**
+   * Rolls back the transaction and closes the connection. Without the rollback, a connection pooler
+   * would close its own connection to the server.
+   */
   public static void close(Connection connection) {
     try (connection) {
       connection.rollback();

@@ -3,7 +3,7 @@ package dev.rowan.dialects;
 import java.sql.SQLTransientException;
 import org.jspecify.annotations.Nullable;
 
-/** A failure of the log. There is one subclass for each reaction of the caller. */
+/** A failed log operation. Each subclass requires a different reaction from the caller. */
 public abstract sealed class LogException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -12,8 +12,8 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * Another instance appended first, and this append did nothing. Read the other batch and try
-   * again.
+   * Another instance appended first, so this append had no effect. Read that instance's batch and
+   * retry.
    */
   public static final class Conflict extends LogException {
     private static final long serialVersionUID = 1;
@@ -24,7 +24,7 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The database cannot be reached, or rejects for the moment. Nothing was appended. Try again
+   * The database is unreachable, or is temporarily rejecting requests. Nothing was appended. Retry
    * later.
    */
   public static sealed class Unavailable extends LogException {
@@ -36,8 +36,8 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The connection was lost before the database answered. The batch may be in the log, or get there
-   * in a moment. Append the same batch again until the outcome is known.
+   * The connection was lost before the database responded. The batch may already be in the log, or
+   * may be committed shortly. Retry the same batch until the outcome is known.
    */
   public static final class UnknownOutcome extends LogException {
     private static final long serialVersionUID = 1;
@@ -68,9 +68,7 @@ public abstract sealed class LogException extends Exception {
     }
   }
 
-  /**
-   * Some changes after the known head were pruned before the caller read them. Load the log again.
-   */
+  /** Some changes after the known head were pruned before the caller read them. Reload the log. */
   public static final class Pruned extends LogException {
     private static final long serialVersionUID = 1;
 
@@ -79,7 +77,10 @@ public abstract sealed class LogException extends Exception {
     }
   }
 
-  /** The store is damaged, or isn't Rowan's. Stop: none of its data can be trusted. */
+  /**
+   * The store is damaged, or doesn't belong to Rowan. The caller must stop, because none of the
+   * data can be trusted.
+   */
   public static sealed class Corrupt extends LogException {
     private static final long serialVersionUID = 1;
 
@@ -89,8 +90,8 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The call reached another server than the one that the log is bound to, and did nothing. That
-   * server may lack commits, so the store must recover before it uses the log again.
+   * The call reached a different server from the one that the log is bound to, and had no effect.
+   * That server may be missing commits, so the store must recover before it uses the log again.
    */
   public static final class ServerChanged extends Unavailable {
     private static final long serialVersionUID = 1;
@@ -100,7 +101,7 @@ public abstract sealed class LogException extends Exception {
     }
   }
 
-  /** The log lacks a batch that the caller knows. A store can recover from that. */
+  /** The log has lost a batch that the caller has already seen. A store can recover from this. */
   public static final class Rewound extends Corrupt {
     private static final long serialVersionUID = 1;
 
@@ -109,7 +110,7 @@ public abstract sealed class LogException extends Exception {
     }
   }
 
-  /** The database no longer holds the store that the caller knows. */
+  /** The store that the caller was using has disappeared from the database. */
   public static final class Vanished extends Corrupt {
     private static final long serialVersionUID = 1;
 

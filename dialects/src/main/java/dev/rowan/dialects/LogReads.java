@@ -19,25 +19,25 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of the log that are the same in every database. The caller provides the snapshot. Not
- * thread safe.
+ * Implements the log reads that are the same in every database. The caller provides the snapshot.
+ * Not thread safe.
  *
- * <p>Long results are read in pages by id, which within a snapshot gives the same rows as a cursor.
- * A cursor would need a named statement, which a pooler in transaction mode doesn't know, and
- * MySQL's driver would read the whole result into memory.
+ * <p>Long results are paginated by id, which within a snapshot returns the same rows as a cursor. A
+ * cursor would need a named statement, which a connection pooler in transaction mode doesn't
+ * support, and MySQL's driver would read the whole result into memory.
  */
 public record LogReads(Connection connection, Sql sql) {
-  /** Runs before each row, and may end the read. */
+  /** Runs before each row, and may abort the read by throwing. */
   public interface Check {
     void run() throws LogException;
   }
 
-  /** Takes a row, or returns false and ends the read. */
+  /** Consumes a row, or returns false to stop the read. */
   private interface RowReader {
     boolean take(ResultSet row) throws SQLException, LogException;
   }
 
-  /** Passes what {@link CommitLog#load} reads to a visitor. */
+  /** Implements {@link CommitLog#load}, passing the rows to a visitor. */
   public void load(Head head, long prunedRevision, LoadVisitor visitor, Check check)
       throws SQLException, LogException {
     liveMeta(visitor::meta);
@@ -71,12 +71,12 @@ public record LogReads(Connection connection, Sql sql) {
     return page.end(changed);
   }
 
-  /** Reads the meta rows that aren't removed, in the order of a scan. */
+  /** Reads the meta rows that haven't been removed, in the same order as a scan. */
   public void liveMeta(Consumer<MetaRow> rows) throws SQLException {
     meta(rows, Rendered.LIVE_META);
   }
 
-  /** Reads what {@link LogScans#bareRows} returns. */
+  /** Implements {@link LogScans#bareRows}. */
   public List<@Nullable BareRow> bareRows(long[] ids) throws SQLException {
     Map<Long, BareRow> rows = new HashMap<>();
     if (ids.length > 0) {
@@ -106,7 +106,9 @@ public record LogReads(Connection connection, Sql sql) {
     }
   }
 
-  /** Repeats a query for {@code pageRows} rows after an id until there are no more. */
+  /**
+   * Reads all rows after an id by repeating a query that returns {@code pageRows} rows at a time.
+   */
   private void pages(Rendered query, int pageRows, long after, RowReader reader)
       throws SQLException, LogException {
     try (PreparedStatement select = sql.prepare(connection, query)) {

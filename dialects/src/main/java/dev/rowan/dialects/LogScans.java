@@ -3,58 +3,59 @@ package dev.rowan.dialects;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What snapshots, hashes and the history read from a log. Any thread. */
+/** The log reads that snapshots, hashes and the history depend on. Any thread may call them. */
 public interface LogScans {
   /**
-   * Passes the log to a visitor in one snapshot, with values: its head, then every meta row, then
-   * every row up to an id. It holds a few megabytes in memory at a time. The visitor doesn't see
-   * later changes, however long it takes. But meanwhile the database keeps pruned rows: SQLite's
-   * WAL grows, and PostgreSQL can't vacuum them.
+   * Passes the log to a visitor in one snapshot, with values: first the head, then every meta row,
+   * then every row up to an id. Only a few megabytes are in memory at a time. The visitor doesn't
+   * see later changes, however long the scan takes. During the scan, however, the database must
+   * retain pruned rows: SQLite's WAL grows, and PostgreSQL can't vacuum them.
    *
-   * <p>An exception of the visitor ends the scan and reaches the caller unchanged.
+   * <p>An exception thrown by the visitor aborts the scan and propagates to the caller unchanged.
    *
    * @param throughId the last id to read; {@link Long#MAX_VALUE} for all rows
-   * @throws LogException.Corrupt if the store is damaged; the message says where
+   * @throws LogException.Corrupt if the store is damaged; the message identifies the damaged part
    */
   void scan(long throughId, ScanVisitor visitor) throws LogException;
 
   /**
-   * Scans the whole log. The caller prevents the pruning of compactions after the head. So a file
-   * can be read in several snapshots, between which its WAL is copied; after one long snapshot,
-   * commits would wait for that copy.
+   * Scans the whole log while the caller blocks pruning for any compaction after the head. This
+   * allows an SQLite file to be read in several short snapshots, with WAL checkpoints in between.
+   * After one long snapshot, commits would have to wait for the checkpoint.
    */
   default void scanUnpruned(ScanVisitor visitor) throws LogException {
     scan(Long.MAX_VALUE, visitor);
   }
 
   /**
-   * Receives the content of {@link #scan}. A visitor that reads or writes a file throws its
-   * IOException as an {@link java.io.UncheckedIOException}.
+   * Receives the data that {@link #scan} reads. A visitor that reads or writes a file must wrap any
+   * IOException in an {@link java.io.UncheckedIOException}.
    */
   interface ScanVisitor {
-    /** Takes the head, before anything else. Returns whether to go on. */
+    /** Receives the head, before any row. Returns whether the scan should continue. */
     boolean head(Head head);
 
     /**
-     * Takes a meta row that isn't removed. They come by bucket and id, both in unsigned byte order.
+     * Receives a meta row that hasn't been removed. Meta rows are sorted by bucket and id, both in
+     * unsigned byte order.
      */
     default void meta(MetaRow row) {}
 
-    /** Takes a row. They come in id order, after all meta rows. */
+    /** Receives a row. Rows arrive in id order, after all meta rows. */
     void row(LogRow row);
   }
 
   /**
-   * Reads rows without their values, in the order of the ids; null for rows that the log no longer
-   * has.
+   * Reads the rows with the given ids, in the same order and without values. An element is null if
+   * the log no longer has that row.
    *
-   * @param ids at most {@link History#ROWS_MAX}
+   * @param ids at most {@link History#ROWS_MAX} row ids
    */
   List<@Nullable BareRow> bareRows(long[] ids) throws LogException;
 
   /**
-   * Whether this is the file of a quorum's member that doesn't run. The others may have appended
-   * more.
+   * Returns whether this log is the file of a stopped quorum member, in which case the other
+   * members may have appended more batches.
    */
   default boolean mayBeBehind() throws LogException {
     return false;

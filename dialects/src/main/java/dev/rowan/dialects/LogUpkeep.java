@@ -5,102 +5,115 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What fills a log and limits its size. The appending thread calls {@link #prune} and {@link
- * #idle}. Any thread may call the rest, unless a method says otherwise.
+ * The maintenance operations of a log, which bulk load it and limit its size. The appending thread
+ * calls {@link #prune} and {@link #idle}. Any thread may call the other methods, unless they state
+ * otherwise.
  */
 public interface LogUpkeep {
-  /** Rows that one call of {@link #prune} deletes at most. It takes a few milliseconds. */
+  /**
+   * The maximum number of rows that one call to {@link #prune} deletes. Deleting this many takes a
+   * few milliseconds.
+   */
   int PRUNE_ROWS_MAX = 1000;
 
   /**
-   * Deletes these rows, at most {@link #PRUNE_ROWS_MAX}. Also deletes as many removed meta rows
-   * that are older than {@link CommitLog#BATCHES_REMEMBERED} batches.
+   * Deletes the given rows, of which there may be at most {@link #PRUNE_ROWS_MAX}. Also deletes up
+   * to the same number of removed meta rows that are more than {@link CommitLog#BATCHES_REMEMBERED}
+   * batches old.
    */
   void prune(long[] ids) throws LogException;
 
   /**
-   * Brings rows into the cache, so that pruning them needs no reads from the disk. A database
-   * server manages its cache itself.
+   * Prefetches rows into the cache, so that pruning them needs no disk reads. Does nothing on a
+   * database server, which manages its own cache.
    */
   default void readAhead(long[] ids) throws LogException {}
 
   /**
-   * Makes the log able to keep what is pruned, if it isn't yet. Older versions of Rowan then reject
-   * the store. Called before the log is loaded, at each start with the option.
+   * Enables the retention of pruned rows, if it isn't enabled yet. Older versions of Rowan then
+   * reject the store. Called at every startup with history retention, before the log is loaded.
    *
-   * <p>From then on {@link History#move} takes the place of {@link #prune}. What {@code prune}
-   * deletes is a gap, after which the history begins again. So does a start that keeps keys which
-   * the last one excluded.
+   * <p>From then on, callers use {@link History#move} instead of {@link #prune}. Rows that {@code
+   * prune} deletes leave a gap, and the history restarts after that gap. The history also restarts
+   * if this call retains keys that the previous startup excluded.
    *
-   * @param excluded prefixes of keys whose rows {@code move} gets without an end. Each is text of
-   *     one line
+   * @param excluded the prefixes of keys whose rows are passed to {@code move} without an end
+   *     revision. Each prefix is a single line of text
    */
   History keepHistory(List<ByteString> excluded) throws LogException;
 
   /**
-   * What the log has kept; null if {@link #keepHistory} was never called for this store. Call it
-   * for each use: a quorum's member may replace its store.
+   * Returns the retained history, or null if {@link #keepHistory} was never called for this store.
+   * Don't cache the result, because a quorum member may replace its store.
    */
   @Nullable History history();
 
   /**
-   * Sets or removes the mark of a store that follows another one ({@link Schema#FOLLOWER}). If the
-   * log isn't shared, the appending thread calls it.
+   * Sets or clears the marker that identifies the store as a mirror ({@link Schema#FOLLOWER}).
+   * Unless the log is shared, only the appending thread may call this.
    */
   void markFollower(boolean follows) throws LogException;
 
   /**
-   * Uses a pause between requests for upkeep, such as a checkpoint. Takes a few milliseconds.
+   * Uses idle time between requests for maintenance, such as a checkpoint. Takes a few
+   * milliseconds.
    *
-   * @return whether to call it again, even if nothing is written meanwhile
+   * @return whether to call this method again even if nothing is written in the meantime
    */
   boolean idle() throws LogException;
 
   /**
-   * Frees the space of deleted rows, or takes a step towards it. If the log isn't shared, the
-   * appending thread calls it, a step takes some milliseconds, and the file system gets the space.
-   * If the log is shared, a call may take minutes, but doesn't block other calls, and at least the
-   * next rows can use the space.
+   * Frees the space of deleted rows, or performs one step of that work. If the log isn't shared,
+   * the appending thread calls this, a step takes a few milliseconds, and the space is returned to
+   * the file system. If the log is shared, a call may take minutes but doesn't block other calls,
+   * and the space at least becomes reusable for new rows.
    *
-   * @return whether to call it again
-   * @throws LogException.Full if the work itself needs more space than there is; no row was changed
+   * @return whether to call this method again
+   * @throws LogException.Full if defragmenting itself needs more space than is available; no row
+   *     was changed
    */
   boolean defragment() throws LogException;
 
-  /** The space that the store takes without its history, by the database's own count. */
+  /** Returns the size of the store without its history, as reported by the database. */
   LogSize size() throws LogException;
 
-  /** How far {@link #size} can be trusted from one second to the next. Never blocks. */
+  /** Returns how accurately {@link #size} reflects recent changes. Never blocks. */
   default Sizing sizing() {
     return Sizing.EXACT;
   }
 
   /** How a database determines its size. */
   enum Sizing {
-    /** The size shows each commit and each pruning. */
+    /** The size reflects every commit and every prune immediately. */
     EXACT,
 
-    /** The size comes from statistics, which lag behind. Rows take at least their own bytes. */
+    /**
+     * The size comes from statistics, which lag behind. A row occupies at least its uncompressed
+     * size.
+     */
     ESTIMATED,
 
-    /** Large values are compressed, and pruned rows count until {@link #defragment} has run. */
+    /**
+     * Large values are compressed, and pruned rows count towards the size until {@link #defragment}
+     * has run.
+     */
     COMPRESSED
   }
 
   /**
-   * Space of a store.
+   * The disk usage of a store.
    *
-   * @param bytes allocated on disk
-   * @param bytesInUse the part of them that the next rows can't use
+   * @param bytes the space allocated on disk
+   * @param bytesInUse the part of that space that can't be reused for new rows
    */
   record LogSize(long bytes, long bytesInUse) {}
 
   /**
-   * Begins to add the later history of the store that this log is a copy of, as {@link
-   * RevisionLog#fill} does. Revisions may be missing, so readers may have to load the log again. A
-   * {@link History} stays, and the times of the new revisions are unknown.
+   * Starts a bulk load, as {@link RevisionLog#fill} does, that adds later revisions of the store
+   * that this log mirrors. Revisions may be skipped, so readers may have to reload the log. An
+   * existing {@link History} is preserved, and the timestamps of the new revisions are unknown.
    *
-   * @throws LogException.Conflict if the log has another head
+   * @throws LogException.Conflict if the head of the log isn't {@code base}
    */
   Filling fillAfter(Head base) throws LogException;
 }

@@ -7,14 +7,14 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Meta rows in memory, in the order of {@link LogScans#scan}. Not thread safe. */
+/** An in-memory set of meta rows, sorted in the order of {@link LogScans#scan}. Not thread safe. */
 public final class MetaRows {
   private final NavigableMap<MetaRow, MetaRow> rows =
       new TreeMap<>(
           Comparator.comparing(MetaRow::bucket)
               .thenComparing(MetaRow::id, ByteString.unsignedLexicographicalComparator()));
 
-  /** Reads the meta rows of a log. Blocks. */
+  /** Reads the meta rows of a log. Blocks on the database. */
   public static MetaRows read(RevisionLog log) throws LogException {
     MetaRows read = new MetaRows();
     log.scan(
@@ -32,13 +32,13 @@ public final class MetaRows {
 
           @Override
           public void row(LogRow row) {
-            throw new IllegalStateException("no row has the id 0");
+            throw new IllegalStateException("a scan through id 0 must not return any rows");
           }
         });
     return read;
   }
 
-  /** Sets a row, or removes it if it has no content. */
+  /** Adds or replaces a row, or removes it if its content is null. */
   public void apply(MetaRow row) {
     rows.remove(row);
     if (row.blob() != null) {

@@ -9,31 +9,33 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes an outage that ends by itself, such as a failover, from a rejection that lasts
- * until somebody changes something.
+ * Distinguishes a transient outage, such as a failover, from a failure that persists until an
+ * operator intervenes.
  */
 public final class Outages {
   /**
-   * SQLSTATEs of PostgreSQL: no connection; a pooler without its server; too many connections;
-   * shutdown, crash, start; a standby, until it is promoted.
+   * PostgreSQL's SQLSTATEs for transient failures: the connection failed; a pooler can't reach its
+   * server; there are too many connections; the server is shutting down, has crashed or is
+   * starting; the server is a standby that hasn't been promoted yet.
    */
   private static final Set<String> STATES =
       Set.of("08001", "08P01", "53300", "57P01", "57P02", "57P03", "25006");
 
   /**
-   * Error codes of MySQL and MariaDB: too many connections in total or for this user; shutdown; a
-   * Galera node that isn't ready; a lock, such as a backup's; a replica, until it is promoted.
+   * The MySQL and MariaDB error codes for transient failures: there are too many connections in
+   * total or for this user; the server is shutting down; a Galera node isn't ready; a lock is held,
+   * for example by a backup; the server is a replica that hasn't been promoted yet.
    */
   private static final Set<Integer> CODES =
       Set.of(1040, 1047, 1053, 1203, 1205, 1226, 1290, 1792, 1836);
 
   /**
-   * PgBouncer's message about an option of the endpoint. It has the same SQLSTATE as a server that
-   * is unavailable.
+   * PgBouncer's message when it rejects an option of the endpoint. The error has the same SQLSTATE
+   * as an unavailable server.
    */
   private static final String PARAMETER_REFUSED = "unsupported startup parameter";
 
-  /** The message of MariaDB's driver about a login that took too long. It has no code. */
+  /** The MariaDB driver's message for a login timeout, which has no error code. */
   private static final String SLOW_LOGIN = "reached during authentication phase";
 
   /** PostgreSQL's SQLSTATEs for a missing database, schema and table. */
@@ -44,7 +46,10 @@ public final class Outages {
 
   private Outages() {}
 
-  /** Whether the same call may succeed later, without a change by anybody. */
+  /**
+   * Returns whether the failure is transient, so that the same call may succeed later without
+   * operator action.
+   */
   public static boolean mayPass(LogException failure) {
     if (!(failure instanceof LogException.Unavailable)) {
       return false;
@@ -52,22 +57,22 @@ public final class Outages {
     boolean passing = false;
     for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
       if (cause instanceof SSLException) {
-        // A rejected certificate stays rejected. A connection that broke during the handshake may
-        // work again.
+        // A rejected certificate will be rejected again, but a connection that broke during the
+        // handshake may succeed on a retry.
         return brokeOff(cause.getCause());
       }
       if (cause instanceof IOException) {
         return true;
       }
       if (cause instanceof SQLException error) {
-        // The innermost error says the most: the pool and Flyway wrap it.
+        // The innermost error is the most specific, because the pool and Flyway only wrap it.
         passing = mayPass(error);
       }
     }
     return passing;
   }
 
-  /** Whether a failure shows that a store's file, database or tables are missing. */
+  /** Returns whether a failure indicates that the store's file, database or tables are missing. */
   public static boolean isStoreMissing(LogException failure) {
     for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
       if (cause instanceof NoSuchFileException) {

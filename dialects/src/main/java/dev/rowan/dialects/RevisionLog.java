@@ -4,15 +4,17 @@ package dev.rowan.dialects;
  * The append-only log of revisions in one database, with its head and the meta rows that change
  * along with it.
  *
- * <p>A new database implements the three parts, and {@link SharedLog} if several instances can use
- * it. {@code ServerLog} has most of that for a database server. All methods block on the database.
+ * <p>To support a new database, implement the three parent interfaces, and also {@link SharedLog}
+ * if several instances can use the database. {@code ServerLog} provides most of the implementation
+ * for a database server. All methods block on the database.
  */
 public interface RevisionLog extends CommitLog, LogScans, LogUpkeep, AutoCloseable {
 
   /**
-   * Makes loads, scans and defragmenting fail with {@link LogException.Unavailable}, so that the
-   * server can stop: running ones soon, later ones at once. Other calls go on. Any thread. Returns
-   * within a few seconds, even if the database is unavailable.
+   * Makes loads, scans and defragmentation fail with {@link LogException.Unavailable}, so that the
+   * server can shut down. Running operations fail soon, and later ones fail immediately. Other
+   * calls are unaffected. Any thread may call this. Returns within a few seconds, even if the
+   * database is unavailable.
    */
   void interrupt();
 
@@ -20,10 +22,10 @@ public interface RevisionLog extends CommitLog, LogScans, LogUpkeep, AutoCloseab
   void close();
 
   /**
-   * Begins to fill a fresh log. The appending thread calls it, and uses the log for nothing else
-   * until the filling is closed.
+   * Starts a bulk load into a new, empty log. The appending thread calls this, and must not use the
+   * log for anything else until the bulk load is closed.
    *
-   * @throws LogException.Conflict if the log isn't fresh
+   * @throws LogException.Conflict if the log has already been appended to
    */
   default Filling fill() throws LogException {
     Head fresh = head();

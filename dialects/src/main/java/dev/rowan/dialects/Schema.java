@@ -9,24 +9,26 @@ import org.flywaydb.core.api.FlywayException;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 
 /**
- * The version of the tables, and the migrations of database servers. Each dialect reads a
- * database's version by itself and calls Flyway only if the version is behind, because Flyway takes
+ * Defines the schema versions, and runs migrations on database servers. Each dialect reads the
+ * database's version directly and calls Flyway only if the schema is outdated, because Flyway takes
  * 250 to 300 ms to start.
  */
 public final class Schema {
-  /** Version of a store that keeps no history. All dialects have the same. */
+  /** The schema version of a store that retains no history. It is the same in all dialects. */
   public static final int LOG = 1;
 
-  /** Version of a store with the history's tables, and of the newest migration. */
+  /**
+   * The schema version of a store that has the history tables. This is also the latest migration.
+   */
   public static final int HISTORY = 2;
 
   /**
-   * Added to the stored version while the store follows another one. An older Rowan then rejects
-   * the store, instead of serving it as its owner.
+   * Added to the stored version while the store is a mirror. An older version of Rowan then rejects
+   * the store instead of accepting writes to it.
    */
   public static final int FOLLOWER = 100;
 
-  /** The files of the migrations. The first one makes version 1. */
+  /** The migration files, in order. The first one creates version 1. */
   public static final List<String> MIGRATIONS = List.of("V1__log.sql", "V2__history.sql");
 
   /** The table in which Flyway records Rowan's migrations. */
@@ -34,22 +36,22 @@ public final class Schema {
 
   private Schema() {}
 
-  /** Whether a stored version is that of a store which follows another one. */
+  /** Returns whether a stored version marks the store as a mirror. */
   public static boolean isFollower(int stored) {
     return stored == FOLLOWER + LOG || stored == FOLLOWER + HISTORY;
   }
 
-  /** The version of the tables that a stored version stands for. */
+  /** Returns the schema version that a stored version represents, without the mirror marker. */
   public static int ofTables(int stored) {
     return isFollower(stored) ? stored - FOLLOWER : stored;
   }
 
   /**
-   * Whether a database needs a migration.
+   * Returns whether a database needs a migration.
    *
-   * @param found the database's version; 0 if it has no tables yet
-   * @param wanted the version that it should have at least
-   * @throws LogException.Corrupt if a newer Rowan has written it
+   * @param found the schema version of the database; 0 if it has no tables yet
+   * @param wanted the minimum required version
+   * @throws LogException.Corrupt if the database was written by a newer version of Rowan
    */
   public static boolean behind(int found, int wanted, String where) throws LogException.Corrupt {
     if (found > HISTORY) {
@@ -66,10 +68,10 @@ public final class Schema {
   }
 
   /**
-   * Runs the missing migrations. Instances that start at the same time wait for each other. The
+   * Runs the pending migrations. Instances that start at the same time wait for each other. The
    * transaction that creates the tables also creates the cluster id and the first head.
    *
-   * @param dialect the directory of the migrations, such as {@code mysql}
+   * @param dialect the directory that contains the migrations, such as {@code mysql}
    * @param version the last migration to run
    */
   public static void migrate(DataSource source, String dialect, int version)
@@ -78,10 +80,10 @@ public final class Schema {
   }
 
   /**
-   * Runs the missing migrations in a schema of the database, which is created if it is missing.
+   * Runs the pending migrations in the given database schema, creating the schema if it is missing.
    *
    * @param version the last migration to run
-   * @param schema its name, without quotes
+   * @param schema the name of the schema, without quotes
    */
   public static void migrate(DataSource source, String dialect, int version, String schema)
       throws FlywayException {
@@ -93,8 +95,9 @@ public final class Schema {
   }
 
   /**
-   * Forgets a failed migration, so that it runs again. For databases that can't roll back the
-   * creation of tables, and for migrations that may run twice.
+   * Removes the record of a failed migration, so that the migration runs again. Intended for
+   * databases that can't roll back table creation, and only for migrations that are safe to run
+   * twice.
    */
   public static void repair(DataSource source, String dialect) throws FlywayException {
     flyway(source, dialect).load().repair();
@@ -106,13 +109,14 @@ public final class Schema {
         .locations("classpath:dev/rowan/migrations/" + dialect)
         .table(RECORD)
         .placeholders(Map.of("clusterId", Long.toString(newClusterId())))
-        // The schema may hold tables of other programs. The caller has checked their names.
+        // The schema may contain other applications' tables. The caller has checked that their
+        // names don't conflict with Rowan's.
         .baselineOnMigrate(true)
         .baselineVersion("0")
         .loggers("slf4j");
   }
 
-  /** Draws a cluster id; never 0. */
+  /** Generates a random, non-zero cluster id. */
   public static long newClusterId() {
     SecureRandom random = new SecureRandom();
     long id = 0;

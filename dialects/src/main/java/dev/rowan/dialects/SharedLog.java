@@ -6,55 +6,58 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log to which other instances append too. The defaults suit a quorum, whose leader appends for
- * all, and which lists its members itself.
+ * A log to which other instances also append. The default methods suit a quorum, in which the
+ * leader appends on behalf of all members, and which maintains its own member list.
  */
 public interface SharedLog extends RevisionLog {
-  /** {@link #awaitAppend} returns it if there was no notification. */
+  /** Returned by {@link #awaitAppend} if no notification arrived. */
   long NO_NOTIFICATION = 0;
 
   /**
-   * Waits for a notification that another instance appended to a shared log. Returns earlier if the
-   * log is closed. Notifications may be missing, so callers also have to read the head. Called by
-   * one thread at a time.
+   * Waits for a notification that another instance has appended to the log. Returns early if the
+   * log is closed. Notifications can be lost, so callers must also poll the head. Only one thread
+   * may call this at a time.
    *
-   * @return the newest position in a notification, or {@link #NO_NOTIFICATION}
+   * @return the latest position reported by a notification, or {@link #NO_NOTIFICATION}
    */
   long awaitAppend(Duration atMost) throws InterruptedException;
 
-  /** How long an instance waits for its turn to append. */
+  /** The maximum time that an instance waits for the write lock. */
   Duration TURN_WAIT_MAX = Duration.ofMillis(500);
 
   /**
-   * Waits for this instance's turn to append. Instances get their turns in the order in which they
-   * ask, which avoids conflicts. Turns don't decide anything: {@link #append} does, also for an
-   * instance without a turn. The appending thread calls it.
+   * Acquires the write lock. Instances are granted the lock in the order in which they request it,
+   * which avoids conflicts. The lock is only an optimization: {@link #append} alone decides whether
+   * a batch commits, even for an instance that doesn't hold the lock. Only the appending thread may
+   * call this.
    *
-   * @return the changes after {@code known} at the beginning of the turn, as {@link #changesSince}
-   *     returns them. The turn lasts until the next append or {@link #endTurn}. Null without a
-   *     turn: it took too long, a call failed, or the log has no turns
+   * @return the changes after {@code known} at the time the lock was acquired, as {@link
+   *     #changesSince} returns them. The lock is held until the next append or {@link #endTurn}.
+   *     Null if the lock wasn't acquired, because the wait timed out, a call failed, or the log has
+   *     no write lock
    */
   default @Nullable Changes takeTurn(Head known, int rowsMax) {
     return null;
   }
 
-  /** Ends the turn, if there is one. */
+  /** Releases the write lock if this instance holds it. */
   default void endTurn() {}
 
   /**
-   * Time after its last announcement at which an instance counts as gone, by the database's clock.
+   * How long an instance is considered alive after its last announcement, measured by the
+   * database's clock.
    */
   Duration INSTANCE_LIVES = Rendered.INSTANCE_LIVES;
 
   /**
-   * Announces this instance to the others over a shared log.
+   * Announces this instance to the other instances that share the log.
    *
-   * @return all instances that are alive, including this one, in the order in which they joined
+   * @return all live instances, including this one, in the order in which they joined
    */
   default List<InstanceRow> announce(InstanceRow self) throws LogException {
     return List.of(self);
   }
 
-  /** Removes this instance from those that are alive. */
+  /** Removes this instance from the list of live instances. */
   default void leave(InstanceRow self) throws LogException {}
 }

@@ -12,14 +12,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a store that has been written to, read without opening or locking it.
+ * The state of a store that has been written to, read without opening or locking the store.
  *
- * @param position number of batches appended so far
- * @param token of the newest batch
- * @param clusterId of a file; 0 on a database server
- * @param firstKey of the oldest row; empty if the log has no rows
- * @param ofMember whether the store is the file of a quorum's member
- * @param meta the rows of the requested buckets
+ * @param position the number of batches appended so far
+ * @param token the token of the latest batch
+ * @param clusterId the cluster id if the store is a file; 0 on a database server
+ * @param firstKey the key of the oldest row; empty if the log has no rows
+ * @param ofMember whether the store is the file of a quorum member
+ * @param meta the meta rows of the requested buckets
  */
 public record StoreSummary(
     long position,
@@ -43,7 +43,7 @@ public record StoreSummary(
     try (PreparedStatement select = sql.prepare(connection, Rendered.NEWEST_HEAD);
         ResultSet head = select.executeQuery()) {
       if (!head.next()) {
-        throw new SQLException("the table head is empty");
+        throw new SQLException("the head table is empty");
       }
       long position = head.getLong(1);
       return position == Head.FRESH_POSITION
@@ -67,7 +67,7 @@ public record StoreSummary(
     }
   }
 
-  /** Reads the meta rows of some buckets. */
+  /** Reads the meta rows of the given buckets. */
   public static List<MetaRow> meta(Connection connection, Sql sql, List<String> buckets)
       throws SQLException {
     List<MetaRow> rows = new ArrayList<>();

@@ -10,8 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Reads files with passwords and settings as editors and shells write them: in UTF-8 with or
- * without a byte order mark, or in UTF-16 with one, as Windows PowerShell does.
+ * Reads password and settings files in the encodings that editors and shells produce: UTF-8 with or
+ * without a byte order mark, or UTF-16 with one, as Windows PowerShell writes it.
  */
 public final class TextFile {
   private static final String MARK = "\uFEFF";
@@ -19,18 +19,18 @@ public final class TextFile {
   private TextFile() {}
 
   /**
-   * Reads a file of lines. Bytes that aren't text become U+FFFD, so that a comment in another
+   * Reads a line-oriented file. Invalid bytes are decoded as U+FFFD, so that a comment in another
    * encoding does no harm.
    *
-   * @param name the file as messages name it
-   * @throws IOException with a message that contains nothing of the content
+   * @param name how error messages refer to the file
+   * @throws IOException if the file can't be read; the message never includes the file's content
    */
   public static String read(Path file, String name, int bytesMax) throws IOException {
     byte[] bytes = bytes(file, name, bytesMax);
     return withoutMark(new String(bytes, charset(bytes)));
   }
 
-  /** Reads a file of at most {@code bytesMax}, with the messages of {@link #read}. */
+  /** Reads a file of at most {@code bytesMax} bytes, reporting errors as {@link #read} does. */
   public static byte[] bytes(Path file, String name, int bytesMax) throws IOException {
     byte[] bytes;
     try (InputStream in = Files.newInputStream(file)) {
@@ -44,19 +44,19 @@ public final class TextFile {
     return bytes;
   }
 
-  /** Decodes the content of a file, every byte of which must be text. */
+  /** Decodes the content of a file, and throws unless all of it is valid text. */
   public static String decode(byte[] bytes) throws CharacterCodingException {
     String text = charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
     if (text.indexOf('\0') >= 0) {
-      // UTF-16 without a mark, or UTF-32.
+      // A NUL character suggests UTF-16 without a byte order mark, or UTF-32.
       throw new CharacterCodingException();
     }
     return withoutMark(text);
   }
 
   /**
-   * Removes what a file adds to a single value: the byte order mark, and line breaks at the end. A
-   * variable that Kubernetes fills from a Secret has them too.
+   * Strips the byte order mark and trailing line breaks from a single value that came from a file.
+   * An environment variable that Kubernetes sets from a Secret can contain them too.
    */
   public static String value(String text) {
     int end = text.length();

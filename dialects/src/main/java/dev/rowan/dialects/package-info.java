@@ -1,6 +1,6 @@
 /**
- * The revision log and the databases that hold it. All SQL is in these packages, and nothing here
- * knows etcd.
+ * The revision log and the databases that store it. All SQL is in these packages, and nothing here
+ * depends on etcd's API.
  */
 @NullMarked
 package dev.rowan.dialects;

@@ -5,7 +5,7 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
 
-/** Makes consecutive batches from a head on, as the sequencer does. */
+/** Builds consecutive batches starting from a given head, as the sequencer does. */
 public final class Batches {
   private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -47,12 +47,12 @@ public final class Batches {
     return batch(rows, List.of(meta), head.compactRevision());
   }
 
-  /** Returns a batch that says when its rows were written. */
+  /** Returns a batch with the given timestamp. */
   public Batch at(Instant time, LogRow... rows) {
     return at(time.toEpochMilli(), rows);
   }
 
-  /** Returns a batch of an instance that keeps no history. */
+  /** Returns a batch as written by an instance that retains no history. */
   public Batch atUnknownTime(LogRow... rows) {
     return at(Batch.UNKNOWN_TIME, rows);
   }
@@ -86,7 +86,7 @@ public final class Batches {
     return batch;
   }
 
-  /** The head after all batches made so far. */
+  /** Returns the head after all batches built so far. */
   public Head head() {
     return head;
   }

@@ -7,12 +7,14 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What every log must do into which a snapshot can be restored. */
+/**
+ * Contract tests for bulk loading, which apply to every log that a snapshot can be restored into.
+ */
 public interface FillingContract extends LogFixture {
   MetaRow LEASE = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
 
   @Test
-  default void filledLogKeepsTheRevisionsItWasGiven() throws Exception {
+  default void bulkLoadPreservesRevisions() throws Exception {
     long clusterId = log().head().clusterId();
     LogRow old = new LogRow(RowId.of(40, 7), LEASE.id(), ByteString.EMPTY, 0, 0, 0);
     LogRow first = new LogRow(RowId.of(51, 0), LEASE.id(), LEASE.id(), 12, 9, 77);
@@ -39,7 +41,7 @@ public interface FillingContract extends LogFixture {
   }
 
   @Test
-  default void fillingThatIsNotFinishedLeavesNothing() throws Exception {
+  default void unfinishedBulkLoadIsRolledBack() throws Exception {
     Head fresh = log().head();
     try (Filling filling = log().fill()) {
       filling.add(List.of(batches().put("a", "1")), List.of(LEASE));
@@ -53,7 +55,7 @@ public interface FillingContract extends LogFixture {
   }
 
   @Test
-  default void logThatWasAppendedToIsNotFilled() throws LogException {
+  default void bulkLoadIntoNonEmptyLogFails() throws LogException {
     log().append(batches().withMeta(LEASE));
 
     assertThatThrownBy(() -> log().fill()).isInstanceOf(LogException.Conflict.class);
@@ -62,7 +64,7 @@ public interface FillingContract extends LogFixture {
   }
 
   @Test
-  default void fillingAfterAGapKeepsTheHistoryAndMakesReadersLoadTheLog() throws LogException {
+  default void bulkLoadAfterGapPreservesHistoryAndForcesReadersToReload() throws LogException {
     LogRow moved = batches().put("a", "2");
     LogRow kept = batches().put("a", "3");
     log().append(batches().next(List.of(moved, kept)));

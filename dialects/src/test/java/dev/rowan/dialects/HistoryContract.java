@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What every log must do that keeps a history. */
+/** Contract tests for every log that retains a history. */
 public interface HistoryContract extends LogFixture {
   ByteString FIRST = ByteString.EMPTY;
   History.Keys ALL = range(FIRST, null);
@@ -38,14 +38,16 @@ public interface HistoryContract extends LogFixture {
         from.put("a", "a8"));
   }
 
-  /** Appends changes of three keys, and compacts them. "b" is deleted, "c" has one row only. */
+  /**
+   * Appends changes to three keys and compacts them. Key "b" is deleted, and "c" has only one row.
+   */
   private void appendAll() throws LogException {
     List<LogRow> rows = sample(batches());
     log().append(batches().next(rows));
     log().append(batches().compact(8));
   }
 
-  /** Moves the rows that nobody can read at revision 8. */
+  /** Moves the rows that the compaction at revision 8 made unreadable into the history. */
   private History moveAll() throws LogException {
     appendAll();
     History history = log().keepHistory(List.of());
@@ -74,7 +76,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void movedRowsLeaveTheLogAndStayInTheHistory() throws LogException {
+  default void moveTransfersRowsFromLogToHistory() throws LogException {
     History history = moveAll();
 
     long[] all = ids(2, 3, 4, 5, 6, 7, 8);
@@ -86,7 +88,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowIsTheStateOfItsKeyUntilItsEnd() throws LogException {
+  default void rowIsVisibleFromItsRevisionUntilItsEndRevision() throws LogException {
     History history = moveAll();
 
     assertThat(history.at(1, ALL, 10).rows()).isEmpty();
@@ -100,7 +102,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void changesComeNewestFirstAndBetweenTwoIds() throws LogException {
+  default void changesInIdRangeAreReturnedNewestFirst() throws LogException {
     History history = moveAll();
 
     assertThat(changes(history)).containsExactly(bare(7), bare(6), bare(4), bare(3), bare(2));
@@ -115,7 +117,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rangesBeginWithTheirFirstKeyAndEndBeforeTheLast() throws LogException {
+  default void keyRangeIncludesStartAndExcludesEnd() throws LogException {
     History history = moveAll();
 
     assertThat(history.at(5, range(bytes("b"), null), 10).rows()).containsExactly(bare(3));
@@ -130,7 +132,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void changeLeadsToTheRowThatItReplaced() throws LogException {
+  default void previousRowIsFoundForEachChange() throws LogException {
     History history = moveAll();
     List<ByteString> keys = List.of(bytes("b"), bytes("a"), bytes("a"), bytes("a"), bytes("c"));
 
@@ -140,7 +142,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowsWithoutAnEndAreNotKept() throws LogException {
+  default void rowsWithoutEndRevisionAreNotRetained() throws LogException {
     appendAll();
     History history = log().keepHistory(List.of());
 
@@ -154,7 +156,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowsThatAreGoneAreLeftOut() throws LogException {
+  default void movingAlreadyMovedRowsHasNoEffect() throws LogException {
     History history = moveAll();
 
     history.move(ids(2, 3), new long[] {4, 6});
@@ -164,7 +166,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowThatIsInNeitherTableIsAGapUpToItsEnd() throws LogException {
+  default void rowMissingFromLogAndHistoryLeavesGapInHistory() throws LogException {
     appendAll();
     History history = log().keepHistory(List.of());
     long[] ids = {row(2).id(), row(3).id(), row(3).id() + 1, row(4).id()};
@@ -176,7 +178,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowsExpireInTheOrderOfTheirEnds() throws LogException {
+  default void rowsExpireInOrderOfEndRevision() throws LogException {
     History history = moveAll();
 
     assertThat(history.expire(3, 10)).isZero();
@@ -192,7 +194,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowsThatComeWithOlderEndsMeanwhileExpireToo() throws LogException {
+  default void olderRowsMovedBetweenExpiryStepsAlsoExpire() throws LogException {
     appendAll();
     History history = log().keepHistory(List.of());
     history.move(ids(3, 6, 7), new long[] {6, 6, 8});
@@ -206,7 +208,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void rowsThatWerePrunedAndNotKeptAreAGap() throws LogException {
+  default void pruningWithoutRetainingLeavesGapInHistory() throws LogException {
     appendAll();
     log().prune(ids(4));
     History history = log().keepHistory(List.of());
@@ -216,13 +218,13 @@ public interface HistoryContract extends LogFixture {
     history.move(ids(8), new long[] {9});
     assertThat(log().keepHistory(List.of()).state().completeFrom()).isEqualTo(8);
 
-    log().prune(ids(2)); // older than the rows that were moved
+    log().prune(ids(2)); // This row is older than the moved rows.
 
     assertThat(history.state().completeFrom()).isEqualTo(9);
   }
 
   @Test
-  default void historyBeginsAgainWhenItKeepsKeysThatWereExcluded() throws LogException {
+  default void historyRestartsWhenExclusionIsRemoved() throws LogException {
     appendAll();
     List<ByteString> some = List.of(bytes("a"), bytes("bc"));
     List<ByteString> more = List.of(bytes("b"), bytes("a"), bytes("ö"));
@@ -233,9 +235,9 @@ public interface HistoryContract extends LogFixture {
     assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(8, 3, some));
   }
 
-  /** Such as an instance that runs without the option, and prunes a minute after the leader. */
+  /** This happens when an instance without history retention prunes a minute after the leader. */
   @Test
-  default void rowsThatWereMovedBeforeAreNoGap() throws LogException {
+  default void pruningAlreadyMovedRowsLeavesNoGap() throws LogException {
     History history = moveAll();
     History.State before = history.state();
 
@@ -245,9 +247,9 @@ public interface HistoryContract extends LogFixture {
     assertThat(history.state()).isEqualTo(before);
   }
 
-  /** Otherwise a step could take longer than a request may. */
+  /** Without the size limit, one step could take longer than the request timeout. */
   @Test
-  default void stepThatDeletesLargeRowsEndsEarly() throws LogException {
+  default void expiryStepStopsEarlyOnLargeRows() throws LogException {
     ByteString value = ByteString.copyFrom(new byte[3 << 19]);
     List<LogRow> large =
         IntStream.range(0, 8).mapToObj(i -> batches().put(bytes("big" + i), value)).toList();
@@ -260,9 +262,11 @@ public interface HistoryContract extends LogFixture {
     assertThat(history.state()).isEqualTo(new History.State(20, 0, List.of()));
   }
 
-  /** Writes wait for it, and on a server it could take longer than a call may. */
+  /**
+   * Writes wait for the move, and on a database server a large move could exceed the call timeout.
+   */
   @Test
-  default void stepThatMovesLargeRowsEndsEarly() throws LogException {
+  default void moveStopsEarlyOnLargeRows() throws LogException {
     ByteString value = ByteString.copyFrom(new byte[3 << 19]);
     List<LogRow> all = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -284,7 +288,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void keysHoldEveryByteAndComeInTheirOrder() throws LogException {
+  default void binaryKeysAreReturnedInUnsignedByteOrder() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 256; i++) {
       ByteString key = ByteString.copyFrom(new byte[] {(byte) i, (byte) (i * 7)});
@@ -301,7 +305,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void keyThatNoIndexTakesIsNotKept() throws LogException {
+  default void keyTooLongToIndexIsNotRetained() throws LogException {
     ByteString longest = ByteString.copyFrom(new byte[History.KEY_BYTES_MAX]);
     LogRow kept = batches().put(longest, bytes("v"));
     LogRow dropped = batches().put(longest.concat(bytes("k")), bytes("v"));
@@ -314,7 +318,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void largeValuesAreKeptWhole() throws LogException {
+  default void largeValuesAreRetainedIntact() throws LogException {
     byte[] value = new byte[3 << 19];
     Arrays.fill(value, (byte) 7);
     LogRow row = batches().put(bytes("big"), ByteString.copyFrom(value));
@@ -326,7 +330,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void storeHasAHistoryOnceSomebodyKeepsOne() throws LogException {
+  default void historyExistsOnlyOnceEnabledAndSurvivesReopen() throws LogException {
     appendAll();
     assertThat(log().history()).isNull();
     reopen();
@@ -347,8 +351,8 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void sizeIsThatOfTheLogAlone() throws LogException {
-    byte[] random = new byte[4096]; // some servers compress others
+  default void reportedSizeExcludesHistory() throws LogException {
+    byte[] random = new byte[4096]; // Some servers compress non-random values.
     new SplittableRandom(1).nextBytes(random);
     ByteString value = ByteString.copyFrom(random);
     List<LogRow> rows =

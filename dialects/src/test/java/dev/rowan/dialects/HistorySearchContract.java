@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** How every log must search its history for keys. */
+/** Contract tests for searching the history by key. */
 public interface HistorySearchContract extends LogFixture {
   long NEWEST = Long.MAX_VALUE;
 
@@ -28,7 +28,7 @@ public interface HistorySearchContract extends LogFixture {
   }
 
   @Test
-  default void searchComparesBytes() throws LogException {
+  default void substringSearchMatchesExactBytes() throws LogException {
     ByteString odd = ByteString.copyFrom(new byte[] {0, (byte) 0xff, '%'});
     List<LogRow> rows =
         List.of(
@@ -47,9 +47,9 @@ public interface HistorySearchContract extends LogFixture {
         .isEqualTo(Page.EMPTY);
   }
 
-  /** From 10,000 rows on, they are searched in another order. */
+  /** With 10,000 rows or more, the search scans them in a different order. */
   @Test
-  default void changesAreFoundAmongMany() throws LogException {
+  default void changesAreFoundInLargeHistory() throws LogException {
     List<LogRow> rows =
         IntStream.range(0, 11_000).mapToObj(i -> batches().put("key" + i % 1000, "v")).toList();
     History history = move(rows, 20_000);
@@ -60,14 +60,17 @@ public interface HistorySearchContract extends LogFixture {
         .isEqualTo(bare(rows.subList(10, 20).reversed()));
   }
 
-  /** It names no key outside of the range, which the caller may not read. */
+  /**
+   * The returned position must not reveal a key outside the range, because the caller may not have
+   * permission to read that key.
+   */
   @Test
-  default void searchEndsEarlyAndSaysWhereToContinue() throws LogException {
+  default void searchStopsAtRowLimitAndReturnsResumePosition() throws LogException {
     int most = History.SEARCHED_MAX;
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < most + 2; i++) {
       String key = "k%05d.".formatted(i);
-      // From the newest row on, the limit is at row 2, in the middle of a revision.
+      // Counting from the newest row, the search limit falls on row 2, in the middle of a revision.
       rows.add(i == 2 ? batches().sameRevision(rows.getLast(), key) : batches().put(key, ""));
     }
     History history = move(rows, 30_000);

@@ -7,19 +7,19 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What every log must know of the times of its revisions. */
+/** Contract tests for the timestamps of revisions. */
 public interface HistoryTimesContract extends LogFixture {
   Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
 
   @Test
-  default void timesAreKnownFromTheFirstStoredOneOn() throws LogException {
+  default void revisionsHaveTimestampsOnceFirstTimestampIsStored() throws LogException {
     log().append(batches().next(batches().put("a", "2")));
     History history = log().keepHistory(List.of());
     log().append(batches().at(NOON, batches().put("a", "3"), batches().put("a", "4")));
     log().append(batches().next(batches().put("a", "5")));
     Instant later = NOON.plusSeconds(60);
     log().append(batches().at(later, batches().put("a", "6")));
-    log().append(batches().at(NOON, batches().delete("a"))); // by a clock that went back
+    log().append(batches().at(NOON, batches().delete("a"))); // The clock has gone backwards.
     long noon = NOON.toEpochMilli();
 
     assertThat(history.times(new long[] {7, 2, 3, 5}))
@@ -35,9 +35,9 @@ public interface HistoryTimesContract extends LogFixture {
     assertThat(history.times(new long[] {5, 6})).containsExactly(0, noon + 60_000);
   }
 
-  /** If only keys were written that aren't kept, no row expires whose end is that late. */
+  /** If only excluded keys were written, no expiring row advances the start of the history. */
   @Test
-  default void historyBeginsWithTheOldestTimeThatIsLeft() throws LogException {
+  default void historyStartsAtOldestRemainingTimestamp() throws LogException {
     History history = log().keepHistory(List.of());
     for (int i = 0; i < 4; i++) {
       log().append(batches().at(NOON.plusSeconds(i), batches().put("a", "")));
@@ -50,9 +50,9 @@ public interface HistoryTimesContract extends LogFixture {
         .containsExactly(0, NOON.plusSeconds(2).toEpochMilli());
   }
 
-  /** For a while somebody served the store without keeping a history. */
+  /** Simulates a period in which the store was served without history retention. */
   @Test
-  default void timesAreUnknownForRevisionsThatGotNone() throws LogException {
+  default void revisionsWrittenWithoutRetentionHaveUnknownTimestamps() throws LogException {
     log().keepHistory(List.of());
     log().append(batches().at(NOON, batches().put("a", "2")));
     reopen();
@@ -70,12 +70,12 @@ public interface HistoryTimesContract extends LogFixture {
         .containsExactly(NOON.toEpochMilli(), 0, 0, later.toEpochMilli());
     assertThat(history.revisionAt(NOON.minusMillis(1))).isZero();
     assertThat(history.revisionAt(NOON)).isEqualTo(2);
-    assertThat(history.revisionAt(later.minusMillis(1))).isEqualTo(2); // 3 and 4 may be older too
+    assertThat(history.revisionAt(later.minusMillis(1))).isEqualTo(2); // 3 and 4 may also be older.
     assertThat(history.revisionAt(later)).isEqualTo(5);
   }
 
   @Test
-  default void timesInTheFutureBecomeUnknown() throws LogException {
+  default void expiryMarksFutureTimestampsAsUnknown() throws LogException {
     History history = log().keepHistory(List.of());
     log().append(batches().at(NOON, batches().put("a", "2")));
     Instant wrong = Instant.now().plus(Duration.ofDays(3_650));
@@ -92,7 +92,7 @@ public interface HistoryTimesContract extends LogFixture {
   }
 
   @Test
-  default void timesOfTheLastSecondBeforeARestartAreKnown() throws LogException {
+  default void timestampsFromJustBeforeRestartArePreserved() throws LogException {
     log().keepHistory(List.of());
     log().append(batches().at(NOON, batches().put("a", "2")));
     log().append(batches().next(batches().put("a", "3")));
@@ -109,7 +109,7 @@ public interface HistoryTimesContract extends LogFixture {
   }
 
   @Test
-  default void timeWithoutRowsOrWithoutAHistoryIsIgnored() throws LogException {
+  default void timestampIsIgnoredForEmptyBatchOrDisabledHistory() throws LogException {
     log().append(batches().at(NOON, batches().put("a", "2")));
     log().append(batches().atUnknownTime(batches().put("a", "3")));
     History history = log().keepHistory(List.of());

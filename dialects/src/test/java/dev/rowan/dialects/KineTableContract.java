@@ -14,12 +14,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Reading kine's table, in each database that kine and Rowan both support. */
+/**
+ * Contract tests for reading kine's table, run against each database that both kine and Rowan
+ * support.
+ */
 public abstract class KineTableContract {
   /** Returns the statement with which kine creates the table. */
   protected abstract String table();
 
-  /** Connects to the test's database, which exists. */
+  /** Connects to the test's database, which must already exist. */
   protected abstract Connection connect() throws SQLException;
 
   protected abstract Endpoint endpoint();
@@ -66,7 +69,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void liveKeysComeInTheOrderOfTheirRevisions() throws Exception {
+  void liveKeysAreReturnedInRevisionOrder() throws Exception {
     execute(table());
     change(1, "compact_rev_key", 1, 0, 0, 0);
     change(2, "/a", 1, 0, 0, 0);
@@ -97,7 +100,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void compactKeyOfAnOlderKineHasOnlyItsVersion() throws Exception {
+  void compactKeyFromOlderKineKeepsVersionAndDefaultsValue() throws Exception {
     execute(table());
     change(1, "compact_rev_key_apiserver", 1, 0, 0, 0, "12");
     List<LogRow> rows = new ArrayList<>();
@@ -110,7 +113,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void anEmptyTableHasNoRevision() throws Exception {
+  void emptyTableReportsRevisionZero() throws Exception {
     execute(table());
 
     try (KineTable kine = endpoint().openKine()) {
@@ -120,7 +123,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void keysThatKineCreatesItselfAreNotPutsOfClients() throws Exception {
+  void kineInternalKeysAreNotCountedAsClientPuts() throws Exception {
     execute(table());
     change(1, "compact_rev_key", 1, 0, 0, 0);
     change(2, "/registry/health", 1, 0, 0, 0);
@@ -164,7 +167,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void aMissingTableIsNamed() throws Exception {
+  void openingMissingTableFailsWithErrorNamingKine() throws Exception {
     execute("CREATE TABLE other (id INTEGER)");
 
     assertThatThrownBy(() -> endpoint().openKine())
@@ -173,9 +176,8 @@ public abstract class KineTableContract {
     assertThat(endpoint().findKine()).isNull();
   }
 
-  /** Opening for reading creates nothing. */
   @Test
-  void aDatabaseWithoutAStoreIsLeftAsItIs() throws Exception {
+  void openExistingWithoutStoreFailsAndCreatesNoTables() throws Exception {
     execute(table());
 
     assertThatThrownBy(() -> endpoint().openExisting()).isInstanceOf(LogException.class);

@@ -7,25 +7,29 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongPredicate;
 
-/** The log of one test. Each topic of the log's contract is an interface over it. */
+/**
+ * Provides the log under test. Each group of contract tests is an interface that extends this one.
+ */
 public interface LogFixture {
-  /** Opens the log of this test once more. Every call opens the same log. */
+  /** Opens another handle to this test's log. Every call opens the same log. */
   RevisionLog open() throws LogException;
 
-  /** The open log, which is fresh at the start of the test. */
+  /** Returns the open log, which is empty at the start of each test. */
   RevisionLog log();
 
-  /** Makes the log's next batches. */
+  /** Returns the builder for the log's next batches. */
   Batches batches();
 
   void reopen() throws LogException;
 
-  /** A database may update its statistics later. */
+  /**
+   * Waits for the size in use to match, because a database may update its statistics with a delay.
+   */
   default void awaitInUse(LongPredicate expected) {
     await().atMost(Duration.ofSeconds(60)).until(() -> expected.test(log().size().bytesInUse()));
   }
 
-  /** Appends the rows, and moves all of them. */
+  /** Appends the rows, and then moves all of them into the history. */
   default History move(List<LogRow> all, long end) throws LogException {
     log().append(batches().next(all));
     History history = log().keepHistory(List.of());

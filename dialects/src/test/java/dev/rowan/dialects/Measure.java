@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Measures appends to an endpoint and loading it. Run it by hand on an empty store: {@code Measure
+ * Benchmarks appending to a log and loading it. Run it manually on an empty store: {@code Measure
  * endpoint valueBytes seconds loadRows batch...}.
  */
 final class Measure {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class OutagesTest {
   @ParameterizedTest
   @ValueSource(strings = {"postgres", "mysql"})
-  void aServerThatIsNotThereMayCome(String scheme) throws Exception {
+  void refusedConnectionIsTransient(String scheme) throws Exception {
     int port;
     try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
@@ -34,7 +34,7 @@ final class OutagesTest {
   }
 
   @Test
-  void aSlowLoginMayPass() {
+  void loginTimeoutIsTransient() {
     var slow = new SQLException("connectTimeout (5000ms) reached during authentication phase");
     assertThat(Outages.mayPass(new LogException.Unavailable("connecting", slow))).isTrue();
   }
@@ -42,27 +42,27 @@ final class OutagesTest {
   @ParameterizedTest
   @CsvSource({
     "08001, 0, true", // PostgreSQL: no primary among the hosts
-    "08P01, 0, true", // PgBouncer: no server behind it
+    "08P01, 0, true", // PgBouncer: server unreachable
     "53300, 0, true", // PostgreSQL: too many connections
     "57P03, 0, true", // PostgreSQL: starting up
     "08004, 1040, true", // MySQL: too many connections
-    "08S01, 1053, true", // MySQL: going down
+    "08S01, 1053, true", // MySQL: shutting down
     "HY000, 1205, true", // MySQL: a backup holds a lock
     "28P01, 0, false", // PostgreSQL: wrong password
     "28000, 1045, false", // MySQL: wrong password
-    "42501, 0, false", // PostgreSQL: no right
-    "42000, 1044, false", // MySQL: no right
-    "08006, 0, false", // the certificate is another host's
+    "42501, 0, false", // PostgreSQL: permission denied
+    "42000, 1044, false", // MySQL: permission denied
+    "08006, 0, false", // the certificate is for a different host
     ", 0, false"
   })
-  void whatTheServerSaysDecides(String state, int code, boolean mayPass) {
+  void serverErrorCodeDeterminesWhetherFailureIsTransient(String state, int code, boolean mayPass) {
     assertThat(mayPass(new SQLException("", state, code))).isEqualTo(mayPass);
     assertThat(mayPass(new SQLTransientConnectionException("", new SQLException("", state, code))))
         .isEqualTo(mayPass);
   }
 
   @Test
-  void certificatesDontChangeByThemselves() {
+  void rejectedCertificateIsPermanentButBrokenHandshakeIsTransient() {
     var rejected = new SSLHandshakeException("", new CertificateException());
     var broken = new SSLHandshakeException("", new EOFException());
 
@@ -70,16 +70,16 @@ final class OutagesTest {
     assertThat(mayPass(new SQLException("", "08006", broken))).isTrue();
   }
 
-  /** PgBouncer has one code for all its errors. */
+  /** PgBouncer uses the same SQLSTATE for all its errors. */
   @Test
-  void optionThatAPoolerRejectsStaysRejected() {
+  void optionRejectedByPoolerIsPermanentFailure() {
     String message = "FATAL: unsupported startup parameter: options";
 
     assertThat(mayPass(new SQLException(message, "08P01"))).isFalse();
   }
 
   @Test
-  void damageStays() {
+  void corruptionIsNotTransient() {
     assertThat(Outages.mayPass(new LogException.Corrupt("", new SQLException("", "08001"))))
         .isFalse();
   }

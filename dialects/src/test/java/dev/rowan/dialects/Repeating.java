@@ -3,7 +3,7 @@ package dev.rowan.dialects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Repeats a step on a thread of its own until it is closed. */
+/** Runs a step repeatedly on a dedicated thread until closed. */
 public final class Repeating implements AutoCloseable {
   private final AtomicInteger runs = new AtomicInteger();
   private final Thread thread;
@@ -31,9 +31,9 @@ public final class Repeating implements AutoCloseable {
   }
 
   /**
-   * Returns the number of finished runs.
+   * Returns the number of completed runs.
    *
-   * @throws IllegalStateException if a run failed, which ended the repetition
+   * @throws IllegalStateException if a run failed, which stops the loop
    */
   public int runs() {
     if (failure != null) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every log must do, in any database. */
+/** Contract tests that every log must pass, in any database. */
 public abstract class RevisionLogContract<L extends RevisionLog>
     implements ScanContract, HistoryContract, HistoryTimesContract, HistorySearchContract {
   private static final Duration BACKWARDS_MAX = Duration.ofSeconds(30);
@@ -56,7 +56,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void freshLogStandsAtRevisionOne() throws LogException {
+  void newLogStartsAtRevisionOne() throws LogException {
     Head head = log.head();
 
     assertThat(head).isEqualTo(new Head(1, 1, -1, 0, head.clusterId()));
@@ -65,7 +65,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void appendedRowsAreReadInTheOrderAskedFor() throws LogException {
+  void rowsAreReturnedInRequestedOrder() throws LogException {
     LogRow first = batches.put("a", "1");
     LogRow second = batches.put("b", "2");
 
@@ -76,7 +76,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void rowsAreReadOnlyUpToALimit() throws LogException {
+  void readExceedingByteLimitReturnsNull() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 30; i++) {
       rows.add(batches.put("key" + i, "x".repeat(100)));
@@ -91,7 +91,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void manyRowsAreReadAtOnce() throws LogException {
+  void manyRowsCanBeReadInOneCall() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
       rows.add(batches.put("key" + i, "value" + i));
@@ -105,7 +105,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void headMovesWithEachBatch() throws LogException {
+  void headAdvancesWithEachBatch() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
     log.append(batches.compact(2));
 
@@ -115,7 +115,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void deletionIsNotAnEmptyValue() throws LogException {
+  void deletionIsDistinctFromEmptyValue() throws LogException {
     LogRow empty = batches.put("a", "");
     LogRow deletion = batches.delete("a");
 
@@ -126,7 +126,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void keysAndValuesHoldEveryByte() throws LogException {
+  void keysAndValuesPreserveAllByteValues() throws LogException {
     byte[] bytes = new byte[256];
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] = (byte) i;
@@ -139,7 +139,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void valueOfEtcdsGreatestRequestIsKept() throws LogException {
+  void valueOfMaximumEtcdRequestSizeIsStored() throws LogException {
     byte[] value = new byte[3 << 19];
     Arrays.fill(value, (byte) 7);
     LogRow row = batches.put(ByteString.copyFromUtf8("big"), ByteString.copyFrom(value));
@@ -150,7 +150,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void tenThousandRowsAreOneBatch() throws LogException {
+  void batchOfTenThousandRowsIsAppended() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 10_000; i++) {
       rows.add(batches.put("key" + i, "value"));
@@ -163,7 +163,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void sameBatchIsAppendedOnce() throws LogException {
+  void appendingSameBatchTwiceIsIdempotent() throws LogException {
     Batch batch = batches.next(batches.put("a", "1"));
 
     log.append(batch);
@@ -174,7 +174,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void batchForAnotherHeadIsRejectedEntirely() throws LogException {
+  void batchBuiltOnStaleHeadIsRejectedEntirely() throws LogException {
     Batches other = new Batches(log.head());
     log.append(batches.next(batches.put("a", "1")));
     Batch late =
@@ -187,7 +187,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void metaIsChangedAndRemoved() throws LogException {
+  void metaRowsCanBeUpdatedAndRemoved() throws LogException {
     MetaRow first =
         new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.copyFromUtf8("x"));
     MetaRow second = new MetaRow("user", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
@@ -204,7 +204,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void changesComeInPagesOfWholeRevisions() throws LogException {
+  void changesArePaginatedAtRevisionBoundaries() throws LogException {
     Head known = log.head();
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
@@ -234,7 +234,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void revisionGreaterThanAPageComesWhole() throws LogException {
+  void revisionLargerThanPageIsNotSplit() throws LogException {
     Head known = log.head();
     List<LogRow> rows = new ArrayList<>();
     LogRow first = batches.put("first", "1");
@@ -252,7 +252,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void databaseThatWentBackwardsIsNoticed() throws LogException {
+  void databaseThatWentBackwardsIsDetected() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
     Head head = log.head();
     List<Head> impossible =
@@ -263,7 +263,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
             new Head(head.position(), head.revision(), -1, head.token(), ~head.clusterId()));
 
     for (Head known : impossible) {
-      // Some logs first wait for a server that may only lag behind.
+      // Some logs wait before failing, in case the server is merely lagging.
       await()
           .atMost(BACKWARDS_MAX)
           .untilAsserted(() ->
@@ -273,7 +273,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void prunedRowsAreGoneAndWhoMissedThemIsTold() throws LogException {
+  void pruneDeletesRowsAndLaggingReaderGetsPrunedError() throws LogException {
     Head known = log.head();
     LogRow first = batches.put("a", "1");
     LogRow second = batches.put("a", "2");
@@ -291,7 +291,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void readingAheadAcceptsAnyRowsAndChangesNone() throws LogException {
+  void readAheadAcceptsAnyIdsAndChangesNothing() throws LogException {
     LogRow small = batches.put("a", "");
     LogRow large = batches.put("b", "x".repeat(100_000));
     log.append(batches.next(small, large));
@@ -304,7 +304,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void pruningTakesABoundedNumberOfRows() throws LogException {
+  void pruneRejectsTooManyRows() throws LogException {
     long[] many = LongStream.range(0, LogUpkeep.PRUNE_ROWS_MAX).map(i -> i << 30).toArray();
 
     log.prune(many);
@@ -315,7 +315,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void reopeningKeepsEverything() throws LogException {
+  void headRowsAndMetaRowsSurviveReopen() throws LogException {
     LogRow row = batches.put("a", "1");
     MetaRow meta = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
     log.append(batches.next(row));
@@ -332,7 +332,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void sizeIsCounted() throws LogException {
+  void sizeReportsAllocatedAndUsedBytes() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
     log.idle();
 
@@ -346,7 +346,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
       new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
 
   @Test
-  void scanIsOfOneStateWhateverHappensMeanwhile() throws Exception {
+  void scanReadsConsistentSnapshotDespiteConcurrentChanges() throws Exception {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 300; i++) {
       rows.add(batches.put("key" + i, i % 50 == 0 ? "v".repeat(3 << 20) : "v"));

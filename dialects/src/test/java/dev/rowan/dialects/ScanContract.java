@@ -9,11 +9,11 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What every log must do when it is scanned or defragmented. */
+/** Contract tests for scanning and defragmenting a log. */
 public interface ScanContract extends LogFixture {
 
   @Test
-  default void scanGivesHeadMetaAndRowsOfARange() throws LogException {
+  default void scanReturnsHeadMetaRowsAndRowsUpToGivenId() throws LogException {
     MetaRow second = new MetaRow("lease", ByteString.copyFromUtf8("2"), ByteString.EMPTY);
     MetaRow first = new MetaRow("alarm", ByteString.copyFromUtf8("3"), ByteString.EMPTY);
     MetaRow gone = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
@@ -35,7 +35,7 @@ public interface ScanContract extends LogFixture {
   }
 
   @Test
-  default void scanSeesNothingOfWhatHappensMeanwhile() throws LogException {
+  default void scanDoesNotSeeConcurrentAppendsOrPrunes() throws LogException {
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       rows.add(batches().put("key" + i, "value"));
@@ -71,9 +71,9 @@ public interface ScanContract extends LogFixture {
     }
   }
 
-  /** An exception of the visitor doesn't affect the next scan. */
+  /** An exception thrown by the visitor must not affect the next scan. */
   @Test
-  default void scanThatIsBrokenOffLeavesNothingBehind() throws LogException {
+  default void logRemainsUsableAfterAbortedScans() throws LogException {
     LogRow row = batches().put("a", "1");
     log().append(batches().next(row));
     for (int i = 0; i < 10; i++) {
@@ -92,9 +92,9 @@ public interface ScanContract extends LogFixture {
     assertThat(Scanned.from(log()).rows()).containsExactly(row, second);
   }
 
-  /** CFG-4: a server that stops doesn't wait for hashes and snapshots. */
+  /** CFG-4: shutdown doesn't wait for running hashes and snapshots. */
   @Test
-  default void interruptionEndsAScanAndRejectsLaterOnes() throws LogException {
+  default void interruptAbortsRunningScanAndRejectsLaterScans() throws LogException {
     LogRow row = batches().put("a", "1");
     log().append(batches().next(row, batches().put("b", "1")));
     LogScans.ScanVisitor interrupting =
@@ -117,7 +117,7 @@ public interface ScanContract extends LogFixture {
   }
 
   @Test
-  default void spaceOfPrunedRowsIsFreeOnceDefragmented() throws LogException {
+  default void defragmentFreesSpaceOfPrunedRows() throws LogException {
     byte[] value = new byte[1024];
     Arrays.fill(value, (byte) 'v');
     List<LogRow> rows = new ArrayList<>();
@@ -128,7 +128,7 @@ public interface ScanContract extends LogFixture {
     defragment(log());
     awaitInUse(size -> size > 7_000_000);
     for (int from = 0; from < rows.size(); from += LogUpkeep.PRUNE_ROWS_MAX) {
-      // One row in ten stays, so that no page becomes empty by itself.
+      // Every tenth row is kept, so that pruning alone doesn't empty any page.
       log()
           .prune(
               rows.subList(from, from + LogUpkeep.PRUNE_ROWS_MAX).stream()

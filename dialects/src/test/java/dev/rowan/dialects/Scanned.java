@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The content of a scanned log. */
 public record Scanned(Head head, List<MetaRow> meta, List<LogRow> rows) {
-  /** Runs after the visitor got the head. */
+  /** A callback that runs after the visitor has received the head. */
   public interface Meanwhile {
-    /** Returns whether to go on with the scan. */
+    /** Returns whether the scan should continue. */
     boolean goOn();
   }
 

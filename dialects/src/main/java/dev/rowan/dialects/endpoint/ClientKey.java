@@ -7,13 +7,13 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the files of a client certificate before the first connection needs them. */
+/** Validates the client certificate and key files before the first connection needs them. */
 final class ClientKey {
   private static final String BEGIN = "-----BEGIN ";
 
   private ClientKey() {}
 
-  /** Whether a key is in PEM format. pgjdbc reads the other formats by itself. */
+  /** Returns whether a key file is in PEM format. pgjdbc reads the other formats natively. */
   static boolean isPem(String key) {
     try {
       byte[] text = PemFiles.read(Path.of(key));
@@ -24,9 +24,9 @@ final class ClientKey {
   }
 
   /**
-   * Reads both files if the endpoint names them.
+   * Validates the certificate and key files by reading them, if the endpoint specifies them.
    *
-   * @throws IllegalArgumentException if a file is missing or can't be used; the message names it
+   * @throws IllegalArgumentException if a file is missing or unusable; the message names the file
    */
   static void check(@Nullable String certificate, @Nullable String key) {
     checkBoth(certificate, key);
@@ -43,7 +43,7 @@ final class ClientKey {
   static void checkBoth(@Nullable String certificate, @Nullable String key) {
     if ((certificate == null) != (key == null)) {
       throw new IllegalArgumentException(
-          "the endpoint names only one of sslcert and sslkey; both are needed");
+          "the endpoint sets only one of sslcert and sslkey; both are required");
     }
   }
 

@@ -26,13 +26,16 @@ import org.slf4j.LoggerFactory;
 
 /** The location of the log, parsed from the URL that an operator configures. Immutable. */
 public sealed interface Endpoint {
-  /** The file in the data directory, if no endpoint is configured. */
+  /** The name of the file in the data directory that is used if no endpoint is configured. */
   String DEFAULT_FILE = "rowan.db";
 
-  /** A scheme that messages may contain. Other text before a colon may be part of a password. */
+  /**
+   * Matches a scheme that is safe to quote in messages. Any other text before a colon may be part
+   * of a password.
+   */
   Pattern SCHEME = Pattern.compile("(jdbc:)?[a-z][a-z0-9+.-]*");
 
-  /** Directory for temporary files if the store isn't a file. */
+  /** The directory for temporary files if the store isn't a file. */
   Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
 
   /**
@@ -56,9 +59,10 @@ public sealed interface Endpoint {
   }
 
   /**
-   * Takes an endpoint apart, as {@link #parse(String, Path)} does.
+   * Parses an endpoint, as {@link #parse(String, Path)} does.
    *
-   * @param options options of a URL, by PostgreSQL's names, that count where it hasn't got them
+   * @param options default URL options, under their PostgreSQL names, which apply unless the URL
+   *     sets them
    */
   static Endpoint parse(String endpoint, Path dataDir, Map<String, String> options) {
     return parse(endpoint, dataDir, options, Map.of());
@@ -67,7 +71,8 @@ public sealed interface Endpoint {
   /**
    * Parses an endpoint, as {@link #parse(String, Path, Map)} does.
    *
-   * @param env the process's variables, of which libpq's complete a PostgreSQL URL
+   * @param env the environment variables. Those that libpq defines supply defaults for a PostgreSQL
+   *     URL
    */
   static Endpoint parse(
       String endpoint, Path dataDir, Map<String, String> options, Map<String, String> env) {
@@ -98,23 +103,23 @@ public sealed interface Endpoint {
   }
 
   /**
-   * Opens the log, and creates it if it is missing.
+   * Opens the log, creating it if it doesn't exist.
    *
-   * @param unsafeNoFsync whether commits skip the wait for this machine's disk. A database server
-   *     ignores it
+   * @param unsafeNoFsync whether commits skip the fsync to the local disk. Ignored for a database
+   *     server
    */
   RevisionLog open(boolean unsafeNoFsync) throws LogException;
 
   /**
-   * Opens a log for reading, and creates nothing.
+   * Opens an existing log for reading, without creating anything.
    *
-   * @throws LogException.Unavailable if there is no store of Rowan's
+   * @throws LogException.Unavailable if the database contains no Rowan store
    */
   RevisionLog openExisting() throws LogException;
 
   /**
-   * Opens a log as {@link #openExisting} does, to read its past. It {@linkplain
-   * LogScans#mayBeBehind may be behind}.
+   * Opens a log as {@link #openExisting} does, in order to read past revisions. The log {@linkplain
+   * LogScans#mayBeBehind may be out of date}.
    */
   default RevisionLog openPast() throws LogException {
     return openExisting();
@@ -124,19 +129,22 @@ public sealed interface Endpoint {
   KineTable openKine() throws LogException;
 
   /**
-   * Looks for a store that has been written to. Takes no lock, and creates nothing.
+   * Looks for a store that has been written to, without locking or creating anything.
    *
-   * @param buckets whose meta rows the summary contains
+   * @param buckets the buckets whose meta rows are included in the summary
    */
   @Nullable StoreSummary findStore(List<String> buckets) throws LogException;
 
-  /** Looks for kine's table in this database, and creates nothing. */
+  /** Looks for kine's table in this database, without creating anything. */
   @Nullable KineSummary findKine() throws LogException;
 
   /** Counts the live keys of a store that {@link #findStore} found. Reads the whole log. */
   long countKeys() throws LogException;
 
-  /** The directory for temporary files as large as the store: next to it if it is a file. */
+  /**
+   * Returns the directory for temporary files that may be as large as the store. If the store is a
+   * file, this is the directory that contains it.
+   */
   Path spoolFolder();
 
   record Sqlite(Path file) implements Endpoint {
@@ -189,23 +197,29 @@ public sealed interface Endpoint {
 
   /** A database on a server. */
   sealed interface Server extends Endpoint {
-    /** The database that the endpoint names. */
+    /** Returns the database that the endpoint refers to. */
     ServerDatabase server();
 
-    /** Settings that have no effect or a surprising one, for the log. */
+    /** Returns warnings to log about settings that have no effect or a surprising effect. */
     List<String> warnings();
 
-    /** Where Rowan's store is or will be. Creates nothing. */
+    /** Returns the location where Rowan's store exists or will be created. Creates nothing. */
     default Server store() throws LogException {
       return this;
     }
 
-    /** Whether the server denies this user the database, so that it may hold a store unseen. */
+    /**
+     * Returns whether the server denies this user access to the database, in which case the
+     * database may contain a store that Rowan can't see.
+     */
     default boolean deniesAccess() {
       return server().deniesAccess();
     }
 
-    /** Whether a store is known to be in one of the {@link OtherPlaces}. */
+    /**
+     * Returns whether the store is known to be in one of the alternative locations ({@link
+     * OtherPlaces}).
+     */
     default boolean isElsewhere() {
       try {
         return !store().equals(this);
@@ -224,7 +238,10 @@ public sealed interface Endpoint {
       return store().server().countKeys();
     }
 
-    /** Rejects if another program has a name that a store with a history needs. Creates nothing. */
+    /**
+     * Throws if another application uses a table name that a store with a history needs. Creates
+     * nothing.
+     */
     default void checkNamesWithHistory() throws LogException {
       store().server().checkNamesWithHistory();
     }
@@ -268,11 +285,12 @@ public sealed interface Endpoint {
   }
 
   /**
-   * A PostgreSQL database. Endpoints are equal if their hosts, databases and properties are.
+   * A PostgreSQL database. Two endpoints are equal if they have the same hosts, database and
+   * properties.
    *
-   * @param hosts as in {@code h1:5432,h2,/run/postgresql}
-   * @param properties of the driver, by its names, including user and password; and Rowan's own,
-   *     such as {@code password_file} and {@code pooler}
+   * @param hosts a comma-separated list, such as {@code h1:5432,h2,/run/postgresql}
+   * @param properties the driver's properties under the driver's names, including user and
+   *     password, and Rowan's own properties, such as {@code password_file} and {@code pooler}
    */
   record Postgres(
       String hosts,
@@ -330,7 +348,7 @@ public sealed interface Endpoint {
       return Objects.hash(hosts, database, properties);
     }
 
-    /** Without the properties: passwords are among them. */
+    /** Omits the properties, because they include passwords. */
     @Override
     public String toString() {
       return "postgres://" + hosts + "/" + database;
@@ -340,9 +358,9 @@ public sealed interface Endpoint {
   /**
    * A MySQL or MariaDB database.
    *
-   * @param hosts as in {@code h1:3306,h2,/run/mysqld/mysqld.sock}
-   * @param properties of the driver, by its names, including user and password; and Rowan's own
-   *     {@code password_file}
+   * @param hosts a comma-separated list, such as {@code h1:3306,h2,/run/mysqld/mysqld.sock}
+   * @param properties the driver's properties under the driver's names, including user and
+   *     password, and Rowan's own {@code password_file}
    */
   record Mysql(String hosts, String database, Map<String, String> properties, List<String> warnings)
       implements Server {
@@ -360,7 +378,7 @@ public sealed interface Endpoint {
       return new MysqlDatabase(hosts, database, properties);
     }
 
-    /** Without the properties: passwords are among them. */
+    /** Omits the properties, because they include passwords. */
     @Override
     public String toString() {
       return "mysql://" + hosts + "/" + database;

@@ -10,17 +10,17 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * The endpoint of kine's database. It has the format of Rowan's endpoints. But without a database
- * name, kine and K3s use the database {@value #DEFAULT_DATABASE}. In PostgreSQL, they use the lower
- * case of a name in the URL's path, and ignore PGDATABASE.
+ * Parses the endpoint of kine's database. The format is the same as for Rowan's endpoints, but kine
+ * and K3s default to the database {@value #DEFAULT_DATABASE}. With PostgreSQL, they also convert
+ * the database name in the URL's path to lower case, and ignore PGDATABASE.
  */
 public final class KineEndpoint {
   private static final String DEFAULT_DATABASE = "kubernetes";
 
-  /** Options with which Rowan's endpoint ignores PGDATABASE, as kine does. */
+  /** Options that make Rowan's endpoint ignore PGDATABASE, as kine does. */
   public static final Map<String, String> OPTIONS = Map.of("dbname", PostgresUrl.DEFAULT_DATABASE);
 
-  /** A MySQL endpoint that names Rowan's default database explicitly. */
+  /** Matches a MySQL endpoint that explicitly names Rowan's default database. */
   private static final Pattern NAMED = Pattern.compile("[^/]/rowan([?&]|$)");
 
   private static final String SQLITE = "sqlite://";
@@ -29,7 +29,10 @@ public final class KineEndpoint {
 
   private KineEndpoint() {}
 
-  /** The option for kine's limit of connections, raised to what Rowan needs. None for 0. */
+  /**
+   * Converts kine's connection limit into an endpoint option, raising it to the minimum that Rowan
+   * needs. Returns no option if the limit is 0.
+   */
   public static Map<String, String> connections(long limit) {
     int raised = Math.clamp(limit, ServerDatabase.CONNECTIONS_MIN, Short.MAX_VALUE);
     return limit == 0 ? Map.of() : Map.of(ServerDatabase.CONNECTIONS_MAX, Integer.toString(raised));
@@ -44,28 +47,28 @@ public final class KineEndpoint {
     return parse(endpoint, dataDir, Map.of());
   }
 
-  /** The same, with the process's variables. */
+  /** Parses an endpoint, taking defaults from the given environment variables. */
   public static Endpoint parse(String endpoint, Path dataDir, Map<String, String> env) {
-    // A command only reads the file, so none of SQLite's options applies.
+    // Commands only read the file, so none of the SQLite options apply.
     String complete = withoutUnsupported(complete(endpoint), _ -> {});
     return of(complete, Endpoint.parse(complete, dataDir, OPTIONS, env));
   }
 
   /**
-   * Removes the options of a SQLite endpoint that kine accepts and Rowan doesn't.
+   * Removes the options of an SQLite endpoint that kine accepts but Rowan doesn't.
    *
-   * @param removed receives their names
+   * @param removed receives the names of the removed options
    */
   public static String withoutUnsupported(String endpoint, Consumer<String> removed) {
     return endpoint.startsWith(SQLITE) ? SqliteUrl.withoutUnsupported(endpoint, removed) : endpoint;
   }
 
-  /** Adds kine's default user, password and host to an endpoint that is only a scheme. */
+  /** Adds kine's default user, password and host to an endpoint that consists of only a scheme. */
   public static String complete(String endpoint) {
     String trimmed = TextFile.value(endpoint).strip();
     return switch (trimmed) {
       case "postgres://", "postgresql://" -> "postgres://postgres:postgres@localhost/";
-      // kine uses the unix socket where earlier releases used TCP, so both count.
+      // kine uses the Unix socket, but its earlier releases used TCP, so the endpoint lists both.
       case "mysql://" ->
           Files.exists(Path.of(MYSQL_SOCKET))
               ? "mysql://root@127.0.0.1," + MYSQL_SOCKET.replace("/", "%2F") + "/"
@@ -75,10 +78,10 @@ public final class KineEndpoint {
   }
 
   /**
-   * The endpoint at which kine keeps its data.
+   * Returns the endpoint at which kine stores its data.
    *
-   * @param endpoint as it was given to kine
-   * @param parsed the same, as Rowan understands it
+   * @param endpoint the endpoint as it was passed to kine
+   * @param parsed the same endpoint as parsed by Rowan
    */
   public static Endpoint of(String endpoint, Endpoint parsed) {
     String text = endpoint.strip();

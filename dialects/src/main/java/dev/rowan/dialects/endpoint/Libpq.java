@@ -12,11 +12,17 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** What libpq reads besides a URL: variables, a service file, and files in the home directory. */
+/**
+ * Reads the settings that libpq takes from outside the URL: environment variables, a service file,
+ * and files in the home directory.
+ */
 final class Libpq {
   private static final int SERVICE_BYTES_MAX = 1 << 20;
 
-  /** Parameters whose variable is PG and their name, in capitals and without underscores. */
+  /**
+   * The parameters whose environment variable is PG followed by the parameter name, in upper case
+   * and without underscores.
+   */
   private static final List<String> REGULAR =
       List.of(
           "host",
@@ -53,7 +59,7 @@ final class Libpq {
           "max_protocol_version",
           "geqo");
 
-  /** The other parameters, with their variables. */
+  /** The remaining parameters, mapped to their environment variables. */
   private static final Map<String, String> IRREGULAR =
       Map.of(
           "dbname", "PGDATABASE",
@@ -68,7 +74,8 @@ final class Libpq {
   }
 
   /**
-   * The settings that count where a URL has none, by parameter. A service's replace the variables.
+   * Returns the settings that apply unless the URL overrides them, keyed by parameter name.
+   * Settings from a service file take precedence over environment variables.
    *
    * @param url the URL's settings, which may name the service
    */
@@ -93,7 +100,10 @@ final class Libpq {
     }
   }
 
-  /** A file in the home directory; null if it doesn't exist. Java's home may differ from HOME. */
+  /**
+   * Returns the path of a file in the home directory, or null if it doesn't exist. Both HOME and
+   * Java's {@code user.home} are searched, because they may differ.
+   */
   @Nullable String inHome(String name) {
     return Stream.of(env.getOrDefault("HOME", ""), System.getProperty("user.home", ""))
         .filter(home -> !home.isEmpty())
@@ -123,11 +133,13 @@ final class Libpq {
     }
     throw service.rejected(
         files.isEmpty()
-            ? "needs a service file; name it in PGSERVICEFILE"
-            : "is not a section of " + files + "; add it, or name another file in PGSERVICEFILE");
+            ? "needs a service file; set PGSERVICEFILE to its path"
+            : "is not a section of " + files + "; add the section, or set PGSERVICEFILE to another file");
   }
 
-  /** The settings below {@code [name]}; null if the file has no such section. */
+  /**
+   * Returns the settings in the section {@code [name]}, or null if the file has no such section.
+   */
   private static @Nullable Map<String, Setting> section(Path file, String name) {
     List<String> lines = lines(file);
     int first = lines.indexOf("[" + name + "]") + 1;
@@ -142,9 +154,9 @@ final class Libpq {
       }
       String[] parts = line.split("\\s*=\\s*", 2);
       if (parts.length < 2 || !parts[0].matches("[\\w.]+")) {
-        // The message leaves the line out: it may be a part of a password.
+        // The message doesn't quote the line, because it may be part of a password.
         throw new IllegalArgumentException(
-            "line " + (i + 1) + " of " + file + " is not name=value");
+            "line " + (i + 1) + " of " + file + " is not in the form name=value");
       }
       settings.put(
           PostgresOptions.libpqName(parts[0]),

@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options that protect a connection to MySQL, in the spellings of PostgreSQL, of MySQL's own
- * programs, of the Go driver and of MariaDB's Java driver.
+ * Parses the TLS and authentication options of a MySQL connection. It accepts the option names used
+ * by PostgreSQL, by MySQL's own clients, by the Go driver and by MariaDB's Java driver.
  */
 final class MysqlTlsOptions {
   private static final String MODE = "sslMode";
@@ -19,7 +19,7 @@ final class MysqlTlsOptions {
   private static final String ALLOW = "allow";
   private static final String TRUST = "trust";
 
-  /** The driver's ways to log in. */
+  /** The authentication plugins that the driver supports. */
   private static final List<String> LOGINS =
       List.of(
           "caching_sha2_password",
@@ -43,7 +43,7 @@ final class MysqlTlsOptions {
     this.warnings = warnings;
   }
 
-  /** Takes an option of kine's flags. */
+  /** Applies an option that comes from one of kine's flags. */
   void flag(String name, String value) {
     if (name.equals("sslmode")) {
       flagsMode = driversMode(Setting.ofUrl(name, value));
@@ -53,7 +53,7 @@ final class MysqlTlsOptions {
     }
   }
 
-  /** Takes an option of the URL, and returns false if it concerns something else. */
+  /** Applies an option from the URL. Returns false if it isn't a TLS or authentication option. */
   boolean option(String name, String value) {
     Setting setting = Setting.ofUrl(name, value);
     switch (name) {
@@ -63,7 +63,7 @@ final class MysqlTlsOptions {
       }
       case MODE -> {
         mode(setting);
-        // The driver's own plugin has no mode that means what MySQL's PREFERRED does.
+        // The driver's own TLS plugin has no equivalent of MySQL's PREFERRED mode.
         if (value.toLowerCase(Locale.ROOT).startsWith("prefer")) {
           properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
         }
@@ -81,7 +81,7 @@ final class MysqlTlsOptions {
     return true;
   }
 
-  /** Reads a switch of the Go driver. */
+  /** Parses a boolean option in the Go driver's syntax. */
   static boolean isOn(Setting setting) {
     return switch (setting.value().toLowerCase(Locale.ROOT)) {
       case "true", "1" -> true;
@@ -98,7 +98,7 @@ final class MysqlTlsOptions {
 
   private void mode(Setting next) {
     if (isOptional(driversMode(next)) && mode != null && !isOptional(driversMode(mode))) {
-      throw next.rejected("contradicts " + mode + ", which demands TLS; leave one out");
+      throw next.rejected("contradicts " + mode + ", which requires TLS; remove one of them");
     }
     mode = next;
   }
@@ -122,13 +122,13 @@ final class MysqlTlsOptions {
 
   private void file(Setting setting, String property) {
     if (!Files.isReadable(Path.of(setting.value()))) {
-      throw setting.rejected("is not a file that can be read");
+      throw setting.rejected("is not a readable file");
     }
     properties.put(property, setting.value());
     properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
   }
 
-  /** Checks the files, and sets the driver's properties. */
+  /** Validates the files, and sets the driver's properties. */
   void apply() {
     ClientKey.check(properties.get(MysqlTls.CERTIFICATE), properties.get(MysqlTls.KEY));
     rejectBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "serverSslCert");
@@ -148,7 +148,7 @@ final class MysqlTlsOptions {
   private void rejectBoth(String property, String names, String drivers) {
     if (properties.containsKey(property) && properties.containsKey(drivers)) {
       throw new IllegalArgumentException(
-          "the endpoint's " + drivers + " contradicts " + names + "; leave one out");
+          "the endpoint's " + drivers + " contradicts " + names + "; remove one of them");
     }
   }
 
@@ -158,9 +158,9 @@ final class MysqlTlsOptions {
             || properties.containsKey("serverSslCert")
             || properties.containsKey("trustStore");
     String own = mode == null ? null : driversMode(mode);
-    // As in kine, a URL doesn't switch off the TLS that a flag demands.
+    // As in kine, the URL can't disable TLS if a flag requires it.
     String result = flagsMode != null && (own == null || isOptional(own)) ? flagsMode : own;
-    // Like MySQL's programs and libpq: if there is an authority, the certificate is checked.
+    // As in MySQL's clients and libpq, the server's certificate is verified if a CA is configured.
     if (authority && (result == null || result.equals(TRUST))) {
       result = "verify-ca";
     }
@@ -168,15 +168,18 @@ final class MysqlTlsOptions {
       return ALLOW;
     }
     if (authority && isOptional(result)) {
-      warnings.add(mode + " verifies nothing and permits plain text; use verify-full");
+      warnings.add(mode + " does not verify the server and allows unencrypted connections; use verify-full");
     }
     return fallback && !isOptional(result) ? withFallback(result, authority) : result;
   }
 
-  /** The Go driver's mode that checks a server with TLS as usual, and accepts one without. */
+  /**
+   * Emulates the Go driver's plaintext fallback, which verifies a server that offers TLS as usual
+   * but also accepts a server without TLS.
+   */
   private String withFallback(String result, boolean authority) {
     if (flagsMode != null || authority || result.equals("verify-ca")) {
-      warnings.add("the endpoint's allowFallbackToPlaintext has no effect: TLS is demanded");
+      warnings.add("the endpoint's allowFallbackToPlaintext has no effect: other settings require TLS");
       return result;
     }
     if (!result.equals(TRUST)) {

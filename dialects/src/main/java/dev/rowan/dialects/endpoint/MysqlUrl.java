@@ -18,31 +18,38 @@ import org.jspecify.annotations.Nullable;
 import org.mariadb.jdbc.Driver;
 
 /**
- * The rest of a {@code mysql://} or {@code mariadb://} endpoint: a URL, or the Go driver's DSN,
- * which kine uses. It translates the Go driver's options for MariaDB's Java driver. That driver's
- * own options are passed on. Other names are system variables of the server.
+ * Parses the part of a {@code mysql://} or {@code mariadb://} endpoint after the scheme. This is
+ * either a URL or a DSN in the format of the Go driver, which kine uses. The Go driver's options
+ * are translated for MariaDB's Java driver, and the Java driver's own options are passed through.
+ * Any other name is treated as a server system variable.
  */
 final class MysqlUrl {
-  /** The database if the endpoint names none. */
+  /** The database that is used if the endpoint doesn't name one. */
   static final String DEFAULT_DATABASE = "rowan";
 
   /**
-   * {@code user:password@tcp(host:port)/database?options}. Nothing is percent-encoded, so the login
-   * may contain a question mark.
+   * Matches {@code user:password@tcp(host:port)/database?options}. Nothing is percent-encoded in a
+   * DSN, so the credentials may contain a question mark.
    */
   private static final Pattern DSN =
       Pattern.compile(
           "(?:(?<login>.*)@)?(?<net>tcp[46]?|unix|cloudsql)\\((?<address>[^)]*)\\)"
               + "(?:/(?<rest>[^?]*))?(?:\\?(?<options>.*))?");
 
-  /** An endpoint whose options begin at the first question mark, whatever they contain. */
+  /**
+   * Matches an endpoint whose options start at the first question mark, regardless of what they
+   * contain.
+   */
   private static final Pattern OPTIONS =
       Pattern.compile("[^?]*([@/][^?]*\\?[A-Za-z_-]+=|\\?(.*&)?password=).*");
 
-  /** If an endpoint matches, an apparent option name may be part of a password. */
+  /** Matches an endpoint in which text that looks like an option name may be part of a password. */
   private static final Pattern LOGIN = Pattern.compile("\\?.*@|[?&]password=");
 
-  /** Options of the Go driver that Rowan ignores, because it sets the same or doesn't need them. */
+  /**
+   * Options of the Go driver that Rowan ignores, because it already sets an equivalent or doesn't
+   * need them.
+   */
   private static final Set<String> HARMLESS =
       Set.of(
           "parseTime",
@@ -60,7 +67,7 @@ final class MysqlUrl {
           "rejectReadOnly",
           "writeTimeout");
 
-  /** Options whose values Rowan depends on. */
+  /** Driver options that an endpoint can't set, because Rowan depends on their values. */
   private static final Set<String> OWN =
       Set.of(
           "allowMultiQueries",
@@ -70,11 +77,11 @@ final class MysqlUrl {
           "dumpQueriesOnException",
           "tlsSocketType");
 
-  /** A part of a duration in Go's syntax, such as 1m30s. */
+  /** Matches one component of a duration in Go's syntax, such as 1m30s. */
   private static final Pattern DURATION =
       Pattern.compile("\\G([0-9]+\\.?[0-9]*|\\.[0-9]+)(ns|[uµμ]s|ms|s|m|h)");
 
-  /** The Go driver's socket for {@code unix()}. */
+  /** The socket that the Go driver uses for {@code unix()} without a path. */
   private static final String DEFAULT_SOCKET = "/tmp/mysql.sock";
 
   private final Map<String, String> properties = new LinkedHashMap<>();
@@ -82,7 +89,7 @@ final class MysqlUrl {
   private final MysqlTlsOptions tls = new MysqlTlsOptions(properties, warnings);
   private final MysqlVariables variables = new MysqlVariables(warnings);
 
-  /** Whether messages may contain option names. */
+  /** Whether it is safe to quote option names in error messages. */
   private boolean named;
 
   private String hosts = "";
@@ -100,7 +107,7 @@ final class MysqlUrl {
       url.options(dsn.group("options"));
       return url.endpoint();
     }
-    // An option's value may contain an @, and a password a question mark.
+    // An option value may contain an @, and a password may contain a question mark.
     int from = OPTIONS.matcher(rest).matches() ? 0 : Math.max(0, rest.lastIndexOf('@'));
     int question = rest.indexOf('?', from);
     url.location(question < 0 ? rest : rest.substring(0, question));
@@ -108,7 +115,7 @@ final class MysqlUrl {
     return url.endpoint();
   }
 
-  /** Takes an option from kine's flags. */
+  /** Applies an option that comes from one of kine's flags. */
   private void flag(String name, String value) {
     if (name.equals(ServerDatabase.CONNECTIONS_MAX)) {
       option(name, value);
@@ -124,8 +131,8 @@ final class MysqlUrl {
   private void dsn(Matcher dsn) {
     if (dsn.group("net").equals("cloudsql")) {
       throw new IllegalArgumentException(
-          "the endpoint's cloudsql(...) is not supported; name the proxy: tcp(localhost:3306) or"
-              + " unix(/path)");
+          "the endpoint's cloudsql(...) is not supported; use the address of the Cloud "
+              + "SQL proxy: tcp(localhost:3306) or unix(/path)");
     }
     if (dsn.group("login") != null) {
       login(dsn.group("login"), false);
@@ -167,7 +174,7 @@ final class MysqlUrl {
       case "compress" ->
           properties.put("useCompression", Boolean.toString(MysqlTlsOptions.isOn(setting)));
       case "maxAllowedPacket" -> {
-        // For the Go driver, 0 means the server's limit. Rowan always reads that.
+        // In the Go driver, 0 means using the server's limit, which Rowan always reads anyway.
         if (!value.matches("0+|-[0-9]+")) {
           properties.put(name, value);
         }
@@ -177,7 +184,7 @@ final class MysqlUrl {
       case "application_name" -> properties.put("connectionAttributes", "program_name:" + value);
       case MysqlVariables.OPTION -> variables.add(value);
       case "transactionReplay", "useAffectedRows" ->
-          warnings.add(setting + " has no effect: Rowan's guarantees depend on it");
+          warnings.add(setting + " has no effect: changing it would break Rowan's guarantees");
       default -> {
         if (tls.option(name, value) || HARMLESS.contains(name)) {
           return;
@@ -198,7 +205,10 @@ final class MysqlUrl {
     return setting.value();
   }
 
-  /** Rounds up, because 0 means no limit. The cast limits the result to the driver's largest. */
+  /**
+   * Converts a Go duration to milliseconds. It rounds up, because 0 would mean no limit. The cast
+   * clamps the result to the driver's maximum.
+   */
   private static String millis(Setting setting) {
     String text = setting.value().equals("0") ? "0s" : setting.value();
     Matcher part = DURATION.matcher(text);
@@ -249,16 +259,16 @@ final class MysqlUrl {
   private Endpoint.Mysql endpoint() {
     if (properties.containsKey("password") && properties.containsKey(PasswordFile.OPTION)) {
       throw new IllegalArgumentException(
-          "the endpoint has a password and a " + PasswordFile.OPTION + "; leave one out");
+          "the endpoint has a password and a " + PasswordFile.OPTION + "; remove one of them");
     }
     tls.apply();
     variables.addTo(properties);
     if (!Arrays.stream(hosts.split(",", -1))
         .allMatch(host -> host.startsWith("/") || PostgresLocation.HOST.matcher(host).matches())) {
-      // The message leaves the hosts out: they may be part of a login.
+      // The message doesn't quote the hosts, because they may be part of the credentials.
       throw new IllegalArgumentException(
-          "the endpoint's hosts are not as in h1:3306,h2; in a user's name or password, write @ as"
-              + " %40, / as %2F and ? as %3F");
+          "the endpoint's hosts are not in the form h1:3306,h2; in a user name or "
+              + "password, write @ as %40, / as %2F and ? as %3F");
     }
     return new Endpoint.Mysql(
         hosts.isEmpty() ? "localhost" : hosts,

@@ -8,26 +8,27 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * System variables of a MySQL server for Rowan's sessions. The server rejects those that it doesn't
- * know. Variables on which Rowan's guarantees rest are left out.
+ * Collects the MySQL system variables to set in Rowan's sessions. The server rejects unknown
+ * variables. Variables that Rowan's guarantees depend on are dropped.
  */
 final class MysqlVariables {
-  /** The driver's option for the assignments. */
+  /** The driver option that carries the assignments. */
   static final String OPTION = "sessionVariables";
 
   /**
-   * A variable's name has an underscore, with few exceptions. Other names are mistyped options. So
-   * are those that begin like an option for TLS, which no session can set.
+   * Matches the name of a system variable, which with few exceptions contains an underscore. Other
+   * names are treated as mistyped options, as are names that start like a TLS option, because a
+   * session can't set those.
    */
   private static final Pattern NAME =
       Pattern.compile("(?i)(?!ssl|tls|require)(@@)?[a-z][a-z0-9.]*_[\\w.]+|autocommit|profiling");
 
-  /** The variable of an assignment, without its scope. */
+  /** Captures the variable name in an assignment, without its scope. */
   private static final Pattern ASSIGNED = Pattern.compile("(?<!\\w)(\\w++)`?\\s*+:?=");
 
   /**
-   * Variables that Rowan sets itself, and those that could lose writes, keep them from replicas,
-   * change stored bytes, or make reads old or incomplete.
+   * Matches the variables that Rowan sets itself, and variables that could lose writes, stop writes
+   * from being replicated, alter the stored bytes, or make reads stale or incomplete.
    */
   private static final Pattern RESERVED =
       Pattern.compile(
@@ -55,7 +56,7 @@ final class MysqlVariables {
     return NAME.matcher(name).matches();
   }
 
-  /** Adds assignments in SQL, as in {@code time_zone='+00:00',sort_buffer_size=65536}. */
+  /** Adds assignments in SQL syntax, such as {@code time_zone='+00:00',sort_buffer_size=65536}. */
   void add(String sql) {
     for (String assignment : split(sql)) {
       Matcher assigned = ASSIGNED.matcher(assignment);
@@ -63,7 +64,7 @@ final class MysqlVariables {
       if (!RESERVED.matcher(name).matches()) {
         assignments.add(assignment);
       } else if (!assignment.matches("(?i)autocommit=(1|true|on)")) {
-        warnings.add("the endpoint's " + name + " has no effect: Rowan's guarantees depend on it");
+        warnings.add("the endpoint's " + name + " has no effect: changing it would break Rowan's guarantees");
       }
     }
   }
@@ -89,7 +90,7 @@ final class MysqlVariables {
       }
     }
     parts.add(sql.substring(begin));
-    // A part without a value continues a list that lacks its quotes, as in sql_mode=ANSI,STRICT.
+    // A part without an equals sign continues an unquoted list, as in sql_mode=ANSI,STRICT.
     List<String> whole = new ArrayList<>();
     for (String part : parts.stream().filter(each -> !each.isBlank()).toList()) {
       whole.add(part.contains("=") || whole.isEmpty() ? part : whole.removeLast() + "," + part);

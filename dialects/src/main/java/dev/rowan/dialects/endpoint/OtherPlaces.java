@@ -10,26 +10,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a PostgreSQL URL leads without variables such as PGDATABASE. Earlier releases ignored them,
- * and an operator may have set them for psql. So a store that exists there wins over an empty place
- * that they name. Any thread.
+ * The alternative locations that a PostgreSQL URL refers to if environment variables such as
+ * PGDATABASE are ignored. Earlier releases ignored these variables, and an operator may have set
+ * them only for psql. An existing store in an alternative location therefore takes precedence over
+ * an empty location that the variables select. Thread safe.
  */
 public final class OtherPlaces {
   /**
-   * @param without the settings that it lacks, for messages
+   * An alternative location.
+   *
+   * @param without the names of the settings that are ignored for this location, for use in
+   *     messages
    */
   record Place(Endpoint.Postgres endpoint, String without) {}
 
   private final List<Place> places;
 
-  /** Decided once, so that all calls of a start reach the same store. */
+  /** The chosen location. It is cached so that all calls during startup reach the same store. */
   private volatile Endpoint.@Nullable Postgres chosen;
 
   OtherPlaces(List<Place> places) {
     this.places = List.copyOf(places);
   }
 
-  /** The same servers and logins, with another database. */
+  /** Returns the same locations, with the same servers and credentials but a different database. */
   List<Place> in(String database) {
     return places.stream()
         .map(place -> new Place(place.endpoint().in(database), place.without()))
@@ -37,10 +41,11 @@ public final class OtherPlaces {
   }
 
   /**
-   * Finds the store. Creates nothing.
+   * Returns the location of the store. Creates nothing.
    *
-   * @param named the endpoint with all variables
-   * @throws LogException.Unavailable also if there are two stores
+   * @param named the endpoint with all environment variables applied
+   * @throws LogException.Unavailable if the database is unavailable, or if two different stores are
+   *     found
    */
   Endpoint.Postgres choose(Endpoint.Postgres named) throws LogException {
     Endpoint.Postgres known = places.isEmpty() ? named : chosen;
@@ -73,7 +78,9 @@ public final class OtherPlaces {
                         .formatted(place.without(), place.endpoint(), named));
       } else if (other != null && !other.equals(store)) {
         String message =
-            "%s has a store, and without %s the endpoint leads to another one at %s. The first has %s, and the second %s. Name the right host, port, database, user and search_path in the endpoint"
+            ("%s contains a store, but without %s the endpoint refers to a different store"
+                + " at %s. The first has %s, and the second has %s. Specify the intended host, "
+                + "port, database, user and search_path in the endpoint")
                 .formatted(
                     found, place.without(), place.endpoint(), size(found), size(place.endpoint()));
         throw new LogException.Unavailable(message, new SQLException(message));
@@ -91,7 +98,10 @@ public final class OtherPlaces {
         .formatted(store.server().countKeys(), summary == null ? 1 : summary.revision());
   }
 
-  /** Returns null if there is no store, or if Rowan can't know and adds a warning. */
+  /**
+   * Returns the store at a location, or null if there is none. If the location can't be checked,
+   * adds a warning and returns null.
+   */
   private static @Nullable PostgresStore look(
       Place place, Endpoint.Postgres named, List<String> warnings) throws LogException {
     try {
@@ -101,7 +111,8 @@ public final class OtherPlaces {
         throw e;
       }
       warnings.add(
-          "a new store begins because of %s. Rowan could not look for an older one at %s"
+          ("a new store is being created because of %s. Rowan could not check for an "
+              + "existing store at %s")
               .formatted(place.without(), place.endpoint()));
       return null;
     }

@@ -11,22 +11,26 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The servers of a PostgreSQL endpoint, combined from libpq's lists host, hostaddr and port.
+ * The servers of a PostgreSQL endpoint, built from libpq's host, hostaddr and port lists.
  *
- * @param addresses as in {@code h1=10.0.0.1}, for hosts whose address doesn't come from DNS
+ * @param addresses entries such as {@code h1=10.0.0.1}, for hosts whose address doesn't come from
+ *     DNS
  */
 record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
-  /** A host or an IPv6 address in brackets, with or without a port. */
+  /** Matches a host name or a bracketed IPv6 address, with an optional port. */
   static final Pattern HOST = Pattern.compile("(\\[[^]]*]|[^:\\[]*)(:[0-9]{1,5})?");
 
-  /** An IPv6 address without brackets, as libpq's lists have it. */
+  /** Matches an IPv6 address without brackets, as it appears in libpq's lists. */
   private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*");
 
-  /** Where PostgreSQL's packages and its own build put the unix socket. */
+  /** The default Unix socket directories of packaged PostgreSQL and of a build from source. */
   private static final List<String> SOCKET_FOLDERS = List.of("/var/run/postgresql", "/tmp");
 
   /**
-   * @param socket whether the default socket may serve if no host is named and localhost fails
+   * Combines the three lists into a location.
+   *
+   * @param socket whether to fall back to the default Unix socket if no host is specified and
+   *     localhost is unreachable
    */
   static PostgresLocation of(
       @Nullable Setting host, @Nullable Setting address, @Nullable Setting port, boolean socket) {
@@ -57,7 +61,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
         : List.of(setting.value().strip().split("\\s*,\\s*", -1));
   }
 
-  /** One port for all hosts, or one for each. */
+  /** Parses the port list, which has either one port for all hosts or one port per host. */
   private static List<String> ports(@Nullable Setting port, int hosts) {
     List<String> ports = list(port);
     if (port == null || ports.isEmpty()) {
@@ -73,10 +77,14 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     return ports;
   }
 
-  /** libpq and kine use the unix socket where earlier releases used localhost, so both count. */
+  /**
+   * Returns both localhost and the default Unix socket, because libpq and kine use the socket while
+   * earlier releases used localhost.
+   */
   private static PostgresLocation local(String port, boolean socket) {
     List<PostgresHost> hosts = new ArrayList<>(List.of(new PostgresHost("localhost", port)));
-    // Any user may put a socket into /tmp. As in kine, it counts only without the first directory.
+    // Any user can create a socket in /tmp. As in kine, /tmp is therefore used only if the first
+    // directory doesn't exist.
     SOCKET_FOLDERS.stream()
         .filter(folder -> Files.exists(Path.of(folder)))
         .limit(1)
@@ -90,7 +98,8 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     PostgresHost host = PostgresHost.parse(IPV6.matcher(text).matches() ? "[" + text + "]" : text);
     if (host.name().startsWith("@")) {
       throw new IllegalArgumentException(
-          "the host is an abstract unix socket, which Java cannot use; name a socket's directory");
+          "the host is an abstract unix socket, which Java cannot use; specify a socket "
+              + "directory instead");
     }
     check(host);
     return new PostgresHost(
@@ -109,7 +118,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     try {
       return InetAddress.ofLiteral(address).getHostAddress();
     } catch (IllegalArgumentException e) {
-      throw setting.rejected("is not an address in digits; name hosts in host or PGHOST");
+      throw setting.rejected("is not a numeric IP address; put host names in host or PGHOST");
     }
   }
 
@@ -121,7 +130,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     return !hosts.stream().allMatch(PostgresHost::isSocket);
   }
 
-  /** As in {@code h1:5432,h2}. */
+  /** Returns a comma-separated list, such as {@code h1:5432,h2}. */
   @Override
   public String toString() {
     return hosts.stream().map(PostgresHost::toString).collect(Collectors.joining(","));

@@ -13,11 +13,11 @@ import java.util.Set;
 import org.postgresql.PGProperty;
 
 /**
- * Translates the parameters of libpq and of kine's driver for pgjdbc. pgjdbc's own parameters are
- * passed on. Other names are settings of the server.
+ * Translates the parameters of libpq and of kine's driver into pgjdbc properties. pgjdbc's own
+ * parameters are passed through. Any other name is treated as a server setting.
  */
 final class PostgresOptions {
-  /** libpq's parameters that have the same meaning in pgjdbc, with pgjdbc's names. */
+  /** The libpq parameters that have a direct equivalent in pgjdbc, mapped to that equivalent. */
   private static final Map<String, PGProperty> SAME =
       Map.of(
           "user", PGProperty.USER,
@@ -31,7 +31,10 @@ final class PostgresOptions {
           "connect_timeout", PGProperty.CONNECT_TIMEOUT,
           "search_path", PGProperty.CURRENT_SCHEMA);
 
-  /** Parameters that other methods than {@link #parameter} read, or that need nothing. */
+  /**
+   * Parameters that {@link #parameter} skips, because other methods handle them or they need no
+   * handling.
+   */
   private static final Set<String> ELSEWHERE =
       Set.of(
           "host",
@@ -41,14 +44,14 @@ final class PostgresOptions {
           "service",
           "servicefile",
           PassFile.OPTION,
-          // Rowan finds out by itself what it may prepare.
+          // Rowan detects on its own whether it can use prepared statements.
           "default_query_exec_mode",
           "statement_cache_capacity",
           "description_cache_capacity",
-          // Every value permits 3.0.
+          // Every value of this parameter allows protocol version 3.0.
           "max_protocol_version");
 
-  /** Parameters that tune what Rowan doesn't use, or does in another way. */
+  /** Parameters that tune features which Rowan doesn't use or implements differently. */
   private static final Set<String> WITHOUT_EFFECT =
       Set.of(
           "keepalives_idle",
@@ -69,7 +72,10 @@ final class PostgresOptions {
     this.named = named;
   }
 
-  /** libpq's name of a parameter that pgjdbc, kine's driver or the server spells in another way. */
+  /**
+   * Returns libpq's name for a parameter that pgjdbc, kine's driver or the server spells
+   * differently.
+   */
   static String libpqName(String name) {
     for (Map.Entry<String, PGProperty> same : SAME.entrySet()) {
       if (same.getValue().getName().equals(name)) {
@@ -84,7 +90,7 @@ final class PostgresOptions {
     };
   }
 
-  /** Whether a name is certainly a parameter of a driver. */
+  /** Returns whether a name is known to be a driver parameter. */
   static boolean isKnown(String name) {
     return SAME.containsKey(name)
         || ELSEWHERE.contains(name)
@@ -94,9 +100,11 @@ final class PostgresOptions {
   }
 
   /**
-   * @param settings by libpq's names
-   * @param named whether messages may contain the names of unknown parameters
-   * @param jdbc whether the URL's scheme is pgjdbc's
+   * Builds an endpoint from the merged settings.
+   *
+   * @param settings the settings, keyed by libpq's parameter names
+   * @param named whether it is safe to quote the names of unknown parameters in error messages
+   * @param jdbc whether the URL has pgjdbc's scheme
    */
   static Endpoint.Postgres endpoint(
       Map<String, Setting> settings, Libpq libpq, boolean named, boolean jdbc) {
@@ -184,7 +192,7 @@ final class PostgresOptions {
   private static void checkEncoding(Setting setting) {
     String plain = setting.value().toUpperCase(Locale.ROOT).replace("-", "");
     if (!Set.of("UTF8", "UNICODE", "AUTO").contains(plain)) {
-      throw setting.rejected("is not supported; it is always UTF8");
+      throw setting.rejected("is not supported; the client encoding is always UTF8");
     }
   }
 
@@ -195,7 +203,10 @@ final class PostgresOptions {
     return setting.value();
   }
 
-  /** The first of these counts: the URL's, password_file, the inherited one, the passfile. */
+  /**
+   * Chooses the source of the password, in this order of precedence: the URL, password_file, an
+   * environment variable or service file, and the passfile.
+   */
   private void password(Libpq libpq) {
     properties.remove("user", "");
     properties.remove("password", "");
@@ -204,7 +215,7 @@ final class PostgresOptions {
     if (password != null && file != null && properties.containsKey("password")) {
       if (!password.inherited() && !file.inherited()) {
         throw new IllegalArgumentException(
-            "the endpoint has a password and a " + PasswordFile.OPTION + "; leave one out");
+            "the endpoint has a password and a " + PasswordFile.OPTION + "; remove one of them");
       }
       properties.remove(password.inherited() ? "password" : PasswordFile.OPTION);
     }
@@ -227,7 +238,7 @@ final class PostgresOptions {
     Setting factory = settings.get(PGProperty.SOCKET_FACTORY.getName());
     Setting peer = settings.get(PostgresSockets.PEER);
     if (factory != null && (location.hasSocket() || !location.addresses().isEmpty())) {
-      throw factory.rejected("cannot be used with a unix socket or with hostaddr; leave it out");
+      throw factory.rejected("cannot be used with a unix socket or with hostaddr; remove it");
     }
     if (peer != null && location.hasNetwork()) {
       warnings.add(peer + " checks only unix sockets; over TCP, use sslmode=verify-full");

@@ -13,7 +13,7 @@ import java.util.Properties;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Applies libpq's rules to the settings that protect a connection to PostgreSQL. */
+/** Applies libpq's rules to the TLS and other security settings of a PostgreSQL connection. */
 final class PostgresTlsOptions {
   private static final String MODE = "sslmode";
   private static final String ROOT = "sslrootcert";
@@ -42,11 +42,11 @@ final class PostgresTlsOptions {
   private static final String VERIFY_CA = "verify-ca";
   private static final String VERIFY_FULL = "verify-full";
 
-  /** libpq's values of sslmode, from the weakest. */
+  /** libpq's sslmode values, from weakest to strongest. */
   private static final List<String> MODES =
       List.of("disable", "allow", "prefer", REQUIRE, VERIFY_CA, VERIFY_FULL);
 
-  /** libpq's versions. Java has switched the first two off. */
+  /** The TLS versions that libpq accepts. The first two are disabled in Java. */
   private static final List<String> VERSIONS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
 
   private final Map<String, Setting> settings;
@@ -54,20 +54,25 @@ final class PostgresTlsOptions {
   private final Map<String, String> properties;
   private final List<String> warnings;
 
-  /** A factory that replaces the driver's, and so reads none of libpq's files. */
+  /**
+   * A custom SSL factory, which replaces the driver's default and therefore reads none of libpq's
+   * files.
+   */
   private final @Nullable Setting factory;
 
   private final @Nullable Setting root;
 
-  /** The mode that applies, with the origin of the setting that demands it. */
+  /** The effective sslmode, whose origin is the setting that requires it. */
   private final @Nullable Setting mode;
 
-  /** A setting that only {@link PostgresTls} can apply. */
+  /** A setting that only {@link PostgresTls} can apply, or null if there is none. */
   private @Nullable Setting special;
 
   /**
-   * @param properties the driver's, which {@link #apply} completes
-   * @param jdbc whether the URL's scheme is pgjdbc's
+   * Determines the effective sslmode from the given settings.
+   *
+   * @param properties the driver's properties, to which {@link #apply} adds the TLS settings
+   * @param jdbc whether the URL has pgjdbc's scheme
    */
   PostgresTlsOptions(
       Map<String, Setting> given,
@@ -85,7 +90,7 @@ final class PostgresTlsOptions {
     this.mode = mode(jdbc);
   }
 
-  /** Returns null for an empty value too. */
+  /** Returns the setting, or null if it is missing or empty. */
   private @Nullable Setting given(String name) {
     Setting setting = settings.get(name);
     return setting == null || setting.value().isEmpty() ? null : setting;
@@ -96,7 +101,7 @@ final class PostgresTlsOptions {
     return setting != null && setting.value().equalsIgnoreCase(value);
   }
 
-  /** The file that a setting names, or else libpq's default if it exists. */
+  /** Returns the file that a setting names, or otherwise libpq's default file if that exists. */
   private @Nullable Setting file(String name, String fallback) {
     if (settings.containsKey(name) || factory != null) {
       return given(name);
@@ -112,7 +117,7 @@ final class PostgresTlsOptions {
     }
     boolean open = mode == null || mode.inherited();
     if (open && (is("ssl", "true") || is("ssl", ""))) {
-      // pgjdbc verifies the server then. For libpq, it means require.
+      // With ssl=true, pgjdbc verifies the server, whereas libpq treats it as sslmode=require.
       mode = atLeast(mode, jdbc || root != null || factory != null ? VERIFY_FULL : REQUIRE, "ssl");
     }
     if (is("requiressl", "1") && (mode == null || mode.value().equals("prefer") || open)) {
@@ -121,7 +126,7 @@ final class PostgresTlsOptions {
     if (root != null && root.value().equals(PostgresTls.SYSTEM)) {
       if (mode != null && !mode.value().equals(VERIFY_FULL)) {
         throw mode.rejected(
-            "is too weak for " + root + "=system; leave it out, or say verify-full");
+            "is too weak for " + root + "=system; remove it, or use verify-full");
       }
       return atLeast(mode, VERIFY_FULL, ROOT);
     }
@@ -131,7 +136,7 @@ final class PostgresTlsOptions {
       }
       mode = atLeast(mode, REQUIRE, "sslnegotiation");
     }
-    // If there is an authority, libpq checks the certificate.
+    // libpq verifies the server's certificate if a CA is configured.
     return root != null && mode != null && mode.value().equals(REQUIRE)
         ? new Setting(VERIFY_CA, mode.origin(), mode.inherited())
         : mode;
@@ -147,7 +152,7 @@ final class PostgresTlsOptions {
     return MODES.indexOf(mode == null ? "prefer" : mode.value());
   }
 
-  /** Whether a connection over TCP needs TLS. */
+  /** Returns whether TCP connections must use TLS. */
   boolean isRequired() {
     return rank(mode) >= MODES.indexOf(REQUIRE);
   }
@@ -156,7 +161,7 @@ final class PostgresTlsOptions {
     return rank(mode) >= MODES.indexOf(VERIFY_CA);
   }
 
-  /** Checks the settings and their files, and sets the driver's properties. */
+  /** Validates the settings and the files they refer to, and sets the driver's properties. */
   void apply(PostgresLocation location) {
     checkLogin();
     if (mode != null) {
@@ -182,10 +187,11 @@ final class PostgresTlsOptions {
     choose("gssencmode", "gssEncMode", List.of("disable", "allow", "prefer", REQUIRE));
     Setting gss = given("gssencmode");
     if (gss != null && is("gssencmode", REQUIRE) && is("sslnegotiation", "direct")) {
-      throw gss.rejected("contradicts sslnegotiation=direct; leave one out");
+      throw gss.rejected("contradicts sslnegotiation=direct; remove one of them");
     }
     if (gss != null && gss.inherited() && is("gssencmode", "prefer")) {
-      // That is libpq's default, which uses GSSAPI only with a ticket. pgjdbc would always try.
+      // "prefer" is libpq's default, and libpq then uses GSSAPI only if it has a ticket. pgjdbc
+      // would always attempt it.
       properties.remove("gssEncMode");
     }
     properties.remove("requireAuth", "");
@@ -196,7 +202,10 @@ final class PostgresTlsOptions {
     }
   }
 
-  /** The driver takes some values that it doesn't know for its default. */
+  /**
+   * Validates a setting before passing it on, because the driver silently uses its default for some
+   * unknown values.
+   */
   private void choose(String name, String property, List<String> values) {
     Setting setting = given(name);
     properties.remove(property);
@@ -211,7 +220,7 @@ final class PostgresTlsOptions {
       Setting demanded = given(MODE);
       if (demanded != null && demanded.value().startsWith("verify-")) {
         throw demanded.rejected(
-            "contradicts " + factory + ", which verifies nothing; leave one out");
+            "contradicts " + factory + ", which does not verify the server; remove one of them");
       }
     }
     if (root == null) {
@@ -220,11 +229,11 @@ final class PostgresTlsOptions {
     if (root.value().equals(PostgresTls.SYSTEM)) {
       special = root;
     } else if ((verifies() || !root.inherited()) && !isReadable(Path.of(root.value()))) {
-      throw root.rejected("is not a file that can be read");
+      throw root.rejected("is not a readable file");
     }
     if (verifies() && factory != null) {
       throw new IllegalArgumentException(
-          "the endpoint's sslfactory contradicts " + root + "; leave one out");
+          "the endpoint's sslfactory contradicts " + root + "; remove one of them");
     }
     if (!verifies() && settings.containsKey(ROOT)) {
       warnings.add(root + " has no effect: to verify the server, set sslmode=verify-full");
@@ -250,7 +259,8 @@ final class PostgresTlsOptions {
     }
     if (!verifies()) {
       throw setting.rejected(
-          "needs sslmode=verify-full or verify-ca; set it, or leave the list out");
+          "needs sslmode=verify-full or verify-ca; set one of these modes, or remove the "
+              + "revocation list");
     }
     special = setting;
     properties.put(name, setting.value());
@@ -289,7 +299,9 @@ final class PostgresTlsOptions {
   }
 
   /**
-   * Rowan reads keys in PEM files. The driver reads its own forms, and knows no special setting.
+   * Chooses between Rowan's SSL factory and the driver's. Rowan's reads PEM keys. The driver's
+   * reads its own key formats, but supports none of the settings that only {@link PostgresTls} can
+   * apply.
    */
   private void chooseFactory() {
     boolean driversKey = false;
@@ -298,13 +310,13 @@ final class PostgresTlsOptions {
     } else {
       driversKey = clientKey();
     }
-    // Without a file of authorities, kine trusts the system's.
+    // Without a CA file, kine trusts the system's CAs.
     if (special == null && (root != null || !verifies() || factory != null || driversKey)) {
       return;
     }
     if (factory != null) {
       throw new IllegalArgumentException(
-          "the endpoint's sslfactory contradicts " + special + "; leave one out");
+          "the endpoint's sslfactory contradicts " + special + "; remove one of them");
     }
     ClientKey.checkBoth(properties.get(CERTIFICATE), properties.get(KEY));
     try {
@@ -315,12 +327,15 @@ final class PostgresTlsOptions {
     properties.put(FACTORY, PostgresTls.class.getName());
   }
 
-  /** Sets the client's files, and returns whether the key has one of the driver's forms. */
+  /**
+   * Sets the client certificate and key properties, and returns whether the key is in a format that
+   * the driver reads itself.
+   */
   private boolean clientKey() {
     Setting certificate = file(CERTIFICATE, "postgresql.crt");
     Setting key = file(KEY, "postgresql.key");
     boolean pair = certificate != null && key != null;
-    // One default file without the other doesn't count.
+    // A default certificate or key file is ignored unless its counterpart is also available.
     if (certificate != null && (pair || settings.containsKey(CERTIFICATE))) {
       properties.put(CERTIFICATE, certificate.value());
     }

@@ -14,30 +14,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rest of a {@code postgres://} endpoint, in libpq's format. Of several values of a parameter,
- * the first of these counts: the URL's, that of kine's flags, the service file's, the variable's.
+ * Parses the part of a {@code postgres://} endpoint after the scheme, in libpq's format. If a
+ * parameter is set more than once, the order of precedence is: the URL, kine's flags, the service
+ * file, and environment variables.
  */
 final class PostgresUrl {
-  /** The database if nothing names one. */
+  /** The database that is used if none is specified. */
   static final String DEFAULT_DATABASE = "rowan";
 
   /**
-   * Hint for endpoints that can't be parsed. Messages don't quote them, because the text may be
-   * part of a password.
+   * A hint for endpoints that can't be parsed. Error messages don't quote such an endpoint, because
+   * the text may be part of a password.
    */
   static final String ENCODE =
-      "in a user's name or password, write / as %2F, ? as %3F, # as %23 and @ as %40";
+      "in a user name or password, write / as %2F, ? as %3F, # as %23 and @ as %40";
 
-  /** If an endpoint matches, an apparent option name may be part of a password. */
+  /** Matches an endpoint in which text that looks like an option name may be part of a password. */
   private static final Pattern LOGIN = Pattern.compile("[?].*@|[?&](ssl)?password=");
 
-  /** Server settings that choose the schema. */
+  /** Matches the server settings that select the schema. */
   private static final Pattern SCHEMA = Pattern.compile("(?i)search[_-]path|role=");
 
-  /** Parameters that choose a store within a server. */
+  /** The parameters that select a store within a server. */
   private static final Set<String> WITHIN_SERVER = Set.of("dbname", "search_path", "role");
 
-  /** Parameters that choose the server, and the login that is meant for it. */
+  /** The parameters that select the server, and the credentials for that server. */
   private static final Set<String> SERVER = Set.of("host", "hostaddr", "port", "user", "password");
 
   private final Map<String, Setting> own = new LinkedHashMap<>();
@@ -63,7 +64,10 @@ final class PostgresUrl {
   }
 
   /**
-   * @param located whether the text before the options is certainly more than a login's beginning
+   * Records a query parameter of the URL.
+   *
+   * @param located whether the text before the question mark contains an @ or a /, so that it can't
+   *     be just the first part of the credentials
    */
   private void parameter(String name, String value, boolean located) {
     String known = PostgresOptions.libpqName(name);
@@ -73,7 +77,7 @@ final class PostgresUrl {
     own.put(known, Setting.ofUrl(name, value));
   }
 
-  /** Sets what the URL's parameters have left open. */
+  /** Sets a parameter unless the URL's query has already set it. */
   private void fill(String name, String value) {
     if (!value.isEmpty()) {
       own.putIfAbsent(name, Setting.ofUrl(name, value));
@@ -96,24 +100,27 @@ final class PostgresUrl {
       fill("host", hosts.stream().map(PostgresHost::name).collect(Collectors.joining(",")));
       fill("port", ports);
     } else if (hosts.size() == 1 && !ports.isEmpty()) {
-      // Earlier releases dropped the port together with the host, so a store may be at the default
-      // port.
+      // Earlier releases ignored the port when host= replaced the host, so a store may exist at the
+      // default port.
       boolean moves = !replacing.value().startsWith("/");
-      own.putIfAbsent("port", new Setting(ports, "the port before the endpoint's host=", moves));
+      own.putIfAbsent("port", new Setting(ports, "the URL's port (used with host=)", moves));
     }
   }
 
-  /** The database that kine uses with this URL, whatever a variable names; null for its default. */
+  /**
+   * Returns the database that kine uses for this URL, regardless of environment variables, or null
+   * if kine uses its default.
+   */
   @Nullable String databaseOfKine() {
     String name = databaseParameter == null ? path.toLowerCase(Locale.ROOT) : databaseParameter;
     return name.isEmpty() ? null : name;
   }
 
   /**
-   * Completes the URL.
+   * Builds the endpoint, taking any settings that the URL omits from flags and the environment.
    *
-   * @param options of kine's flags
-   * @param jdbc whether the scheme is pgjdbc's
+   * @param options the options that come from kine's flags
+   * @param jdbc whether the URL has pgjdbc's scheme
    */
   Endpoint.Postgres endpoint(Map<String, String> options, Map<String, String> env, boolean jdbc) {
     Libpq libpq = new Libpq(env);
@@ -121,7 +128,8 @@ final class PostgresUrl {
     options.forEach(
         (name, value) -> all.merge(name, Setting.ofUrl(name, value), PostgresUrl::flag));
     own.forEach((name, setting) -> {
-      // The URL's parameters come last, also where two names set the same thing.
+      // The URL's parameters are applied last, so that they win even if two names refer to the same
+      // setting.
       Setting before = all.remove(name);
       boolean open = setting.value().isEmpty() && (name.equals("user") || name.equals("password"));
       all.put(name, open && before != null ? before : setting);
@@ -145,7 +153,10 @@ final class PostgresUrl {
     return endpoint.or(new ArrayList<>(others.values()));
   }
 
-  /** A flag replaces a variable. But {@code --skip-verify} doesn't weaken PGSSLMODE, as in kine. */
+  /**
+   * Lets a flag override an environment variable. As in kine, however, {@code --skip-verify}
+   * doesn't weaken PGSSLMODE.
+   */
   private static Setting flag(Setting inherited, Setting flag) {
     return flag.value().equals("require") && inherited.value().startsWith("verify-")
         ? inherited
@@ -157,7 +168,10 @@ final class PostgresUrl {
         && (name.equals("options") ? SCHEMA.matcher(setting.value()).find() : names.contains(name));
   }
 
-  /** Returns null if the settings make no endpoint, which then has no store either. */
+  /**
+   * Returns the endpoint for the settings, or null if they are invalid, in which case no store can
+   * exist there.
+   */
   private Endpoint.@Nullable Postgres usable(
       Map<String, Setting> settings, Libpq libpq, boolean jdbc) {
     try {
@@ -167,7 +181,7 @@ final class PostgresUrl {
     }
   }
 
-  /** Everything of an endpoint that chooses its store. */
+  /** Returns the parts of an endpoint that determine which store it refers to. */
   private static List<String> place(Endpoint.Postgres endpoint) {
     return Stream.concat(
             Stream.of(endpoint.hosts().replaceAll(":5432(?=,|$)", ""), endpoint.database()),

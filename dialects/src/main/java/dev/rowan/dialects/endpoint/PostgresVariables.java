@@ -10,27 +10,32 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Settings of a PostgreSQL server for Rowan's sessions. The login sends them in {@code options},
- * and the server rejects those that it doesn't know. Settings that may lose data are left out.
+ * Collects the PostgreSQL server settings for Rowan's sessions. They are sent in the {@code
+ * options} startup parameter, and the server rejects unknown ones. Settings that could lose data
+ * are dropped.
  */
 final class PostgresVariables {
   /**
-   * A setting's name has an underscore or a dot, with few exceptions. Other names are mistyped
-   * parameters. So are those that begin like a parameter for encryption, which no session can set.
+   * Matches the name of a server setting, which with few exceptions contains an underscore or a
+   * dot. Other names are treated as mistyped parameters, as are names that start like an encryption
+   * parameter, because a session can't set those.
    */
   private static final Pattern NAME =
       Pattern.compile(
           "(?i)(?!ssl|tls|gss|require|channel|oauth)[a-z][a-z0-9]*[_.][\\w.]+"
               + "|datestyle|intervalstyle|geqo|jit|role|xmlbinary|xmloption");
 
-  /** An argument in {@code options}. A backslash escapes a space. */
+  /** Matches one argument in {@code options}. A backslash escapes a space. */
   private static final Pattern ARGUMENT = Pattern.compile("(?s)(?:\\\\.|\\S)++");
 
   private static final Pattern ASSIGNMENT = Pattern.compile("(?s)(?:-c|--)?([^=]+)=(.*)");
 
   private static final Set<String> OFF = Set.of("off", "false", "no", "0");
 
-  /** Settings of which only some values keep acknowledged writes, and report damage. */
+  /**
+   * The permitted values of settings that could otherwise lose acknowledged writes or hide
+   * corruption.
+   */
   private static final Map<String, Set<String>> SAFE =
       Map.of(
           "synchronous_commit", Set.of("on", "true", "yes", "1", "remote_apply"),
@@ -79,7 +84,10 @@ final class PostgresVariables {
     return false;
   }
 
-  /** As at the server, a parameter replaces the same setting in {@code options}. */
+  /**
+   * Sets the {@code options} property. As on the server, a separate parameter overrides the same
+   * setting in {@code options}.
+   */
   void addTo(Map<String, String> properties) {
     List<String> all = new ArrayList<>(options);
     all.addAll(parameters);

@@ -9,7 +9,10 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The rest of a {@code sqlite://} endpoint: a path, and options that kine accepts. */
+/**
+ * Parses the part of a {@code sqlite://} endpoint after the scheme: a path, and the options that
+ * kine accepts.
+ */
 final class SqliteUrl {
   /**
    * Options of kine's driver that Rowan ignores, because it always sets the same or a stricter
@@ -28,7 +31,7 @@ final class SqliteUrl {
           "_stmt_cache_size",
           "mode");
 
-  /** Options of which only some values can be ignored. */
+  /** Options that can be ignored only if they have one of the listed values. */
   private static final Map<String, List<String>> SERVED =
       Map.of(
           "_journal",
@@ -38,12 +41,12 @@ final class SqliteUrl {
           "mode",
           List.of("rwc", "rw"));
 
-  /** How a path may begin in SQLite's own URLs, which kine and k0s pass on. */
+  /** Matches the prefix of a path in SQLite's own URI syntax, which kine and k0s pass through. */
   private static final Pattern FILE = Pattern.compile("^file:(//(localhost)?(?=/))?");
 
   /**
-   * kine's options without a value. Rowan never rewrites the whole file at its start, and its
-   * checkpoints don't disturb Litestream.
+   * Matches kine's options that need no value. They can be ignored, because Rowan never rewrites
+   * the whole file at startup, and its checkpoints don't interfere with Litestream.
    */
   private static final Pattern SWITCHES =
       Pattern.compile(
@@ -56,14 +59,17 @@ final class SqliteUrl {
     int question = rest.indexOf('?');
     String path = FILE.matcher(question < 0 ? rest : rest.substring(0, question)).replaceFirst("");
     if (path.isEmpty() || path.endsWith("/")) {
-      throw new IllegalArgumentException("the sqlite endpoint names no file: sqlite://" + path);
+      throw new IllegalArgumentException("the sqlite endpoint specifies no file: sqlite://" + path);
     }
     String options = question < 0 ? "" : rest.substring(question + 1);
     Query.parse(SWITCHES.matcher(options).replaceAll("")).forEach(SqliteUrl::check);
     return new Endpoint.Sqlite(Path.of(Query.decode(path)));
   }
 
-  /** The file that kine opens. Only after {@code file:} does it decode, and drop a fragment. */
+  /**
+   * Returns the file that kine opens for this endpoint. kine decodes the path and drops a fragment
+   * only if the path starts with {@code file:}.
+   */
   static Path fileOfKine(String rest) {
     Matcher uri = FILE.matcher(rest);
     return uri.find()
@@ -73,9 +79,9 @@ final class SqliteUrl {
 
   /**
    * Removes the options that Rowan would reject. An option that makes the file temporary or
-   * read-only stays, because ignoring it would change where the data is written.
+   * read-only is kept, because ignoring it would change where the data is written.
    *
-   * @param removed receives their names
+   * @param removed receives the names of the removed options
    */
   static String withoutUnsupported(String url, Consumer<String> removed) {
     int question = url.indexOf('?');

@@ -1,4 +1,4 @@
-/** Database URLs, the values of --endpoint. */
+/** Parses the database URLs that are passed to --endpoint. */
 @NullMarked
 package dev.rowan.dialects.endpoint;
 

@@ -6,15 +6,18 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meta row that names the timeline on which a store accepts writes. A database with another
- * timeline has received the row by replication or from a backup.
+ * The meta row that records the timeline on which a store accepts writes. If the database is on a
+ * different timeline, it received the row through replication or from a backup.
  *
- * @param number increases with each change of the timeline, from 1
+ * @param number starts at 1, and increases with each timeline change
  */
 public record Epoch(long number, Timeline timeline) {
   public static final ByteString ID = ByteString.copyFromUtf8("epoch");
 
-  /** Finds the row among those of {@link RewindableLog#BUCKET}; null if no version wrote it. */
+  /**
+   * Finds the epoch among the rows of {@link RewindableLog#BUCKET}. Returns null if no epoch has
+   * been written.
+   */
   public static @Nullable Epoch in(Collection<MetaRow> rows) {
     for (MetaRow row : rows) {
       ByteString content = row.blob();

@@ -5,30 +5,37 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.SharedLog;
 import org.jspecify.annotations.Nullable;
 
-/** A log on a database server, which another server may replace. */
+/** A log on a database server that may fail over to another server. */
 public interface FailoverLog extends RewindableLog, SharedLog {
   /**
-   * The meta bucket of rows that only inform running instances. They are written as removed rows,
-   * with their content in the id, and deleted after {@link #NOTICES_KEPT} batches.
+   * The meta bucket for notices, which only inform running instances. A notice is written as a
+   * removed row with its content in the id, and is deleted after {@link #NOTICES_KEPT} batches.
    */
   String NOTICE_BUCKET = "notice";
 
-  /** An instance that reads more batches at once may have missed notices. */
+  /**
+   * The number of batches for which notices are retained. An instance that reads more batches at
+   * once may have missed notices.
+   */
   long NOTICES_KEPT = 4096;
 
   /**
-   * Binds the log to one server. From then on, calls that reach another server fail with {@link
-   * LogException.ServerChanged}, and batches that a synchronous standby lacks are not returned.
+   * Binds the log to one server. From then on, calls that reach a different server fail with {@link
+   * LogException.ServerChanged}, and batches that haven't reached a synchronous standby are not
+   * returned.
    *
-   * @param primary null to fail all those calls until the log is bound again
+   * @param primary the server, or null to fail all such calls until the log is bound again
    */
   void bind(@Nullable Primary primary);
 
-  /** Stores a row of {@link #BUCKET} without appending a batch. Only an inspection returns it. */
+  /**
+   * Stores a row in {@link #BUCKET} without appending a batch. The row is visible only when the log
+   * is inspected.
+   */
   void report(MetaRow row) throws LogException;
 
   /**
-   * Appends batches with their positions and tokens, in one transaction.
+   * Appends batches in one transaction, preserving their positions and tokens.
    *
    * @param timeMillis as in {@link Batch}
    * @return false if another instance has already appended them
@@ -36,6 +43,8 @@ public interface FailoverLog extends RewindableLog, SharedLog {
    */
   boolean append(Span batches, long timeMillis, Primary primary) throws LogException;
 
-  /** Whether a promoted replica may accept writes while it is still applying earlier ones. */
+  /**
+   * Returns whether a promoted replica may accept writes while it is still applying earlier ones.
+   */
   boolean appliesAfterPromotion();
 }

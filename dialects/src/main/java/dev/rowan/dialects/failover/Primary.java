@@ -1,10 +1,10 @@
 package dev.rowan.dialects.failover;
 
 /**
- * The server that holds a log at one moment.
+ * The database server that is the primary for a log at one point in time.
  *
- * @param fingerprint differs between servers, and is cheap enough to compare in every statement. A
- *     restart may change it. {@link #ANY} if all servers that can be reached have the same commits
+ * @param fingerprint identifies the server, and is cheap enough to compare in every statement. A
+ *     restart may change it. {@link #ANY} if all reachable servers have the same commits
  * @param restored whether the server was recovered to a target that an operator chose
  */
 public record Primary(long fingerprint, Timeline timeline, boolean restored) {

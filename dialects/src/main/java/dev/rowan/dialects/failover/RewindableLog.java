@@ -9,35 +9,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log that can lose acknowledged commits, through a restore or a failover. A quorum's log cannot.
- * The appending thread calls these methods.
+ * A log that, unlike a quorum's log, can lose acknowledged commits through a restore or a failover.
+ * Only the appending thread calls these methods.
  */
 public interface RewindableLog extends RevisionLog {
-  /** The meta bucket of the rows that detect lost commits. Snapshots omit it. */
+  /** The meta bucket for the rows that are used to detect lost commits. Snapshots omit it. */
   String BUCKET = "failover";
 
   /**
-   * The state of a log in one snapshot.
+   * The state of a log, read in one snapshot.
    *
-   * @param rows those of {@link #BUCKET}
+   * @param rows the meta rows of {@link #BUCKET}
    */
   record Inspected(Primary primary, Head head, List<MetaRow> rows) {}
 
-  /** Reads the log on whichever server is the primary now. */
+  /** Reads the state of the log from the current primary, whichever server that is. */
   Inspected inspect() throws LogException;
 
   /**
-   * Returns the token at a position; null if the log doesn't remember it.
+   * Returns the token at a position, or null if the log doesn't retain that position.
    *
-   * @throws LogException.ServerChanged if another server has answered
+   * @throws LogException.ServerChanged if a different server responded
    */
   @Nullable Long tokenAt(long position, Primary primary) throws LogException;
 
   /**
    * Appends a batch without rows that raises the revision, and compacts the log at that revision.
-   * Every reader that knows an earlier revision must then load the log again. The history is kept.
+   * Every reader that is at an earlier revision must then reload the log. The history is preserved.
    *
-   * @throws LogException as {@link #append} does, or ServerChanged if another server has answered
+   * @throws LogException as {@link #append} does, or ServerChanged if a different server responded
    */
   void skip(Batch batch, Primary primary) throws LogException;
 }

@@ -11,12 +11,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Consecutive batches. They can only be appended together, because a meta row has just the last of
- * its values.
+ * A sequence of consecutive batches. They can only be appended together, because the span retains
+ * only the last value of each meta row.
  *
  * @param from the head that the first batch builds on
- * @param heads the head after each batch; at least one
- * @param rows of all batches, in id order
+ * @param heads the head after each batch; never empty
+ * @param rows the rows of all batches, in id order
  * @param meta at most one change for each (bucket, id)
  */
 public record Span(Head from, List<Head> heads, List<LogRow> rows, List<MetaRow> meta) {
@@ -28,7 +28,10 @@ public record Span(Head from, List<Head> heads, List<LogRow> rows, List<MetaRow>
     return heads.getLast();
   }
 
-  /** The batches that follow a head; null unless it is one of this span's, other than the last. */
+  /**
+   * Returns the batches of this span that follow a head. Returns null if the head isn't part of
+   * this span, or is its last head.
+   */
   public @Nullable Span after(Head head) {
     long skipped = head.position() - from.position();
     if (skipped < 0
@@ -43,7 +46,7 @@ public record Span(Head from, List<Head> heads, List<LogRow> rows, List<MetaRow>
         meta);
   }
 
-  /** Joins spans that follow each other. */
+  /** Concatenates consecutive spans. */
   public static Span join(List<Span> spans) {
     List<Head> heads = new ArrayList<>();
     List<LogRow> rows = new ArrayList<>();

@@ -1,4 +1,4 @@
-/** What a store needs to recover when its database changes servers or loses commits. */
+/** The types that a store uses to recover when its database fails over or loses commits. */
 @NullMarked
 package dev.rowan.dialects.failover;
 

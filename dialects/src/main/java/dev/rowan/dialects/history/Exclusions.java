@@ -10,18 +10,19 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The key prefixes that the history excludes. Loads no jOOQ class. */
+/** Manages the key prefixes that the history excludes. This class doesn't load any jOOQ classes. */
 public final class Exclusions {
   private Exclusions() {}
 
   /**
-   * Starts the history. Records any pruning by an instance without a history, and stores the
-   * excluded prefixes.
+   * Initializes the history. Records any pruning done by an instance that retains no history, and
+   * stores the excluded prefixes.
    */
   public static void begin(Connection connection, Sql sql, List<ByteString> excluded)
       throws SQLException {
     sql.update(connection, Rendered.SETTLE_HISTORY);
-    // Keys that were excluded until now lack their earlier rows.
+    // The history must restart if it gains keys that were excluded, because their earlier rows are
+    // missing.
     if (excludeMore(stored(connection, sql), excluded)) {
       sql.update(connection, Rendered.RESTART_HISTORY);
     }
@@ -44,7 +45,7 @@ public final class Exclusions {
     return column.lines().map(ByteString::copyFromUtf8).toList();
   }
 
-  /** Whether {@code some} excludes a key that {@code others} doesn't. */
+  /** Returns whether {@code some} excludes a key that {@code others} doesn't. */
   static boolean excludeMore(List<ByteString> some, List<ByteString> others) {
     return some.stream().anyMatch(prefix -> others.stream().noneMatch(prefix::startsWith));
   }

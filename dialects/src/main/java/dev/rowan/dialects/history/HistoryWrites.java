@@ -49,23 +49,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The statements that write the history. Values are inlined, so that one round trip can carry
- * several statements. Any thread.
+ * Builds the statements that write the history. Values are inlined, so that one round trip can
+ * carry several statements. Thread safe.
  *
- * <p>Each transaction first updates the state row, so that other transactions wait. In this
- * example, the log was compacted at 45, and pruned up to revision 40 without a history:
+ * <p>Each transaction first updates the state row, which makes concurrent transactions wait. In
+ * this example, the log was compacted at revision 45, and then pruned up to revision 40 by an
+ * instance that retains no history:
  *
  * <pre>
- * complete_from 10, pruned_revision 30    before: an instance with a history last pruned the log,
- *                                         up to 30
- * complete_from 45, pruned_revision 40    afterwards: the pruned rows had ended at 45 at the latest
+ * complete_from 10, pruned_revision 30    before: an instance with a history last pruned the log
+ *                                         up to revision 30
+ * complete_from 45, pruned_revision 40    after: the pruned rows had end revisions of at most 45
  * </pre>
  */
 public final class HistoryWrites {
-  /** Bytes after which a step takes no further row, whether it copies or deletes them. */
+  /**
+   * The number of bytes after which a step stops adding rows, whether it copies or deletes them.
+   */
   public static final long STEP_BYTES_MAX = 8 << 20;
 
-  /** Rows whose lengths one query reads. MySQL reads their whole values for that. */
+  /**
+   * The maximum number of rows whose lengths one query reads. It is small because MySQL reads each
+   * whole value to determine its length.
+   */
   private static final int LENGTHS_MAX = 100;
 
   private static final Logger log = LoggerFactory.getLogger(HistoryWrites.class);
@@ -74,7 +80,7 @@ public final class HistoryWrites {
   private final Queries queries;
   private final Throttle otherKeys = new Throttle(Duration.ofHours(1));
 
-  /** Loads jOOQ. */
+  /** Creates the statement builder, which loads jOOQ. */
   public HistoryWrites(Sql sql) {
     this.sql = sql;
     this.queries = new Queries(sql);
@@ -85,8 +91,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * How far the log is pruned and compacted before a transaction. If it is null, the statements
-   * select these revisions. MySQL would take locks for that.
+   * The pruned and compact revisions of the log before a transaction. If a caller passes null
+   * instead, the statements select these revisions themselves, which would take locks in MySQL.
    */
   public record Known(long prunedRevision, long compactRevision) {}
 
@@ -103,12 +109,12 @@ public final class HistoryWrites {
   }
 
   /**
-   * Records a gap: the rows are pruned without a copy in the history. Records nothing if another
-   * instance has moved them already.
+   * Returns statements that record a gap, because the rows are being pruned without a copy in the
+   * history. The statements record nothing if another instance has already moved the rows.
    */
   public List<String> recordGap(@Nullable Known known, long[] ids) {
-    // The first statement waits for any other transaction. The second one then sees the rows that
-    // were moved.
+    // The first statement waits for any concurrent transaction, so that the second statement sees
+    // which rows have been moved.
     return ids.length == 0
         ? List.of()
         : inlined(List.of(addBytes(inline(0)), gapUpdate(known, ids)));
@@ -124,7 +130,9 @@ public final class HistoryWrites {
         .where(exists(selectOne().from(LOG).where(in(LOG.ID, ids))));
   }
 
-  /** Records that the history is complete only from a revision on. */
+  /**
+   * Returns a statement that marks the history as complete only from the given revision onwards.
+   */
   private static Query completeFrom(long revision) {
     return update(HISTORY_STATE)
         .set(HISTORY_STATE.COMPLETE_FROM, greatest(HISTORY_STATE.COMPLETE_FROM, inline(revision)));
@@ -135,8 +143,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * Adds bytes of keys and values to the history's size. With 0, the statement only makes other
-   * transactions wait.
+   * Returns a statement that adds the given number of key and value bytes to the size of the
+   * history. With 0, the statement only locks the state row, so that other transactions wait.
    */
   public String countBytes(long bytes) {
     return queries.inlined(addBytes(inline(bytes)));
@@ -146,10 +154,10 @@ public final class HistoryWrites {
    * The rows that one transaction can copy without taking too long.
    *
    * @param count the number of rows, counted from the first
-   * @param lostEnd the newest end of rows that are in neither the log nor the history; 0 if there
-   *     are none
-   * @param gap whether another instance retains keys that this one excludes. That happens while
-   *     instances are restarted with other prefixes
+   * @param lostEnd the highest end revision among rows that are in neither the log nor the history;
+   *     0 if there are none
+   * @param gap whether another instance retains keys that this instance excludes. This happens
+   *     while instances are being restarted with different prefixes
    */
   public record Part(int count, long lostEnd, boolean gap) {}
 
@@ -188,8 +196,9 @@ public final class HistoryWrites {
   }
 
   /**
-   * The newest end of the missing rows that aren't in the history either. Another instance may have
-   * moved them, but an older version deletes them.
+   * Returns the highest end revision among the rows that are missing from both the log and the
+   * history. Another instance may have moved a missing row into the history, but an older version
+   * of Rowan deletes it instead.
    */
   private long lostEnd(Connection connection, Map<Long, Long> missing) throws SQLException {
     if (!missing.isEmpty()) {
@@ -203,10 +212,11 @@ public final class HistoryWrites {
   }
 
   /**
-   * Copies rows of the log into the history. Pruning has to follow in the same transaction.
+   * Returns statements that copy rows from the log into the history. The rows must then be pruned
+   * in the same transaction.
    *
-   * @param ids the rows of the part
-   * @param ends the end of each row; 0 for an excluded row
+   * @param ids the ids of the part's rows
+   * @param ends the end revision of each row; 0 for an excluded row
    */
   public List<String> copyToHistory(@Nullable Known known, long[] ids, long[] ends, Part part) {
     List<String> statements = new ArrayList<>(recordMove(known, ids, part.lostEnd));
@@ -215,8 +225,8 @@ public final class HistoryWrites {
     if (part.gap && dropped.length > 0) {
       if (otherKeys.passes()) {
         log.warn(
-            "another instance keeps keys that this one leaves out, so the history begins again."
-                + " Start all instances with the same --history-exclude");
+            "another instance retains keys that this instance excludes, so the history "
+                + "restarts. Start all instances with the same --history-exclude");
       }
       statements.add(queries.inlined(gapUpdate(known, dropped)));
     }
@@ -269,7 +279,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * Records that rows move into the history. Also records any earlier pruning without a history.
+   * Returns statements that record that rows are moving into the history. They also record any
+   * earlier pruning by an instance that retains no history.
    *
    * @param lostEnd as in {@link Part}
    */
@@ -281,7 +292,10 @@ public final class HistoryWrites {
 
   private record Row(long id, long end) {}
 
-  /** An expression for the end of a row, which the database finds by a binary search. */
+  /**
+   * Returns an expression that maps a row's id to its end revision, nested so that the database
+   * performs a binary search.
+   */
   private static Field<Long> endOf(List<Row> rows) {
     if (rows.size() == 1) {
       return inline(rows.getFirst().end());
@@ -292,19 +306,19 @@ public final class HistoryWrites {
   }
 
   /**
-   * A step of {@link History#expire}.
+   * One step of {@link History#expire}.
    *
-   * @param count the rows or times that it deletes
-   * @param lastEnd the newest end of its rows; 0 if there are none
-   * @param statements the statements, to run in one transaction
+   * @param count the number of rows or timestamps that the step deletes
+   * @param lastEnd the highest end revision among its rows; 0 if there are none
+   * @param statements the statements, which must run in one transaction
    */
   public record Step(int count, long lastEnd, List<String> statements) {}
 
   /**
-   * Finds the rows with the oldest ends.
+   * Returns a step that deletes the rows with the oldest end revisions.
    *
-   * @param fromEnd no row has a lower end. Without this bound, PostgreSQL would scan deleted rows
-   *     that aren't vacuumed yet
+   * @param fromEnd a lower bound on the end revisions of all rows. Without this bound, PostgreSQL
+   *     would scan deleted rows that haven't been vacuumed yet
    */
   public Step expireRows(Connection connection, long fromEnd, long throughEnd, int rowsMax)
       throws SQLException {
@@ -343,11 +357,13 @@ public final class HistoryWrites {
   }
 
   /**
-   * Finds the times that have expired, and those that a wrong clock stored. The history then begins
-   * at a revision with a time, so readers can report since when it is complete.
+   * Returns a step that deletes expired timestamps and invalidates those stored by an incorrect
+   * clock. The history then starts at a revision that has a timestamp, so that readers can report
+   * from what time it is complete.
    */
   public Step expireTimes(Connection connection, long through, int timesMax) throws SQLException {
-    // A revision's moment also applies to later revisions.
+    // A revision's timestamp also applies to later revisions, so the last one in the expired range
+    // is kept.
     long oldest =
         queries.number(
             connection,
@@ -372,7 +388,7 @@ public final class HistoryWrites {
                 update(MOMENT).set(MOMENT.TIME_MS, 0L).where(MOMENT.TIME_MS.gt(future)))));
   }
 
-  /** Whether a column has one of these ids, which are inlined. */
+  /** Returns the condition that a column equals one of the given ids, which are inlined. */
   static Condition in(Field<Long> column, long[] ids) {
     return column.in(LongStream.of(ids).mapToObj(id -> inline(id)).toList());
   }

@@ -3,7 +3,9 @@ package dev.rowan.dialects.history;
 import dev.rowan.dialects.sql.Sql;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a log's {@link HistoryWrites} on first use, because that loads jOOQ. Any thread. */
+/**
+ * Creates a log's {@link HistoryWrites} on first use, because creating it loads jOOQ. Thread safe.
+ */
 public final class LazyWrites {
   private final Sql sql;
   private @Nullable HistoryWrites writes;

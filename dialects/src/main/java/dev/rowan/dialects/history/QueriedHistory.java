@@ -48,25 +48,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The reads of the history, which are the same in every database. With a million rows, each takes
- * less than 0.3 s. Each dialect opens the connections and implements the writes. Any thread.
+ * Implements the history reads, which are the same in every database. With a million rows, each
+ * read takes less than 0.3 s. Each dialect provides the connections and implements the writes.
+ * Thread safe.
  */
 public abstract class QueriedHistory implements History {
   private static final Logger LOG = LoggerFactory.getLogger(QueriedHistory.class);
 
   /**
-   * Most changes of a key range that a query sorts by id. With more, it is faster to scan all
-   * changes, newest first, until enough are in the range.
+   * The maximum number of changes in a key range that a query sorts by id. Beyond that, it is
+   * faster to scan all changes, newest first, until enough are found in the range.
    */
   private static final int SORTED_MAX = 10_000;
 
-  /** Most rows or times that one query looks up individually. SQLite allows 1,000 conditions. */
+  /**
+   * The maximum number of rows or timestamps that one query looks up individually. SQLite allows at
+   * most 1,000 conditions.
+   */
   private static final int TOGETHER = 250;
 
   private final LazyWrites statements;
   private final Throttle noSpace = new Throttle(Duration.ofHours(1));
 
-  /** Work on a connection in autocommit. */
+  /** A read that runs on a connection in autocommit mode. */
   protected interface Read<T> {
     T on(Connection connection) throws SQLException;
   }
@@ -78,7 +82,7 @@ public abstract class QueriedHistory implements History {
   /** Runs a read on one of the dialect's connections. */
   protected abstract <T> T read(Read<T> read) throws LogException;
 
-  /** Warns that rows are deleted because the database has no space for the history. */
+  /** Warns that rows are being deleted because the database has no space for the history. */
   protected final void warnOfNoSpace(LogException.Full e) {
     if (noSpace.passes()) {
       LOG.atWarn()
@@ -123,11 +127,14 @@ public abstract class QueriedHistory implements History {
     return page(keys, current, HISTORY.KEY, rowsMax, end);
   }
 
-  /** An expression in place of a column keeps a database from choosing the column's index. */
+  /**
+   * The queries use an expression instead of a plain column wherever the database must not choose
+   * that column's index.
+   */
   @Override
   public Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException {
-    // The index of deletions applies only to a literal.
+    // The database uses the index of deletions only if the version is compared with a literal.
     Condition kind = deletionsOnly ? HISTORY.VERSION.eq(inline(0L)) : noCondition();
     Condition range = range(HISTORY.KEY, keys.from(), keys.to());
     Table<?> some = selectOne().from(HISTORY).where(range).limit(inline(SORTED_MAX)).asTable("n");
@@ -138,7 +145,7 @@ public abstract class QueriedHistory implements History {
     }
     Place last =
         searchEnd(keys, between(HISTORY.ID, afterId, beforeId).and(kind), HISTORY.ID.desc());
-    // That row may be outside of the range, so its key isn't passed on.
+    // The last searched row may be outside the key range, so its key isn't returned to the caller.
     long firstId = last == null ? 0 : RowId.first(RowId.revision(last.id()));
     Place end = firstId > afterId ? new Place(firstId, ByteString.EMPTY) : null;
     Field<byte[]> key = substring(HISTORY.KEY.coerce(String.class), inline(1)).coerce(HISTORY.KEY);
@@ -158,7 +165,7 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Finds the last row that a search may scan. That limits the search's time.
+   * Finds the last row that a search may scan, which bounds the duration of the search.
    *
    * @return null if the search may scan all rows
    */
@@ -181,7 +188,7 @@ public abstract class QueriedHistory implements History {
   /**
    * Reads the first rows whose keys contain the requested bytes.
    *
-   * @param end where the condition ends the search; null if no row follows
+   * @param end the position at which the condition cuts off the search; null if no rows follow
    */
   private Page page(
       Keys keys, Condition rows, OrderField<?> order, int rowsMax, @Nullable Place end)
@@ -216,7 +223,10 @@ public abstract class QueriedHistory implements History {
         .from(HISTORY);
   }
 
-  /** A row's end: the revision at which its key changed. */
+  /**
+   * A key and the end revision of one of its rows, which is the revision at which the key next
+   * changed.
+   */
   private record End(ByteString key, long revision) {}
 
   @Override
@@ -301,8 +311,9 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Selects the revision before the next moment, or the newest one. Uses a single query, because a
-   * write between two queries would change the result.
+   * Selects the revision just before the next stored timestamp, or the current revision if there is
+   * no later timestamp. Uses a single query, because a write between two queries would change the
+   * result.
    */
   @Override
   public long revisionAt(Instant time) throws LogException {

@@ -1,4 +1,4 @@
-/** The SQL of the history, which is the same for every database. */
+/** The SQL for the retained history, which is the same for every database. */
 @NullMarked
 package dev.rowan.dialects.history;
 

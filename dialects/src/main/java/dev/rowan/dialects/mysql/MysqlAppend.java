@@ -27,21 +27,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The statements that write. The statements of a transaction go to the server in one packet, and
- * the server stops at the first that fails. That is one round trip, and no lock waits for the
- * network.
+ * Builds and runs the statements that write to the log. All statements of a transaction are sent in
+ * one packet, and the server stops at the first one that fails. A transaction therefore takes one
+ * round trip, and no lock is held while waiting for the network.
  *
- * <p>An append inserts the head's next position. Two instances that expect position 7 both insert
- * 8. The primary key lets one through. The other waits for the first one's commit and is rejected
- * as a duplicate. If there is no head at 7 with the expected token, the next position is NULL,
- * which is rejected too. Either way the server skips the statements that follow. The same happens
- * on a replica, which would let some users write.
+ * <p>An append inserts the next position into the head table. If two instances both expect position
+ * 7, both try to insert position 8, and the primary key lets only one succeed. The other waits for
+ * the first to commit, and is then rejected as a duplicate. If there is no head at position 7 with
+ * the expected token, the next position is NULL, which is also rejected. In both cases the server
+ * skips the remaining statements. The same check rejects an append on a replica, which would
+ * otherwise let privileged users write.
  *
- * <p>A batch that is larger than a packet goes in several. Only the last one commits.
+ * <p>A batch that is too large for one packet is split into several, and only the last one commits.
  */
 final class MysqlAppend {
   /**
-   * False if {@code read_only} is set, which doesn't bind every user. Servers write it their way.
+   * A condition that is false if {@code read_only} is set, because the server doesn't enforce that
+   * setting for every user. Servers format its value differently.
    */
   private static final String TAKES_WRITES = "CAST(@@global.read_only AS CHAR) IN ('0', 'OFF')";
 
@@ -58,7 +60,7 @@ final class MysqlAppend {
           + ", "
           + MysqlHosts.FINGERPRINT;
 
-  /** Silence within a batch after which the server rolls it back. */
+  /** The idle time in the middle of a batch after which the server rolls the batch back. */
   private static final Duration HELD_MAX = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(MysqlAppend.class);
@@ -70,11 +72,11 @@ final class MysqlAppend {
   }
 
   /**
-   * Appends a batch. Returns false, with nothing changed, if the head was not as expected. After
-   * that and after an exception a transaction may be open.
+   * Appends a batch. Returns false, without changing anything, if the head was not the expected
+   * one. A transaction may still be open after a false result or an exception.
    *
-   * @param withTime whether to store the batch's time
-   * @param doing what fails if this does
+   * @param withTime whether to store the batch's timestamp
+   * @param doing a description of the operation, for error messages
    */
   boolean append(
       Connection connection, Append append, boolean withTime, boolean hasHistory, String doing)
@@ -118,8 +120,8 @@ final class MysqlAppend {
   }
 
   /**
-   * Between packets the server holds locks that other instances wait for. If this process stands
-   * still, the server has to release them soon.
+   * Appends a batch that spans several packets. Between packets, the server holds locks that other
+   * instances wait for, so a short idle timeout makes it release them if this process stalls.
    */
   private boolean appendInSeveral(Connection connection, MysqlPackets packets, String doing)
       throws LogException {
@@ -129,12 +131,16 @@ final class MysqlAppend {
       throw database.errors().translate(e, doing);
     }
     boolean appended = send(connection, packets, doing);
-    // The batch stays appended. If the connection is lost, its next user finds out.
+    // The result is ignored because the batch is committed either way. If the connection was lost,
+    // its next user will notice.
     var _ = restored(connection);
     return appended;
   }
 
-  /** Rolls back a batch. Returns whether the connection is as it was before the batch. */
+  /**
+   * Rolls back any open transaction and resets the idle timeout. Returns whether the connection is
+   * back in its state from before the batch.
+   */
   static boolean restored(Connection connection) {
     try {
       MysqlReads.rollBack(connection);
@@ -169,10 +175,10 @@ final class MysqlAppend {
   }
 
   /**
-   * Reads why a batch was rejected.
+   * Reads the state that explains why a batch was rejected.
    *
-   * @throws LogException.Unavailable if the server takes no writes: the next primary may lack the
-   *     batch
+   * @throws LogException.Unavailable if the server is read-only, because the next primary may not
+   *     have the batch
    */
   static Verdict verdict(Connection connection, Batch batch)
       throws SQLException, LogException.Unavailable {
@@ -202,8 +208,9 @@ final class MysqlAppend {
   }
 
   /**
-   * Statements that delete rows, and forget old batches. The position up to which they forget is
-   * read before. Statements that delete would read it with locks, which appends would wait for.
+   * Returns statements that delete the given rows and the records of old batches. The position up
+   * to which batches are deleted is read beforehand, because a DELETE statement would take locks to
+   * read it, and appends would wait for those locks.
    */
   static List<String> pruning(Snapshot now, long[] ids) {
     long forgotten =

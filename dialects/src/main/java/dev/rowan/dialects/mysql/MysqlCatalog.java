@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Rowan's tables in MySQL and MariaDB, and what {@code information_schema} has by their names. */
+/**
+ * Describes Rowan's tables in MySQL and MariaDB, and reads the existing tables with the same names
+ * from {@code information_schema}.
+ */
 final class MysqlCatalog implements Catalog {
   private static final List<Table> TABLES =
       List.of(
@@ -64,8 +67,9 @@ final class MysqlCatalog implements Catalog {
               HISTORY, "moment", "revision bigint primary key, time_ms bigint", "moment_time"));
 
   /**
-   * Selects a table's name as a statement finds it, and one fact. The server's own comparison of
-   * names may ignore their case even where {@code History} and {@code history} are two tables.
+   * Selects each table's name, in the form that statements resolve, and one attribute of the table.
+   * The server's own name comparison may be case-insensitive even where {@code History} and {@code
+   * history} are different tables.
    */
   private static final String SELECT =
       "SELECT IF(@@lower_case_table_names = 0, table_name, LOWER(table_name)), %s"

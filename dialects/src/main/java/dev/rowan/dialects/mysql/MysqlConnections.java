@@ -6,7 +6,7 @@ import dev.rowan.dialects.server.ServerConnections;
 import java.sql.Connection;
 import java.util.Set;
 
-/** Connections to MySQL or MariaDB. Any thread. */
+/** The pooled connections to MySQL or MariaDB. Thread safe. */
 final class MysqlConnections extends ServerConnections {
   MysqlConnections(MysqlDatabase database, HikariDataSource pool) {
     super(database, pool, () -> {});
@@ -15,12 +15,13 @@ final class MysqlConnections extends ServerConnections {
   /**
    * {@inheritDoc}
    *
-   * <p>Transactions begin within a packet of statements, where the pool doesn't notice them. So it
-   * could give out a connection with an open one.
+   * <p>Transactions are started inside a multi-statement packet, where the pool can't see them. The
+   * pool could therefore hand out a connection that still has an open transaction.
    */
   @Override
   protected boolean isUsableAfter(LogException failure, Connection connection) {
-    // A full disk rejects every append. If each cost a connection, reads would lack them.
+    // A full disk rejects every append. If each rejection discarded a connection, reads would run
+    // out of connections.
     return failure instanceof LogException.Full && MysqlAppend.restored(connection);
   }
 

@@ -24,16 +24,16 @@ import org.slf4j.LoggerFactory;
 public final class MysqlDatabase extends ServerDatabase {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlDatabase.class);
 
-  /** The directory of the migrations. */
+  /** The directory that contains the migrations. */
   private static final String FOLDER = "mysql";
 
-  /** Silence after which the server ends a session and releases its locks. */
+  /** The idle time after which the server closes a session and releases its locks. */
   static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
   /**
-   * Settings of every session, whatever the server's defaults are. Results are whole, values that
-   * are too long or missing are errors, and a statement doesn't wait for locks longer than a
-   * request does.
+   * The settings for every session, regardless of the server's defaults. They ensure that results
+   * aren't truncated, that overlong or missing values cause errors, and that a statement doesn't
+   * wait for locks longer than a request may take.
    */
   private static final String SESSION =
       "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',"
@@ -45,40 +45,42 @@ public final class MysqlDatabase extends ServerDatabase {
           + (" SESSION wait_timeout = " + SILENCE_MAX.toSeconds())
           + (", SESSION net_read_timeout = " + SILENCE_MAX.toSeconds())
           + (", SESSION net_write_timeout = " + SILENCE_MAX.toSeconds())
-          // Only MySQL runs this. Without it, MySQL returns table sizes that are up to a day old.
+          // Only MySQL runs the following versioned comment. Without it, MySQL returns table sizes
+          // that are up to a day old.
           + " /*!80003 , SESSION information_schema_stats_expiry = 0 */";
 
   /**
-   * Settings of sessions for long work. An operator's limit, MySQL's or MariaDB's, is meant for
-   * short statements.
+   * The settings for sessions that do long-running work. They disable any statement timeout that an
+   * operator has set in MySQL or MariaDB, because such a timeout is meant for short statements.
    */
   private static final String LONG_SESSION =
       SESSION
           + " /*!80003 , SESSION max_execution_time = 0 */"
           + " /*M!100601 , SESSION max_statement_time = 0 */";
 
-  /** Defaults of options that the endpoint doesn't set. Times are in ms. */
+  /** The defaults for options that the endpoint doesn't set. Durations are in milliseconds. */
   private static final Map<String, String> DEFAULTS =
       Map.of(
           "connectTimeout", "5000",
           "socketTimeout", Long.toString(SLOW_ANSWER_MAX.toMillis()),
           "tcpKeepAlive", "true",
-          // As kine's driver does. Only verified TLS protects a password from an active attacker.
+          // kine's driver allows this too. Only verified TLS protects a password from an active
+          // attacker.
           "allowPublicKeyRetrieval", "true",
           "connectionAttributes", "program_name:rowan");
 
   /** Options that the endpoint can't change. */
   private static final Map<String, String> REQUIRED =
       Map.of(
-          // The driver sends a whole transaction at once.
+          // This lets the driver send a whole transaction in one packet.
           "allowMultiQueries", "true",
-          // Appends lock the rows that they write, but no gaps between rows.
+          // At this level, appends lock the rows that they write but take no gap locks.
           "transactionIsolation", "READ-COMMITTED",
           "initSql", LONG_SESSION,
-          // Several statements can't be prepared together.
+          // The server can't prepare a multi-statement query.
           "useServerPrepStmts", "false",
           "autocommit", "true",
-          // Queries hold keys and values.
+          // Queries contain keys and values, which must not appear in error messages.
           "dumpQueriesOnException", "false");
 
   private final Sql sql = Sql.mysql();
@@ -86,21 +88,24 @@ public final class MysqlDatabase extends ServerDatabase {
   private final Hosts hosts;
   private final MysqlSource source;
 
-  /** Whether the endpoint has its own limit for the server's answers. */
+  /** Whether the endpoint sets its own timeout for the server's responses. */
   private final boolean ownAnswerMax;
 
   private long packetBytesMax;
   private boolean analyzesOnline;
 
   /**
-   * @param hosts as in {@code h1:3306,h2}
-   * @param properties by the driver's names, including user and password
+   * Creates the database handle without connecting.
+   *
+   * @param hosts a comma-separated list, such as {@code h1:3306,h2}
+   * @param properties the driver's properties under the driver's names, including user and password
    */
   public MysqlDatabase(String hosts, String database, Map<String, String> properties) {
     super(
         "mysql://" + hosts + "/" + database,
         new MysqlErrors(),
-        "the rights CREATE, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE on the database",
+        "the privileges CREATE, ALTER, INDEX, SELECT, INSERT, UPDATE and DELETE on the "
+            + "database",
         properties);
     this.database = database;
     this.hosts = new Hosts(List.of(hosts.split(",", -1)), new MysqlHosts());
@@ -139,12 +144,15 @@ public final class MysqlDatabase extends ServerDatabase {
     return MysqlHosts.primary(connection);
   }
 
-  /** The largest packet that the server takes, once the database is open. */
+  /**
+   * Returns the size of the largest packet that the server accepts. Valid only once the database is
+   * open.
+   */
   long packetBytesMax() {
     return packetBytesMax;
   }
 
-  /** {@link MysqlServer#analyzesOnline}, once the database is open. */
+  /** Returns {@link MysqlServer#analyzesOnline}. Valid only once the database is open. */
   boolean analyzesOnline() {
     return analyzesOnline;
   }
@@ -157,7 +165,7 @@ public final class MysqlDatabase extends ServerDatabase {
   @Override
   protected void createIfMissing(SQLException failure) throws SQLException, LogException {
     if (errors().isNotPermitted(failure)) {
-      // Without rights, a user can't find out whether a database exists.
+      // A user without privileges can't tell whether a database exists.
       throw noRight(failure);
     }
     if (!errors().isDatabaseMissing(failure)) {
@@ -174,7 +182,7 @@ public final class MysqlDatabase extends ServerDatabase {
       if (MysqlErrors.code(e) != MysqlErrors.DATABASE_EXISTS) {
         throw e;
       }
-      // Another instance was faster.
+      // Another instance created the database first.
     }
   }
 
@@ -182,8 +190,9 @@ public final class MysqlDatabase extends ServerDatabase {
     return new LogException.Unavailable(
         "the database "
             + name()
-            + " does not exist and the user has no right to create it, or has no rights on it."
-            + " Create it, or give the user the right CREATE and those on its tables",
+            + " does not exist and the user is not permitted to create it, or the user has "
+                + "no privileges on it. Create the database, or grant the user the CREATE "
+                + "privilege and the privileges on its tables",
         e);
   }
 
@@ -203,7 +212,8 @@ public final class MysqlDatabase extends ServerDatabase {
   @Override
   protected void migrate(int version, boolean again) throws FlywayException {
     if (again) {
-      // The server commits each statement by itself, so a failed migration stays recorded.
+      // The server commits each statement separately, so the record of a failed migration isn't
+      // rolled back.
       Schema.repair(source, FOLDER);
     }
     Schema.migrate(source, FOLDER, version);
@@ -229,7 +239,10 @@ public final class MysqlDatabase extends ServerDatabase {
         : requests.with("socketTimeout", Long.toString(ANSWER_MAX.toMillis()));
   }
 
-  /** Sets the silence after which the server ends a session, between packets and within one. */
+  /**
+   * Sets the idle time after which the server closes the session, both between packets and in the
+   * middle of a packet.
+   */
   static void setSilenceMax(Connection connection, Duration silence) throws SQLException {
     long seconds = silence.toSeconds();
     try (Statement statement = connection.createStatement()) {
@@ -238,13 +251,13 @@ public final class MysqlDatabase extends ServerDatabase {
     }
   }
 
-  /** Closes a connection, whatever it is used for at the moment. Any thread. */
+  /** Aborts a connection, even if it is in use. Any thread may call this. */
   static void cut(Connection connection) {
     try {
       // The driver makes the server kill the running statement.
       connection.abort(Runnable::run);
     } catch (SQLException e) {
-      LOG.debug("cutting a connection failed", e);
+      LOG.debug("aborting a connection failed", e);
     }
   }
 }

@@ -5,7 +5,7 @@ import dev.rowan.dialects.server.ServerErrors;
 import java.sql.SQLException;
 import java.util.regex.Pattern;
 
-/** The error codes of MySQL, MariaDB and TiDB. */
+/** Classifies the error codes of MySQL, MariaDB and TiDB. */
 final class MysqlErrors implements ServerErrors {
   private static final int DATABASE_MISSING = 1049;
   static final int DATABASE_EXISTS = 1007;
@@ -16,15 +16,16 @@ final class MysqlErrors implements ServerErrors {
   private static final int LOCK_WAIT_TIMEOUT = 1205;
   private static final int ENTRY_TOO_LARGE = 8025;
 
-  /** The file system's error ENOSPC, as the servers' messages name it. */
+  /** Matches the file system error ENOSPC as it appears in the servers' messages. */
   private static final Pattern NO_SPACE =
       Pattern.compile("(?i)(errno|errcode|error):? *28(?![0-9])");
 
   private static final String READ_ONLY =
-      "the server takes no writes; it is a replica, or has read_only set";
+      "the server does not accept writes; it is a replica, or has read_only set";
 
   static LogException.Unavailable readOnly() {
-    // With the server's own code, by which a start recognises an outage that may pass.
+    // The cause carries the server's own error code, so that startup recognizes the outage as
+    // transient.
     return new LogException.Unavailable(
         READ_ONLY, new SQLException("the server is read-only", "HY000", 1290));
   }
@@ -34,13 +35,14 @@ final class MysqlErrors implements ServerErrors {
     String message = message(e, doing);
     return switch (code(e)) {
       case 1021, 1114 -> new LogException.Full(message, e);
-      // Errors of the file system, whose messages contain its own error.
+      // These are file system errors, whose messages include the operating system's error number.
       case 3, 1026, 1030 ->
           NO_SPACE.matcher(String.valueOf(e.getMessage())).find()
               ? new LogException.Full(message, e)
               : new LogException.Unavailable(message, e);
       case 1290, 1792, 1836 -> new LogException.Unavailable(doing + ": " + READ_ONLY, e);
-      // A table or column is missing, a row exists already, a page or an index is damaged.
+      // These codes mean that a table or column is missing, a row already exists, or a page or
+      // index is damaged.
       case TABLE_MISSING, 1054, DUPLICATE, 1194, 1712, 1877 -> new LogException.Corrupt(message, e);
       default -> new LogException.Unavailable(message, e);
     };
@@ -49,8 +51,8 @@ final class MysqlErrors implements ServerErrors {
   /**
    * {@inheritDoc}
    *
-   * <p>If the server rejected a statement, the transaction did not reach its commit. If the server
-   * stopped, gave up the commit or didn't answer, the commit may have happened before.
+   * <p>If the server rejected a statement, the transaction never reached its commit. If the server
+   * stopped, aborted the commit or didn't respond, the transaction may have committed first.
    */
   @Override
   public LogException translateAppend(SQLException e, String doing) {
@@ -61,7 +63,10 @@ final class MysqlErrors implements ServerErrors {
     };
   }
 
-  /** Adds the variable that caused an error to the server's message, which doesn't name it. */
+  /**
+   * Builds the error message, adding the name of the limit that may have been exceeded, because the
+   * server's message omits it.
+   */
   private static String message(SQLException e, String doing) {
     String variable =
         switch (code(e)) {
@@ -77,8 +82,8 @@ final class MysqlErrors implements ServerErrors {
 
   private static boolean answered(SQLException e) {
     return switch (code(e)) {
-      // 0 is an error of the driver. The others: shutdown, connection lost or killed, commit
-      // failed.
+      // Code 0 is a driver error. The other codes mean a shutdown, a lost or killed connection, or
+      // a failed commit.
       case 0, 1053, 1077, 1078, 1079, 1152, 1158, 1159, 1160, 1161, 1180, 1184, 1317 -> false;
       case 1927, 3100, 3169, 4031, 8501 -> false;
       default -> !state(e).startsWith("08");
@@ -87,7 +92,7 @@ final class MysqlErrors implements ServerErrors {
 
   @Override
   public boolean isRetryable(SQLException e) {
-    // A deadlock, MariaDB's conflict of snapshots, two of TiDB's write conflicts.
+    // The codes are a deadlock, MariaDB's snapshot conflict, and two kinds of TiDB write conflict.
     return switch (code(e)) {
       case 1213, 1020, 8002, 9007 -> true;
       default -> state(e).equals("40001");
@@ -122,7 +127,9 @@ final class MysqlErrors implements ServerErrors {
     };
   }
 
-  /** Returns the server's code for an error, or for the error that caused it; 0 if it sent none. */
+  /**
+   * Returns the server's error code from an exception or its causes, or 0 if the server sent none.
+   */
   static int code(SQLException e) {
     Throwable cause = e;
     while (cause instanceof SQLException error) {

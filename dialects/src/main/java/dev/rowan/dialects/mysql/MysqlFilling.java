@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 
-/** A filling in MySQL or MariaDB. */
+/** A bulk load into MySQL or MariaDB. */
 final class MysqlFilling extends ServerFilling {
   private final MysqlDatabase database;
   private final String doing;
@@ -18,7 +18,7 @@ final class MysqlFilling extends ServerFilling {
   MysqlFilling(Connection connection, Head base, MysqlDatabase database) throws SQLException {
     super(connection, base);
     this.database = database;
-    this.doing = "filling " + database.name();
+    this.doing = "bulk loading " + database.name();
     MysqlPackets begin = packets();
     begin.add("START TRANSACTION");
     begin.send(connection);

@@ -19,12 +19,18 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Identifies MySQL and MariaDB servers, with queries that need no privileges. Any thread. */
+/** Identifies MySQL and MariaDB servers, using queries that need no privileges. Thread safe. */
 final class MysqlHosts implements Hosts.Dialect {
-  /** The server's fingerprint. Servers that replicate to each other must have different ids. */
+  /**
+   * The expression for the server's fingerprint, based on the server id, which must differ between
+   * servers that replicate to each other.
+   */
   static final String FINGERPRINT = "(@@global.server_id + 1)";
 
-  /** A defragmentation doesn't rebuild this table. */
+  /**
+   * Selects the fingerprint and the creation time of the instance table, which defragmentation
+   * doesn't rebuild.
+   */
   private static final String SERVER =
       "SELECT "
           + FINGERPRINT
@@ -36,7 +42,7 @@ final class MysqlHosts implements Hosts.Dialect {
 
   private static final Pattern PORT = Pattern.compile(":[0-9]+$");
 
-  /** Used during an election, of which one runs at a time. */
+  /** Used only while a host is being elected, and only one election runs at a time. */
   private final ClusterMembers<Hosts.Address> cluster =
       new ClusterMembers<>(Sql.mysql(), new MysqlErrors());
 
@@ -63,14 +69,17 @@ final class MysqlHosts implements Hosts.Dialect {
     return cluster.behind(members);
   }
 
-  /** The members of a Galera or Group Replication cluster count as one server. */
+  /**
+   * Identifies the server behind a connection. All members of a Galera or Group Replication cluster
+   * are treated as one server.
+   */
   static Primary primary(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       Map<String, String> clusters = new HashMap<>();
       MysqlSettings.read(statement, GROUP, clusters);
       MysqlSettings.read(statement, GALERA, clusters);
       for (String cluster : clusters.values()) {
-        // Without a cluster, the id is empty or all zeros.
+        // The id is empty or all zeros if the server isn't part of a cluster.
         if (cluster != null && !cluster.matches("[0-]*")) {
           return new Primary(Primary.ANY, new Timeline("", cluster, ""), false);
         }
@@ -86,8 +95,8 @@ final class MysqlHosts implements Hosts.Dialect {
   }
 
   /**
-   * Joins the messages of all hosts, with the first error code that a server answered. A missing
-   * database comes first, because Rowan can create it.
+   * Combines the failures of all hosts into one exception, which has the first error code that a
+   * server returned. A missing database takes priority, because Rowan can create it.
    */
   @Override
   public SQLException explain(List<SQLException> failures) {

@@ -6,24 +6,28 @@ import java.time.Duration;
 
 /**
  * Distinguishes a server that is still applying writes from one that has lost them. After a
- * failover both show an older head than this process has seen, but only the first catches up. So
- * for some time such a server counts as unavailable. Any thread.
+ * failover, both report an older head than this process has seen, but only the first catches up.
+ * Such a server is therefore treated as unavailable for some time. Thread safe.
  *
- * <p>An example: position 90 is known and the server shows 70. Calls fail while it shows 75, 82,
- * 88, and succeed from 90 on. If it stays at 70 for {@link #STANDSTILL_MAX}, the old head is
- * accepted, and the caller notices that the log went backwards.
+ * <p>For example, suppose that this process has seen position 90 and the server reports 70. Calls
+ * fail while the server reports 75, 82 and 88, and succeed once it reaches 90. If it stays at 70
+ * for {@link #STANDSTILL_MAX}, the old head is accepted, and the caller detects that the log went
+ * backwards.
  */
 final class MysqlLag {
-  /** Time that an older head may stand still. A replica applies many transactions a second. */
+  /**
+   * How long an outdated head may stay unchanged before it is accepted. A replica that is catching
+   * up applies many transactions per second.
+   */
   static final Duration STANDSTILL_MAX = Duration.ofSeconds(10);
 
   /**
-   * Time that an older head may keep moving. It could also be another instance that appends to a
-   * log that has lost writes.
+   * How long an outdated head may keep advancing before it is accepted. The progress could also
+   * come from another instance that is appending to a log that has lost writes.
    */
   static final Duration LAG_MAX = Duration.ofMinutes(5);
 
-  /** After a longer pause between checks, both times start again. */
+  /** Both timeouts restart if the interval between two checks exceeds this duration. */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
 
   private long newest;
@@ -33,28 +37,32 @@ final class MysqlLag {
   private long movedNanos;
   private long checkedNanos;
 
-  /** The newest position that this process has seen. A later read must not be older. */
+  /**
+   * Returns the highest position that this process has seen. A later read must not return a lower
+   * one.
+   */
   synchronized long newest() {
     return newest;
   }
 
-  /** Forgets what was seen, once the store has recovered from a loss. */
+  /** Forgets the highest position seen. Called once the store has recovered from lost commits. */
   synchronized void reset() {
     newest = 0;
     behind = false;
   }
 
-  /** Notes a position that was read or appended. */
+  /** Records a position that was read or appended. */
   synchronized void reached(long reached) {
     newest = Math.max(newest, reached);
     behind = false;
   }
 
   /**
-   * Checks the position of a head that was read.
+   * Checks the position of a head that was just read.
    *
-   * @param known a position that the log had before the read
-   * @throws LogException.Unavailable if the head is older, and the server may still catch up
+   * @param known a position that the log had reached before the read
+   * @throws LogException.Unavailable if the head is older than that and the server may still catch
+   *     up
    */
   void check(long known, long read) throws LogException.Unavailable {
     check(known, read, System.nanoTime());
@@ -76,7 +84,8 @@ final class MysqlLag {
     checkedNanos = nanos;
     if (nanos - movedNanos < STANDSTILL_MAX.toNanos() && nanos - sinceNanos < LAG_MAX.toNanos()) {
       String message =
-          "the server is at position %d, and %d is known: it may still be applying what was written"
+          ("the server is at position %d, but the log had reached %d: the server may still"
+              + " be applying earlier writes")
               .formatted(read, known);
       throw new LogException.Unavailable(message, new SQLException(message));
     }

@@ -25,11 +25,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The revision log in a MySQL or MariaDB database. It is correct at READ COMMITTED and above: an
- * append depends on a primary key, and long reads request their snapshot themselves.
+ * The revision log in a MySQL or MariaDB database. It is correct at READ COMMITTED and stricter
+ * isolation levels, because an append relies on a primary key, and long reads explicitly request a
+ * snapshot.
  *
- * <p>After a failover the new primary may still be applying writes, and shows an older head
- * meanwhile ({@link MysqlLag}). PostgreSQL applies them before it becomes the primary.
+ * <p>After a failover, the new primary may still be applying writes, and reports an older head
+ * until it has finished ({@link MysqlLag}). PostgreSQL, by contrast, applies them before it becomes
+ * the primary.
  */
 final class MysqlLog extends ServerLog {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlLog.class);
@@ -42,7 +44,7 @@ final class MysqlLog extends ServerLog {
   private final MysqlSpace space;
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Takes a database that is open. */
+  /** Creates the log for a database that is already open. */
   MysqlLog(MysqlDatabase database, MysqlConnections connections, MysqlReads reads, MysqlLag lag) {
     super(database, connections, reads);
     this.database = database;
@@ -68,12 +70,14 @@ final class MysqlLog extends ServerLog {
   public void append(Batch batch) throws LogException {
     long expected = batch.expectedPosition();
     if (lag.newest() > expected) {
-      // Rejects a server that hasn't applied the newest writes yet: it would accept the batch.
+      // Reading the head rejects a server that hasn't applied the latest writes yet, and that would
+      // otherwise accept the batch.
       var _ = head();
     }
     Verdict rejected = tryToAppend(batch);
     if (rejected != null && rejected.expects(batch)) {
-      // The head was missing and is there now: a server that lagged has applied it in between.
+      // The expected head was missing during the append but exists now, so a lagging server has
+      // applied it in the meantime.
       rejected = tryToAppend(batch);
     }
     if (rejected != null) {
@@ -107,7 +111,10 @@ final class MysqlLog extends ServerLog {
         connection, transaction, storesTime(transaction.batch()), hasHistory(), doing);
   }
 
-  /** Not every error ends the transaction, and beginning the next one would commit it. */
+  /**
+   * Rolls back explicitly, because some errors leave the transaction open, and starting the next
+   * transaction would commit it.
+   */
   @Override
   protected void rollBack(Connection connection) throws SQLException {
     MysqlReads.rollBack(connection);
@@ -136,7 +143,10 @@ final class MysqlLog extends ServerLog {
     MysqlAppend.transact(connection, statements);
   }
 
-  /** {@inheritDoc} The fingerprint doesn't show rebuilt tables, or another cluster. */
+  /**
+   * {@inheritDoc} Also checks the timeline, because the fingerprint doesn't reveal rebuilt tables
+   * or a different cluster.
+   */
   @Override
   protected List<InstanceRow> announce(Connection connection, InstanceRow self)
       throws SQLException, LogException {
@@ -155,7 +165,7 @@ final class MysqlLog extends ServerLog {
     return true;
   }
 
-  /** {@inheritDoc} These servers notify of nothing, so it only waits. */
+  /** {@inheritDoc} MySQL and MariaDB have no notifications, so this method only waits. */
   @Override
   protected long awaitNotification(Duration atMost) throws InterruptedException {
     boolean isClosed = closed.await(atMost.toNanos(), TimeUnit.NANOSECONDS);
@@ -172,13 +182,13 @@ final class MysqlLog extends ServerLog {
   @Override
   protected void vacuum(Connection connection) throws SQLException {
     if (MysqlSettings.of(connection).isGalera()) {
-      LOG.info("the tables are not rewritten, because Galera would block all writes meanwhile");
+      LOG.info("skipping the table rebuild, because Galera would block all writes while it runs");
     } else if (!MysqlServer.of(connection).isTidb()) {
       space.rebuild(connection, hasHistory());
     }
   }
 
-  /** The bytes in use are whole pages, by the server's statistics. */
+  /** The bytes in use are counted in whole pages, and come from the server's statistics. */
   @Override
   public Sizing sizing() {
     return Sizing.ESTIMATED;

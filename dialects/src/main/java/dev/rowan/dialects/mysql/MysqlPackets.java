@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects statements into as few packets as the server accepts. Consecutive rows of one table
- * become one statement. Not thread safe.
+ * Packs statements into as few packets as the server's packet size limit allows. Consecutive rows
+ * for the same table are merged into one statement. Not thread safe.
  */
 final class MysqlPackets {
   private static final Insert ROW =
@@ -35,13 +35,16 @@ final class MysqlPackets {
           "(?,?,?,?)",
           " ON DUPLICATE KEY UPDATE `blob` = VALUES(`blob`), position = VALUES(position)");
 
-  /** Upper limit for the text of a row's numbers and separators. */
+  /** An upper bound on the bytes that a row's numbers and separators take in the statement text. */
   private static final int ROW_BYTES = 160;
 
-  /** Room in each packet for statements without rows. */
+  /** The space reserved in each packet for statements without rows. */
   private static final int PACKET_BYTES = 1024;
 
-  /** Lifts MariaDB's limit for one statement. MySQL limits only queries. */
+  /**
+   * A prefix that disables MariaDB's statement timeout for one statement. MySQL's timeout applies
+   * only to queries.
+   */
   private static final String NO_LIMIT = "/*M!100601 SET STATEMENT max_statement_time = 0 FOR */ ";
 
   private final long rowBytesMax;
@@ -52,9 +55,7 @@ final class MysqlPackets {
   private @Nullable Insert open;
   private String beforeInsert = "";
 
-  /**
-   * @param packetBytesMax the largest packet that the server accepts
-   */
+  /** @param packetBytesMax the size of the largest packet that the server accepts */
   MysqlPackets(long packetBytesMax) {
     this.rowBytesMax = packetBytesMax - PACKET_BYTES;
   }
@@ -62,10 +63,13 @@ final class MysqlPackets {
   /** An INSERT of any number of rows. */
   private record Insert(String into, String row, String behind) {}
 
-  /** Statements and their values, which the driver inserts into the text. */
+  /**
+   * The statements of one packet, and the parameter values that the driver substitutes into their
+   * text.
+   */
   private record Packet(String sql, List<@Nullable Object> values) {}
 
-  /** Lets the rows that follow take as long as the server needs. */
+  /** Disables the statement timeout for the rows that are added after this call. */
   void liftTimeLimit() {
     beforeInsert = NO_LIMIT;
   }
@@ -80,7 +84,7 @@ final class MysqlPackets {
   /**
    * Adds a row.
    *
-   * @throws LogException.Rejected if it is larger than a packet
+   * @throws LogException.Rejected if the row doesn't fit into one packet
    */
   void add(LogRow row) throws LogException.Rejected {
     begin(ROW, row.key(), row.value());
@@ -92,7 +96,7 @@ final class MysqlPackets {
     values.add(row.deleted() ? null : row.value());
   }
 
-  /** As for a row of the log. */
+  /** Adds a meta row, which must fit into one packet. */
   void add(MetaRow row, long position) throws LogException.Rejected {
     ByteString blob = row.blob();
     begin(META, row.id(), blob == null ? ByteString.EMPTY : blob);
@@ -102,20 +106,20 @@ final class MysqlPackets {
     values.add(position);
   }
 
-  /** As for a row of the log. */
+  /** Adds a row for the head table. */
   void add(Head head) throws LogException.Rejected {
     begin(HEAD, ByteString.EMPTY, ByteString.EMPTY);
     values.addAll(List.of(head.position(), head.revision(), head.compactRevision(), head.token()));
   }
 
   private void begin(Insert insert, ByteString id, ByteString value) throws LogException.Rejected {
-    // An escaped byte takes two.
+    // Escaping can turn each byte into two.
     long rowBytes = ROW_BYTES + 2L * (id.size() + value.size());
     if (rowBytes > rowBytesMax) {
       rowBytes = ROW_BYTES + escapedBytes(id) + escapedBytes(value);
     }
     if (rowBytes > rowBytesMax) {
-      // The server would close the connection without an answer.
+      // The server would close the connection without returning an error.
       throw rejected(rowBytes);
     }
     if (bytes > 0 && bytes + rowBytes > rowBytesMax) {
@@ -145,9 +149,9 @@ final class MysqlPackets {
 
   private LogException.Rejected rejected(long rowBytes) {
     String message =
-        "a row takes "
+        "a row needs "
             + rowBytes
-            + " bytes, and the server's max_allowed_packet is "
+            + " bytes, but the server's max_allowed_packet is "
             + (rowBytesMax + PACKET_BYTES);
     return new LogException.Rejected(message, new SQLException(message));
   }
@@ -169,7 +173,7 @@ final class MysqlPackets {
     bytes = 0;
   }
 
-  /** Completes the last packet. Returns whether there are several. */
+  /** Completes the last packet, and returns whether there is more than one packet. */
   boolean several() {
     cut();
     return packets.size() > 1;

@@ -16,12 +16,18 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The queries of MySQL and MariaDB that read the log. */
+/** The queries that read the log in MySQL and MariaDB. */
 final class MysqlReads extends ServerReads {
-  /** Ids of one query. The server sends all their rows, also after they have become too large. */
+  /**
+   * The maximum number of ids per query. The server sends all of a query's rows, even after they
+   * have exceeded the caller's size limit.
+   */
   private static final int IDS_MAX = 64;
 
-  /** Rows that the driver holds at a time. Without a limit, it holds the whole result. */
+  /**
+   * The number of rows that the driver buffers at a time. Without a limit, it buffers the whole
+   * result.
+   */
   private static final int FETCHED_ROWS = 8;
 
   private static final String HEAD_AND_TOKEN =

@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Version and global variables of a server, read when the log is opened.
+ * The version and global variables of a server, read when the log is opened.
  *
- * @param version as in {@code 8.0.43} or {@code 11.4.5-MariaDB}
- * @param variables the relevant ones, in lower case; a server may lack some
+ * @param version a version string such as {@code 8.0.43} or {@code 11.4.5-MariaDB}
+ * @param variables the relevant variables, with lower-case names; a server may not have all of them
  */
 record MysqlServer(String version, Map<String, String> variables) {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlServer.class);
@@ -24,8 +24,9 @@ record MysqlServer(String version, Map<String, String> variables) {
           + " 'innodb_flush_log_at_trx_commit', 'log_bin', 'sync_binlog', 'binlog_format')";
 
   /**
-   * The smallest packet limit that works. etcd's largest request has 1.5 MiB by default, and each
-   * byte may take two in a statement. The rest is reserve; MySQL's smallest default is 4 MiB.
+   * The smallest usable packet size limit. etcd's largest request is 1.5 MiB by default, and
+   * escaping can double its size in a statement. The remainder is headroom; MySQL's smallest
+   * default is 4 MiB.
    */
   static final long PACKET_BYTES_MIN = 4L << 20;
 
@@ -52,7 +53,10 @@ record MysqlServer(String version, Map<String, String> variables) {
     return version.contains("MariaDB");
   }
 
-  /** Whether ANALYZE TABLE blocks nobody while a long query reads the table. */
+  /**
+   * Returns whether ANALYZE TABLE can run without blocking other sessions while a long query reads
+   * the table.
+   */
   boolean analyzesOnline() {
     return isMariaDb() || (!isTidb() && !isOlder(version, "8.0.24"));
   }
@@ -62,15 +66,16 @@ record MysqlServer(String version, Map<String, String> variables) {
   }
 
   /**
-   * Rejects servers that Rowan can't use, and warns of settings that may lose acknowledged writes.
+   * Rejects servers that Rowan can't use, and warns about settings that may lose acknowledged
+   * writes.
    *
-   * @param where the endpoint, for messages
+   * @param where the endpoint, for use in messages
    */
   void check(String where) throws LogException.Unavailable {
     String oldest = isMariaDb() ? "10.6" : isTidb() ? "5.7" : "8.0";
     if (isOlder(version, oldest)) {
       throw rejected(
-          where + " is version " + version + "; " + oldest + " or newer is needed, of MySQL 8.0");
+          where + " is version " + version + "; " + oldest + " or newer is needed (for MySQL, 8.0)");
     }
     if (packetBytesMax() < PACKET_BYTES_MIN) {
       throw rejected(
@@ -79,7 +84,7 @@ record MysqlServer(String version, Map<String, String> variables) {
               + packetBytesMax()
               + "; at least "
               + PACKET_BYTES_MIN
-              + " is needed, and twice --max-request-bytes and 1 MiB if that is raised");
+              + " is needed, or twice --max-request-bytes plus 1 MiB if that flag is raised");
     }
     if (MysqlSettings.isOn(variables.get("log_bin"))
         && "STATEMENT".equalsIgnoreCase(variables.get("binlog_format"))) {
@@ -99,7 +104,8 @@ record MysqlServer(String version, Map<String, String> variables) {
       LOG.atWarn()
           .addKeyValue("variable", variable)
           .addKeyValue("value", value)
-          .log("the server acknowledges writes that it may lose when it crashes; set it to 1");
+          .log("the server may lose acknowledged writes when it crashes; set this variable to "
+              + "1");
     }
   }
 
@@ -108,9 +114,10 @@ record MysqlServer(String version, Map<String, String> variables) {
   }
 
   /**
-   * Compares versions by their numbers.
+   * Returns whether {@code version} is older than {@code than}, comparing their components
+   * numerically.
    *
-   * @param than two or three numbers, all of which count
+   * @param than a version with two or three components, all of which are compared
    */
   static boolean isOlder(String version, String than) {
     String[] numbers = version.split("[^0-9]+", -1);

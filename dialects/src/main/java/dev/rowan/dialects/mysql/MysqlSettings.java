@@ -10,10 +10,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Variables of a server when a session begins: whether it accepts writes, and how far it may lag
- * behind its cluster.
+ * The server variables at the start of a session. They show whether the server accepts writes, and
+ * how far it may lag behind its cluster.
  *
- * @param variables the relevant ones, in lower case; a server may lack some
+ * @param variables the relevant variables, with lower-case names; a server may not have all of them
  */
 record MysqlSettings(Map<String, String> variables) {
   private static final String VARIABLES =
@@ -37,7 +37,7 @@ record MysqlSettings(Map<String, String> variables) {
     return new MysqlSettings(variables);
   }
 
-  /** Adds the variables that a query returns. */
+  /** Adds the variables that a query returns to the map. */
   static void read(Statement statement, String query, Map<String, String> variables)
       throws SQLException {
     try (ResultSet result = statement.executeQuery(query)) {
@@ -47,7 +47,10 @@ record MysqlSettings(Map<String, String> variables) {
     }
   }
 
-  /** The value is 1, ON or a mode, depending on server and variable. */
+  /**
+   * Returns whether a variable is enabled. Depending on the server and the variable, an enabled
+   * value is 1, ON or the name of a mode.
+   */
   static boolean isOn(@Nullable String variable) {
     return variable != null && !variable.equals("0") && !variable.equalsIgnoreCase("OFF");
   }
@@ -56,7 +59,10 @@ record MysqlSettings(Map<String, String> variables) {
     return isOn(variables.get("wsrep_on"));
   }
 
-  /** False for a replica, and for a Galera node that lost its cluster. */
+  /**
+   * Returns whether the server accepts writes, which is false for a replica and for a Galera node
+   * that is disconnected from its cluster.
+   */
   boolean takesWrites() {
     return !isOn(variables.get("read_only"))
         && !isOn(variables.get("innodb_read_only"))
@@ -64,11 +70,12 @@ record MysqlSettings(Map<String, String> variables) {
   }
 
   /**
-   * Delays transactions until the server has applied everything that the cluster committed.
-   * Otherwise the server that takes over after a failure shows an older state for a moment.
+   * Makes transactions wait until the server has applied everything that the cluster has committed.
+   * Otherwise, a new primary would briefly return stale data after a failover.
    */
   void makeConsistent(Connection connection) throws SQLException {
-    // Set it on a single server too, because others may join while the connection lasts.
+    // This is set even on a single server, because other servers may join while the connection is
+    // open.
     if (isGalera()) {
       set(connection, "wsrep_sync_wait = 1, SESSION wsrep_dirty_reads = 0");
     }
@@ -78,10 +85,13 @@ record MysqlSettings(Map<String, String> variables) {
     }
   }
 
-  /** The level that Group Replication needs; null if the server's is at least as strict. */
+  /**
+   * Returns the Group Replication consistency level that Rowan needs, or null if the server's level
+   * is at least as strict.
+   */
   @Nullable String groupConsistency() {
     String level = variables.getOrDefault("group_replication_consistency", "");
-    // With several primaries there is no election that a transaction could wait for.
+    // In multi-primary mode there is no election that a transaction could wait for.
     boolean elects = isOn(variables.getOrDefault("group_replication_single_primary_mode", "ON"));
     boolean weak =
         level.equalsIgnoreCase("EVENTUAL")

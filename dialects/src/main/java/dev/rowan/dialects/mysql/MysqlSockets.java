@@ -9,11 +9,11 @@ import org.mariadb.jdbc.Configuration;
 import org.mariadb.jdbc.util.ConfigurableSocketFactory;
 
 /**
- * Connects to a unix socket, with timeouts, or to a given address of a host. The driver finds this
- * class by its name and creates one for each connection.
+ * A socket factory that connects to a Unix socket, with timeouts, or to a specific IP address of a
+ * host. The driver loads this class by name and creates an instance for each connection.
  */
 public final class MysqlSockets extends ConfigurableSocketFactory {
-  /** This factory's option for the socket's path, or the address in digits. */
+  /** The option that passes the socket path or the numeric IP address to this factory. */
   static final String TARGET = "rowanSocket";
 
   private String target = "";
@@ -25,7 +25,7 @@ public final class MysqlSockets extends ConfigurableSocketFactory {
     group = config.nonMappedOptions().getProperty(AddressedSocket.GROUP, "");
   }
 
-  /** The only method that the driver calls. */
+  /** Creates an unconnected socket. This is the only overload that the driver calls. */
   @Override
   public Socket createSocket() throws IOException {
     return target.startsWith("/")

@@ -18,12 +18,18 @@ import org.mariadb.jdbc.Configuration;
 import org.mariadb.jdbc.Driver;
 import org.mariadb.jdbc.HostAddress;
 
-/** Makes connections to a MySQL or MariaDB server, each with the current password. Any thread. */
+/**
+ * Opens connections to a MySQL or MariaDB server, using the current password for each one. Thread
+ * safe.
+ */
 final class MysqlSource extends ServerSource {
 
   private static final int WRONG_PASSWORD = 1045;
 
-  /** Errors of a SET that last: syntax, an unknown variable, its scope, rights, or its value. */
+  /**
+   * The codes of permanent errors in a SET statement: a syntax error, an unknown variable, the
+   * wrong scope, missing privileges, or an invalid value.
+   */
   private static final Set<Integer> BAD_VARIABLE =
       Set.of(1054, 1064, 1193, 1227, 1228, 1229, 1231, 1232, 1238, 1298, 1621, 1649);
 
@@ -32,7 +38,8 @@ final class MysqlSource extends ServerSource {
   private final Properties properties;
 
   /**
-   * @param properties by the driver's names, and {@link PasswordFile#OPTION}
+   * @param properties the driver's properties under the driver's names, and {@link
+   *     PasswordFile#OPTION}
    */
   MysqlSource(Hosts hosts, String database, Properties properties) {
     this.hosts = hosts;
@@ -40,12 +47,12 @@ final class MysqlSource extends ServerSource {
     this.properties = properties;
   }
 
-  /** The same hosts, with no database selected. */
+  /** Returns a source for the same hosts, with no database selected. */
   MysqlSource withoutDatabase() {
     return new MysqlSource(hosts, "", properties);
   }
 
-  /** The same hosts, with another value of a property. */
+  /** Returns a source for the same hosts, with one property changed. */
   MysqlSource with(String property, String value) {
     Properties other = new Properties();
     other.putAll(properties);
@@ -53,7 +60,7 @@ final class MysqlSource extends ServerSource {
     return new MysqlSource(hosts, database, other);
   }
 
-  /** {@inheritDoc} If no host accepts writes, it connects to a replica. */
+  /** {@inheritDoc} Connects to a replica if no host accepts writes. */
   @Override
   public Connection getConnection() throws SQLException {
     return hosts.connect(this::connect).connection();
@@ -72,8 +79,8 @@ final class MysqlSource extends ServerSource {
   }
 
   /**
-   * Retries a rejected password of a file once. The file may have changed after it was read, or may
-   * end with spaces that aren't part of the password.
+   * Logs in, and retries once if a password that was read from a file is rejected. The file may
+   * have changed since it was read, or may end with spaces that aren't part of the password.
    */
   private Connection login(Hosts.Address address) throws SQLException {
     String first = password();
@@ -89,7 +96,9 @@ final class MysqlSource extends ServerSource {
     }
   }
 
-  /** The current password of the file; null if the endpoint names no file. */
+  /**
+   * Returns the current content of the password file, or null if the endpoint doesn't specify one.
+   */
   private @Nullable String password() throws SQLException {
     String file = properties.getProperty(PasswordFile.OPTION);
     try {
@@ -110,7 +119,8 @@ final class MysqlSource extends ServerSource {
     if (socket) {
       all.put("socketFactory", MysqlSockets.class.getName());
       all.put(MysqlSockets.TARGET, host);
-      // With this option, the driver sends a password as MySQL expects it on a unix socket.
+      // This option makes the driver send the password in the form that MySQL expects on a Unix
+      // socket.
       all.put("localSocket", host);
     } else if (address.ip() != null && !all.containsKey("socketFactory")) {
       all.put("socketFactory", MysqlSockets.class.getName());
@@ -132,8 +142,8 @@ final class MysqlSource extends ServerSource {
   }
 
   /**
-   * Names the endpoint's option that the driver's message doesn't. The result has no cause, because
-   * these rejections are no outage.
+   * Adds the responsible endpoint option to a driver error, because the driver's message doesn't
+   * name it. The new exception has no cause, so that it isn't mistaken for a transient outage.
    */
   private SQLException explain(SQLException e) {
     String message = String.valueOf(e.getMessage());
@@ -141,7 +151,8 @@ final class MysqlSource extends ServerSource {
         && e.getCause() instanceof SQLException cause
         && BAD_VARIABLE.contains(cause.getErrorCode())) {
       return new SQLException(
-          "the server refuses a variable of the endpoint; correct or remove it: " + message);
+          "the server rejects a session variable that the endpoint sets; correct or "
+              + "remove it: " + message);
     }
     if (message.contains("restrictedAuth")) {
       return new SQLException(
@@ -151,13 +162,13 @@ final class MysqlSource extends ServerSource {
     }
     if (message.contains("RSA public key is not available")) {
       return new SQLException(
-          "without TLS, this user's password needs the server's key: use TLS, or remove"
-              + " allowPublicKeyRetrieval=false from the endpoint");
+          "without TLS, logging in as this user needs the server's public key: use TLS, "
+              + "or remove allowPublicKeyRetrieval=false from the endpoint");
     }
     if (message.contains("ssl not enabled in the server")) {
       return new SQLException(
-          "the server offers no TLS, which the endpoint's tls, sslmode or CA file, or a flag of kine"
-              + " demands; enable it on the server");
+          "the server offers no TLS, but the endpoint's tls, sslmode or CA file, or one "
+              + "of kine's flags, requires it; enable TLS on the server");
     }
     return e;
   }

@@ -12,28 +12,29 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Measures the tables' space, and frees the space of deleted rows. Any thread.
+ * Measures the size of the tables, and frees the space of deleted rows. Thread safe.
  *
- * <p>The size comes from the server's statistics. The server updates them only after a tenth of the
- * rows has changed, so a store of many small rows could grow by gigabytes of large ones unnoticed.
- * So this class updates the statistics, and adds what this process has appended since.
+ * <p>The size comes from the server's statistics. The server refreshes them only after a tenth of
+ * the rows have changed, so a store with many small rows could gain gigabytes of large rows
+ * unnoticed. This class therefore refreshes the statistics itself, and adds the bytes that this
+ * process has appended since the last refresh.
  */
 final class MysqlSpace {
   /**
-   * Appended bytes after which the statistics are updated at once. The server reads about 20 pages
-   * for that.
+   * The number of appended bytes that triggers an immediate refresh of the statistics. A refresh
+   * reads about 20 pages on the server.
    */
   private static final long APPENDED_MAX = 32 << 20;
 
-  /** Time between other updates, while there are changes. */
+  /** The interval between regular refreshes of the statistics while the tables are changing. */
   private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(30);
 
-  /** Time that the server usually needs to free the pages of deleted rows. */
+  /** The time that the server usually needs to free the pages of deleted rows. */
   private static final Duration PURGE_TIME = Duration.ofSeconds(5);
 
   /**
-   * The bytes of the tables' and indexes' pages by the server's statistics, and the bytes of free
-   * pages.
+   * Selects the size of the table and index pages according to the server's statistics, and the
+   * size of the free pages.
    */
   private static final String SIZE =
       "SELECT SUM(data_length + index_length), SUM(data_free) FROM information_schema.tables"
@@ -43,13 +44,16 @@ final class MysqlSpace {
 
   private static final List<String> HISTORY = List.of("history", "history_value", "moment");
 
-  /** Rewriting a table fails after this time. */
+  /** The timeout for rebuilding a table. */
   private static final Duration REBUILD_TIME_MAX = Duration.ofHours(2);
 
-  /** False for a server whose ANALYZE would block others. Then its own statistics have to do. */
+  /**
+   * Whether this class may refresh the statistics. False if ANALYZE would block other sessions, in
+   * which case the server's own statistics must suffice.
+   */
   private final boolean renewable;
 
-  /** Bytes appended since the last update of the statistics. */
+  /** The number of bytes appended since the statistics were last refreshed. */
   private long appendedBytes;
 
   private long changedNanos = System.nanoTime();
@@ -111,14 +115,14 @@ final class MysqlSpace {
   }
 
   /**
-   * Rewrites the tables without their free space, while others read and write. At the beginning and
-   * at the end, the server waits for open transactions, and later ones wait behind it. {@code
-   * lock_wait_timeout} limits that wait.
+   * Rebuilds the tables to release their free space, while other sessions continue to read and
+   * write. At the start and end of a rebuild, the server waits for open transactions, and new
+   * transactions queue behind it. {@code lock_wait_timeout} limits that wait.
    *
-   * @param hasHistory whether to rewrite the history's tables too
+   * @param hasHistory whether to rebuild the history tables too
    */
   void rebuild(Connection connection, boolean hasHistory) throws SQLException {
-    // No need to reset it: the connection is closed afterwards.
+    // The timeout doesn't need to be reset, because the connection is closed afterwards.
     connection.setNetworkTimeout(Runnable::run, (int) REBUILD_TIME_MAX.toMillis());
     try (Statement statement = connection.createStatement()) {
       List<String> tables = new ArrayList<>(TABLES);

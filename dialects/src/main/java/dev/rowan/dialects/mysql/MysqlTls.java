@@ -20,26 +20,26 @@ import org.mariadb.jdbc.plugin.TlsSocketPlugin;
 import org.mariadb.jdbc.plugin.tls.main.DefaultTlsSocketPlugin;
 
 /**
- * TLS with the PEM files that PostgreSQL's and MySQL's own programs use. The driver alone wants a
- * Java key store for a client certificate. The driver finds this class by its type and creates one
- * for each connection.
+ * A driver plugin that sets up TLS from PEM files, as PostgreSQL's and MySQL's own clients do.
+ * Without it, the driver requires a Java key store for a client certificate. The driver finds this
+ * class by its plugin type and creates an instance for each connection.
  */
 public final class MysqlTls implements TlsSocketPlugin {
-  /** The driver's option for the plugin. */
+  /** The driver option that selects the TLS plugin. */
   public static final String OPTION = "tlsSocketType";
 
   public static final String TYPE = "rowan-pem";
 
-  /** This plugin's option for a file of trusted authorities. */
+  /** This plugin's option for the file of trusted CA certificates. */
   public static final String ROOT = "rowanRootCertificate";
 
-  /** Option for a file with the client's certificate and its issuers. */
+  /** The option for the file that contains the client's certificate chain. */
   public static final String CERTIFICATE = "rowanCertificate";
 
-  /** Option for a file with the client's key. */
+  /** The option for the file that contains the client's private key. */
   public static final String KEY = "rowanKey";
 
-  /** Option that makes the mode {@code allow} verify a server that offers TLS. */
+  /** The option that makes the {@code allow} mode verify a server that offers TLS. */
   public static final String VERIFY = "rowanVerify";
 
   @Override
@@ -87,7 +87,10 @@ public final class MysqlTls implements TlsSocketPlugin {
     }
   }
 
-  /** For the modes prefer and require, which only encrypt the connection. */
+  /**
+   * Accepts any certificate. Used for the prefer and require modes, which only encrypt the
+   * connection.
+   */
   private static final class TrustAll extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type) {}

@@ -17,13 +17,13 @@ import org.mariadb.jdbc.plugin.authentication.standard.CachingSha2PasswordPlugin
 import org.mariadb.jdbc.util.constants.Capabilities;
 
 /**
- * MySQL's login {@code sha256_password}, which kine's driver has and MariaDB's lacks. It sends the
- * password over TLS, or else encrypted for the server's key. The driver does the encryption, and
- * finds this class as a service.
+ * Implements MySQL's {@code sha256_password} authentication, which kine's driver supports but
+ * MariaDB's driver doesn't. The password is sent over TLS, or otherwise encrypted with the server's
+ * public key. The driver performs the encryption, and loads this class as a service provider.
  */
 public final class Sha256Login implements AuthenticationPluginFactory {
 
-  /** The request for the server's key, and the first byte of the answer. */
+  /** The byte that requests the server's public key. It is also the first byte of the response. */
   private static final byte KEY = 1;
 
   @Override
@@ -70,7 +70,7 @@ public final class Sha256Login implements AuthenticationPluginFactory {
       }
       ReadableByteBuf answer = send(new byte[] {KEY}, out, in);
       if (answer.readByte() != KEY) {
-        throw new SQLException("the server has no key for sha256_password; use TLS");
+        throw new SQLException("the server has no public key for sha256_password; use TLS");
       }
       byte[] key = new byte[answer.readableBytes()];
       answer.readBytes(key);

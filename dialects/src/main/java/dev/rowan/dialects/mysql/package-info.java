@@ -1,6 +1,4 @@
-/**
- * The revision log in a MySQL or MariaDB database, with any number of instances that append to it.
- */
+/** The revision log in a MySQL or MariaDB database, to which any number of instances can append. */
 @NullMarked
 package dev.rowan.dialects.mysql;
 

@@ -22,20 +22,24 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a client key in a PEM file that {@code sslpassword} may protect. */
+/** Reads a client key from a PEM file that may be encrypted with {@code sslpassword}. */
 final class EncryptedKey {
   private static final Pattern PKCS8 =
       Pattern.compile("-----BEGIN ENCRYPTED PRIVATE KEY-----([^-]*)-----END");
 
   private EncryptedKey() {}
 
-  /** Like {@link PemFiles#keyManagers}, which reads the keys without a password. */
+  /**
+   * Returns key managers like {@link PemFiles#keyManagers}, which handles only unencrypted keys,
+   * but decrypts the key first if necessary.
+   */
   static KeyManager[] keyManagers(Path certificate, Path key, @Nullable String password)
       throws IOException, GeneralSecurityException {
     String text = new String(PemFiles.read(key), StandardCharsets.ISO_8859_1);
     if (text.contains("DEK-Info:")) {
       throw new InvalidKeyException(
-          "the key in %s has OpenSSL's old encryption, which Java lacks; convert it: openssl pkcs8 -topk8 -in %s"
+          ("the key in %s uses OpenSSL's legacy encryption, which Java does not support; "
+              + "convert it: openssl pkcs8 -topk8 -in %s")
               .formatted(key, key));
     }
     Matcher block = PKCS8.matcher(text);
@@ -44,7 +48,7 @@ final class EncryptedKey {
     }
     if (password == null) {
       throw new InvalidKeyException(
-          "the key in " + key + " has a password; set sslpassword or PGSSLPASSWORD");
+          "the key in " + key + " is password-protected; set sslpassword or PGSSLPASSWORD");
     }
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);

@@ -8,22 +8,23 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * libpq's password file, with lines of {@code host:port:database:user:password}. Each new
- * connection reads it again. Unlike libpq, Rowan accepts a file that others may read: Kubernetes
- * mounts Secrets so. Any thread.
+ * libpq's password file, whose lines have the form {@code host:port:database:user:password}. The
+ * file is reread for each new connection. Unlike libpq, Rowan accepts a file that other users can
+ * read, because that is how Kubernetes mounts Secrets. Thread safe.
  */
 public record PassFile(Path path) {
-  /** The endpoint's option for the file. */
+  /** The endpoint option that specifies the file. */
   public static final String OPTION = "passfile";
 
   private static final int BYTES_MAX = 1 << 20;
   private static final int FIELDS = 5;
 
   /**
-   * Finds the password of a login. If no line has the database, a line for another one counts.
-   * Rowan also connects to other databases of the server, for example to create its own.
+   * Finds the password for a host, database and user. If no line matches the database, a line for
+   * another database is used, because Rowan also connects to other databases on the server, for
+   * example to create its own.
    *
-   * @throws IOException if there is none; the message contains nothing of the file's content
+   * @throws IOException if no line matches; the message never includes the file's content
    */
   String password(PostgresHost host, String database, String user) throws IOException {
     String name = OPTION + "=" + path;
@@ -51,7 +52,7 @@ public record PassFile(Path path) {
     return field.equals("*") || field.equals(value);
   }
 
-  /** A backslash escapes a colon or a backslash. */
+  /** Splits a line at colons. A backslash escapes a colon or another backslash. */
   private static List<String> fields(String line) {
     List<String> fields = new ArrayList<>();
     StringBuilder field = new StringBuilder();

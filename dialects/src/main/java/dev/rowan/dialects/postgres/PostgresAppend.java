@@ -16,16 +16,19 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 
 /**
- * The statements that write. Each takes one round trip and commits, also an append that ends a
- * turn.
+ * Builds and runs the statements that write to the log. Each one takes a single round trip,
+ * including its commit, even for an append that releases the write lock.
  *
- * <p>An append inserts the head's next position. Two instances that expect position 7 both insert
- * 8. The primary key lets one through. The other waits for the first one's commit and then inserts
- * nothing, neither head nor rows, because the statement selects the rows only if the head was
- * inserted.
+ * <p>An append inserts the next position into the head table. If two instances both expect position
+ * 7, both try to insert position 8, and the primary key lets only one succeed. The other waits for
+ * the first to commit and then inserts neither the head nor any rows, because the statement selects
+ * the rows only if the head was inserted.
  */
 final class PostgresAppend {
-  /** A role may have turned warnings off, and only a warning shows a cancelled wait. */
+  /**
+   * Enables warnings, which a role may have turned off, because only a warning reveals that the
+   * wait for standbys was cancelled.
+   */
   private static final String WARN = "set_config('client_min_messages', 'warning', true)";
 
   private static final String APPEND =
@@ -98,8 +101,9 @@ final class PostgresAppend {
   private static final String COUNT = " SELECT count(*), " + WARN + " FROM moved";
 
   /**
-   * Locking a row writes to the WAL, so the commit waits for the standbys, but leaves no dead row.
-   * A second attempt waits for the lock, so that sessions don't pile up while a standby is down.
+   * Locking a row writes to the WAL, so the commit waits for the standbys, but it leaves no dead
+   * row. A second attempt waits for the row lock, so that sessions don't pile up while a standby is
+   * down.
    */
   private static final String AWAIT_STANDBYS =
       "SELECT %s, %s FROM {head} h ORDER BY position DESC LIMIT 1 FOR NO KEY UPDATE"
@@ -111,8 +115,9 @@ final class PostgresAppend {
           + " ORDER BY position DESC LIMIT 1";
 
   /**
-   * Takes the newest revision, the batches to remember, the ids, and twice the most rows. With a
-   * join, or without the meta rows' lower bound, the planner would scan whole tables.
+   * The parameters are the highest pruned revision, the number of batches to remember, the row ids,
+   * and the row limit (twice). With a join, or without the lower bound on the meta rows, the
+   * planner would scan whole tables.
    */
   private static final String PRUNE_TEMPLATE =
       """
@@ -142,7 +147,7 @@ final class PostgresAppend {
   /**
    * Appends a batch.
    *
-   * @param withTime whether to store the batch's time
+   * @param withTime whether to store the batch's timestamp
    * @return false, with nothing changed, if the head or the server was not the expected one
    */
   static boolean append(
@@ -188,14 +193,20 @@ final class PostgresAppend {
     }
   }
 
-  /** A turn has a transaction, which ends in the same round trip. */
+  /**
+   * Prepares a statement that also commits. Holding the write lock keeps a transaction open, so
+   * COMMIT is then sent in the same round trip.
+   */
   private static PreparedStatement committing(
       Connection connection, PostgresSchema schema, String sql) throws SQLException {
     return connection.prepareStatement(
         schema.qualify(connection.getAutoCommit() ? sql : sql + "; COMMIT"));
   }
 
-  /** Runs a statement of {@link #committing}, and returns its first column; 0 without a row. */
+  /**
+   * Runs a statement prepared by {@link #committing}, and returns its first column, or 0 if it
+   * returns no row.
+   */
   private static long commit(PreparedStatement statement) throws SQLException {
     statement.execute();
     PostgresErrors.checkReplicated(statement);
@@ -205,9 +216,9 @@ final class PostgresAppend {
   }
 
   /**
-   * Waits until synchronous standbys have everything that can be read. A crash or a cancellation
-   * ends a commit's own wait for them, and the commit is visible nevertheless. A later commit waits
-   * for both.
+   * Waits until the synchronous standbys have received every visible commit. A crash or a
+   * cancellation can cut short a commit's own wait for the standbys, and the commit is then visible
+   * anyway. A later commit waits for both commits to be replicated.
    *
    * @return the server's fingerprint
    */
@@ -231,7 +242,7 @@ final class PostgresAppend {
     }
   }
 
-  /** Deletes rows, and forgets old batches. */
+  /** Deletes the given rows, and the records of old batches. */
   static void prune(Connection connection, PostgresSchema schema, long[] ids) throws SQLException {
     try (PreparedStatement prune = connection.prepareStatement(schema.qualify(PRUNE))) {
       new PostgresParameters()
@@ -243,7 +254,10 @@ final class PostgresAppend {
     }
   }
 
-  /** The same as a statement without parameters, for a transaction that has others too. */
+  /**
+   * Returns the pruning statement with its parameters inlined, for use in a multi-statement
+   * transaction.
+   */
   static String pruning(PostgresSchema schema, long[] ids) {
     String all = Arrays.stream(ids).mapToObj(Long::toString).collect(Collectors.joining(","));
     return schema

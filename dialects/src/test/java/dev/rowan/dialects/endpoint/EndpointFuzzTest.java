@@ -13,7 +13,10 @@ class EndpointFuzzTest extends FuzzContract {
   private static final Path DATA = Path.of("data");
   private static final String SECRET = "hunter2";
 
-  /** A password at its usual place. Elsewhere the parser may take it for a name. */
+  /**
+   * Matches a URL with the password in its usual position. Anywhere else, the parser may mistake
+   * the password for a name.
+   */
   private static final Pattern PASSWORD =
       Pattern.compile(
           "\\s*(postgres|mysql)://(u:"

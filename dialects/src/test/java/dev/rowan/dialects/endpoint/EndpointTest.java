@@ -40,7 +40,7 @@ final class EndpointTest {
             + " /a.db",
         "SQLite:///a%20b.db, /a b.db",
       })
-  void sqliteEndpointsNameAFile(String endpoint, String file) {
+  void sqliteEndpointResolvesToFile(String endpoint, String file) {
     assertThat(Endpoint.parse(endpoint, DATA)).isEqualTo(new Endpoint.Sqlite(Path.of(file)));
   }
 
@@ -70,7 +70,7 @@ final class EndpointTest {
         "postgres://h/db?search_path=k3s&default_query_exec_mode=exec h db {currentSchema=k3s}",
         "postgres://h?user=me@there&password=p@ss h rowan {user=me@there,password=p@ss}",
       })
-  void postgresEndpointsAreTranslated(
+  void postgresEndpointIsTranslatedToDriverProperties(
       String endpoint, String hosts, String database, String properties) {
     Endpoint.Postgres parsed = (Endpoint.Postgres) Endpoint.parse(endpoint, DATA);
 
@@ -110,7 +110,7 @@ final class EndpointTest {
         "mysql://h/db?connect_timeout=7&readTimeout=500ms h db"
             + " {sslMode=allow,connectTimeout=7000,socketTimeout=500}",
       })
-  void mysqlEndpointsAreTranslated(
+  void mysqlEndpointIsTranslatedToDriverProperties(
       String endpoint, String hosts, String database, String properties) {
     Endpoint.Mysql parsed = (Endpoint.Mysql) Endpoint.parse(endpoint, DATA);
 
@@ -120,7 +120,7 @@ final class EndpointTest {
   }
 
   @Test
-  void authorityThatIsNamedIsAsked(@TempDir Path folder) throws Exception {
+  void mysqlCaFileUpgradesRequireToVerifyCa(@TempDir Path folder) throws Exception {
     Path ca = Files.createFile(folder.resolve("ca.pem"));
 
     Endpoint.Mysql parsed =
@@ -146,7 +146,7 @@ final class EndpointTest {
     "mysql://h/db?tls=false, sslMode, trust",
     "mysql://u:p?@tcp(h)/db?tls=true, sslMode, verify-full"
   })
-  void optionsCountWhereTheUrlHasNone(String endpoint, String property, String value) {
+  void defaultOptionsApplyUnlessUrlOverridesThem(String endpoint, String property, String value) {
     Endpoint parsed = Endpoint.parse(endpoint, DATA, Map.of("sslmode", "require"));
 
     Map<String, String> properties =
@@ -204,7 +204,7 @@ final class EndpointTest {
     "postgres://h/db?pooler=maybe, pooler=maybe",
     "postgres://u:p@h/db?password_file=/run/password, leave one out",
   })
-  void whatIsNotServedIsRejectedByName(String endpoint, String name) {
+  void unsupportedEndpointIsRejectedWithSpecificMessage(String endpoint, String name) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(name);
@@ -218,11 +218,14 @@ final class EndpointTest {
         "mysql://u:s3cret@h/db",
         "mysql://u:s3cret@tcp(h)/db"
       })
-  void passwordIsNotShown(String endpoint) {
+  void toStringOmitsPassword(String endpoint) {
     assertThat(Endpoint.parse(endpoint, DATA).toString()).doesNotContain("s3cret");
   }
 
-  /** An unencoded character cuts a login in two. Messages don't show the second part. */
+  /**
+   * An unencoded character splits the credentials in two. The error message must not reveal either
+   * part.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -236,13 +239,13 @@ final class EndpointTest {
         "postgres://h/db?user=us3r&password=a&s3cret=1",
         "us3r:s3cret://s3cret@h/db",
       })
-  void noPieceOfALoginIsInAMessage(String endpoint) {
+  void errorMessageDoesNotLeakCredentials(String endpoint) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContainingAny("s3cret", "us3r");
   }
 
-  /** Characters that aren't encoded make parts of a password look like other parts of the URL. */
+  /** Unencoded characters make parts of a password look like other parts of the URL. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -250,14 +253,14 @@ final class EndpointTest {
         "mysql://h/db?user=u&password=p@s3cret(x)&y=z",
         "mysql://u:p@s3cret:x@y:z/db",
       })
-  void rejectionsHoldNoPieceOfAPassword(String endpoint) {
+  void mysqlErrorMessageDoesNotLeakPassword(String endpoint) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageNotContaining("s3cret");
   }
 
   @Test
-  void keyInAPemFileIsReadBeforeItIsNeeded(@TempDir Path folder) throws Exception {
+  void pemKeyIsValidatedWhenEndpointIsParsed(@TempDir Path folder) throws Exception {
     X509Bundle issued =
         new CertificateBuilder()
             .ecp256()
@@ -285,7 +288,7 @@ final class EndpointTest {
   }
 
   @Test
-  void keyInTheDriversOwnFormIsLeftToIt(@TempDir Path folder) throws Exception {
+  void nonPemKeyIsPassedThroughToDriver(@TempDir Path folder) throws Exception {
     Path key = Files.write(folder.resolve("k.pk8"), new byte[] {0x30, 0});
 
     Endpoint.Postgres parsed =
@@ -297,7 +300,7 @@ final class EndpointTest {
   }
 
   @Test
-  void authorityThatIsNamedIsAskedOverPostgresToo(@TempDir Path folder) throws Exception {
+  void postgresCaFileUpgradesRequireToVerifyCa(@TempDir Path folder) throws Exception {
     Path ca = Files.createFile(folder.resolve("ca.pem"));
 
     Endpoint.Postgres parsed =
@@ -311,7 +314,7 @@ final class EndpointTest {
   }
 
   @Test
-  void keyOfAnotherCertificateIsRejected(@TempDir Path folder) throws Exception {
+  void keyThatDoesNotMatchCertificateIsRejected(@TempDir Path folder) throws Exception {
     CertificateBuilder builder =
         new CertificateBuilder().ecp256().subject("CN=c").setIsCertificateAuthority(true);
     Path certificate =
@@ -330,7 +333,7 @@ final class EndpointTest {
   }
 
   @Test
-  void systemsAuthoritiesAreAlwaysAsked(@TempDir Path folder) throws Exception {
+  void systemRootCertificatesForceVerifyFull(@TempDir Path folder) throws Exception {
     Endpoint.Postgres parsed =
         (Endpoint.Postgres) Endpoint.parse("postgres://h/db?sslrootcert=system", DATA);
 

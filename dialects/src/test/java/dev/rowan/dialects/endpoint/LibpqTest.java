@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** libpq's variables and files, and their precedence. */
+/** Tests libpq's environment variables and files, and their precedence. */
 final class LibpqTest {
   @TempDir Path home;
 
@@ -44,7 +44,7 @@ final class LibpqTest {
         "postgres://h:2/db?port=3|PGPORT=1|h:3/db",
         "postgres:///db|PGHOSTADDR=192.0.2.1|192.0.2.1/db",
       })
-  void variablesLocateWhatTheUrlLeavesOpen(String url, String variables, String place) {
+  void variablesSupplyHostPortAndDatabaseMissingFromUrl(String url, String variables, String place) {
     assertThat(parse(url, variables)).hasToString("postgres://" + place);
   }
 
@@ -72,7 +72,7 @@ final class LibpqTest {
         "postgres://h/d|PGSSLNEGOTIATION=direct|sslmode|require",
         "postgres://h/d|PGGSSENCMODE=require|gssEncMode|require",
       })
-  void urlWinsOverVariables(String url, String variables, String property, String value) {
+  void urlTakesPrecedenceOverVariables(String url, String variables, String property, String value) {
     assertThat(parse(url, variables).properties().get(property)).isEqualTo(value);
   }
 
@@ -82,7 +82,7 @@ final class LibpqTest {
     "require, disable, require",
     "require, verify-full, verify-full"
   })
-  void flagOfKineAndVariableGiveTheStricterMode(String flag, String variable, String mode) {
+  void stricterSslModeOfKineFlagAndVariableWins(String flag, String variable, String mode) {
     Endpoint parsed =
         Endpoint.parse(
             "postgres://h/d", home, Map.of("sslmode", flag), env("PGSSLMODE=" + variable));
@@ -116,13 +116,13 @@ final class LibpqTest {
   }
 
   @Test
-  void variableMayEndLikeTheFileOfItsSecret() {
+  void byteOrderMarkAndTrailingNewlineAreStrippedFromVariables() {
     assertThat(parse("\uFEFFpostgres://h/d\r\n", "PGPASSWORD=\uFEFF p \r\n").properties())
         .containsEntry("password", " p ");
   }
 
   @Test
-  void defaultAuthorityMakesRequireVerify() throws IOException {
+  void defaultCaFileUpgradesRequireToVerifyCa() throws IOException {
     Path root = Files.createDirectory(home.resolve(".postgresql")).resolve("root.crt");
     Files.createFile(root);
 
@@ -132,7 +132,7 @@ final class LibpqTest {
   }
 
   @Test
-  void authorityWithoutVerificationIsReported() {
+  void caFileWithoutVerifyingModeProducesWarning() {
     assertThat(parse("postgres://h/d", "PGSSLROOTCERT=/dev/null").warnings())
         .singleElement()
         .asString()
@@ -141,7 +141,7 @@ final class LibpqTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE"})
-  void serviceStandsBetweenUrlAndVariables(Charset encoding) throws IOException {
+  void serviceFileOverridesVariablesButNotUrl(Charset encoding) throws IOException {
     String text = "\uFEFF[s]\r\n# note\r\nhost=a\r\n port = 1 \r\npassword=p=#\r\n[t]\r\nuser=t";
     Files.write(home.resolve(".pg_service.conf"), text.getBytes(encoding));
 
@@ -152,7 +152,7 @@ final class LibpqTest {
   }
 
   @Test
-  void damagedServiceFileIsNotQuoted() throws IOException {
+  void errorForMalformedServiceFileDoesNotQuoteItsContent() throws IOException {
     Path file = Files.writeString(home.resolve("services"), "[s]\npassword=\ns3cret\n");
 
     assertThatThrownBy(() -> parse("postgres://h/d?service=s", "PGSERVICEFILE=" + file))

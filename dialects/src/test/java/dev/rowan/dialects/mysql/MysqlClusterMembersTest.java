@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two databases of one server stand for two servers that have the ID of one cluster. */
+/** Uses two databases on one server to simulate two servers that report the same cluster ID. */
 @Suite.Databases
 final class MysqlClusterMembersTest {
   private final String one = Server.newDatabase();
@@ -54,14 +54,14 @@ final class MysqlClusterMembersTest {
   }
 
   @Test
-  void memberThatLacksACommitIsBehind() throws SQLException {
+  void memberMissingACommitIsBehind() throws SQLException {
     append(one, 2, 7);
 
     assertThat(behind()).containsExactly(other);
   }
 
   @Test
-  void memberThatWasBehindStaysSoWithoutTheOthersUntilItHasTheirCommits() throws SQLException {
+  void isolatedLaggingMemberStaysBehindUntilItCatchesUp() throws SQLException {
     append(one, 2, 7);
     assertThat(behind()).containsExactly(other);
 
@@ -73,7 +73,7 @@ final class MysqlClusterMembersTest {
   }
 
   @Test
-  void membersThatHaveBothWrittenAreBothBehind() throws SQLException {
+  void divergedMembersAreBothReportedAsBehind() throws SQLException {
     append(one, 2, 7);
     append(one, 3, 8);
     append(other, 2, 9);
@@ -82,7 +82,7 @@ final class MysqlClusterMembersTest {
   }
 
   @Test
-  void memberOfAnIdleStoreThatLacksTheLastHeartbeatIsBehind() throws LogException, SQLException {
+  void memberMissingLatestHeartbeatOfIdleStoreIsBehind() throws LogException, SQLException {
     for (String database : List.of(other, one)) {
       try (SharedLog log = Server.open(database)) {
         var _ = log.announce(new InstanceRow(1, 1, "a", List.of()));

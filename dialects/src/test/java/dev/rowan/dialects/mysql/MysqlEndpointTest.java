@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Endpoints of the Go driver at a server with a self-signed certificate. */
+/** Tests endpoints in the Go driver's format against a server with a self-signed certificate. */
 @Suite.Ci
 final class MysqlEndpointTest {
   @BeforeAll
@@ -55,7 +55,7 @@ final class MysqlEndpointTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"tls=false", "tls=skip-verify", "compress=true&maxAllowedPacket=0"})
-  void unixSocketCarriesLargeValues(String query) throws SQLException {
+  void largeValuesCanBeSentOverUnixSocket(String query) throws SQLException {
     String large = "x".repeat(1 << 20);
     String local = "FROM information_schema.processlist WHERE id = connection_id()";
 
@@ -64,7 +64,7 @@ final class MysqlEndpointTest {
   }
 
   @Test
-  void silentServerBehindAUnixSocketTimesOut() throws SQLException {
+  void slowQueryOverUnixSocketTimesOut() throws SQLException {
     try (Connection connection = overSocket("tls=false").server().source().getConnection();
         Statement statement = connection.createStatement()) {
       connection.setNetworkTimeout(Runnable::run, 50);
@@ -75,7 +75,7 @@ final class MysqlEndpointTest {
   }
 
   @Test
-  void variablesReachTheServerUnlessRowanDependsOnThem() throws SQLException {
+  void sessionVariablesAreAppliedUnlessRowanDependsOnThem() throws SQLException {
     Endpoint.Mysql endpoint =
         overTcp(
             "time_zone=%27%2B09:00%27&sql_mode=ANSI,ALLOW_INVALID_DATES&autocommit=0"
@@ -103,7 +103,7 @@ final class MysqlEndpointTest {
     "sslMode=REQUIRED&ssl-ca=CA, certif",
     "tls=skip-verify&serverSslCert=CA, certif"
   })
-  void optionThatTheServerDoesNotMeetIsRejected(String query, String reason) throws Exception {
+  void optionThatServerCannotSatisfyFailsPermanently(String query, String reason) throws Exception {
     String other =
         new CertificateBuilder()
             .ecp256()

@@ -23,10 +23,13 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** A primary and its replica that change roles. */
+/** Tests failover with a primary and a replica that swap roles. */
 @Suite.Databases
 final class MysqlFailoverTest {
-  /** Time after which Kubernetes' controllers lose their leadership. */
+  /**
+   * The maximum recovery time. After an outage this long, Kubernetes controllers lose their
+   * leadership.
+   */
   private static final Duration BACK_MAX = Duration.ofSeconds(10);
 
   private static MariaDbServer first;
@@ -59,7 +62,7 @@ final class MysqlFailoverTest {
         "jdbc:mariadb://127.0.0.1:" + server.port() + "/?user=root&sslMode=disable");
   }
 
-  /** Returns the newest position in a server's copy of the log. */
+  /** Returns the latest position in a server's copy of the log. */
   private static long position(MariaDbServer server, String database) throws SQLException {
     try (Connection connection = connect(server);
         Statement statement = connection.createStatement();
@@ -93,7 +96,7 @@ final class MysqlFailoverTest {
   }
 
   @Test
-  void hostThatTakesWritesIsFoundAndFollowed() throws Exception {
+  void appendsGoToWritableHostBeforeAndAfterSwitchover() throws Exception {
     String database = "switched";
     try (RevisionLog log = open(database, second, first)) {
       Batches batches = new Batches(log.head());
@@ -114,9 +117,12 @@ final class MysqlFailoverTest {
     }
   }
 
-  /** The port of a socket that doesn't listen refuses connections, and nobody else can take it. */
+  /**
+   * A socket that is bound but not listening refuses connections, and keeps other processes from
+   * using its port.
+   */
   @Test
-  void hostThatIsDownIsPassedOver() throws Exception {
+  void unreachableHostIsSkipped() throws Exception {
     try (Socket down = new Socket()) {
       down.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       String hosts = "127.0.0.1:" + down.getLocalPort() + ",127.0.0.1:" + first.port();
@@ -129,9 +135,9 @@ final class MysqlFailoverTest {
     }
   }
 
-  /** The replica is promoted after it received everything and before it applied it. */
+  /** The replica is promoted after it has received all writes, but before it has applied them. */
   @Test
-  void serverThatStillAppliesWritesIsAwaited() throws Exception {
+  void promotedReplicaIsUnavailableUntilItCatchesUp() throws Exception {
     String database = "lagging";
     try (RevisionLog log = open(database, first, second)) {
       Batches batches = new Batches(log.head());
@@ -161,7 +167,7 @@ final class MysqlFailoverTest {
   }
 
   @Test
-  void serverThatDoesNotAnswerIsGivenUp() throws Exception {
+  void appendToUnresponsiveServerTimesOut() throws Exception {
     try (RevisionLog log = open("frozen", first)) {
       Batches batches = new Batches(log.head());
       Batch batch = batches.next(batches.put("a", "1"));

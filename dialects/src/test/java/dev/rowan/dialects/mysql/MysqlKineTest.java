@@ -39,9 +39,12 @@ final class MysqlKineTest extends KineTableContract {
     return new Endpoint.Mysql(Server.host(), database, Server.login());
   }
 
-  /** Otherwise a store of Rowan's own user would begin empty next to kine's data. */
+  /**
+   * If the table were overlooked, a Rowan user without access to it would create an empty store
+   * next to kine's data.
+   */
   @Test
-  void aTableOfAnotherUserIsNotOverlooked() throws SQLException {
+  void findKineFailsWithoutSelectPrivilegeOnKineTable() throws SQLException {
     Server.execute(database, table());
     Server.execute("", "CREATE USER IF NOT EXISTS rowan_new IDENTIFIED BY 'p-1-New'");
     Server.execute("", "GRANT CREATE ON " + database + ".* TO rowan_new");

@@ -26,7 +26,7 @@ final class MysqlLagTest {
   }
 
   @Test
-  void headThatStandsStillIsGivenUp() {
+  void stalledOldHeadIsAcceptedAfterTimeout() {
     for (long nanos = 0; nanos < STANDSTILL; nanos += SECOND) {
       assertAwaited(70, nanos);
     }
@@ -34,13 +34,13 @@ final class MysqlLagTest {
   }
 
   @Test
-  void serverThatWasAwayGetsItsTimeAgain() {
+  void timeoutRestartsAfterLongGapBetweenChecks() {
     assertAwaited(70, 0);
     assertAwaited(70, STANDSTILL);
   }
 
   @Test
-  void headThatMovesIsAwaitedForLonger() {
+  void advancingOldHeadIsAcceptedOnlyAfterLongerTimeout() {
     for (long nanos = 0; nanos < LAG; nanos += SECOND) {
       assertAwaited(nanos / (STANDSTILL - SECOND), nanos);
     }
@@ -48,7 +48,7 @@ final class MysqlLagTest {
   }
 
   @Test
-  void serverThatCaughtUpMayLagAgain() {
+  void timeoutRestartsAfterServerCatchesUp() {
     assertAwaited(70, 0);
     assertHandedOn(90, STANDSTILL);
     assertAwaited(70, 2 * STANDSTILL);

@@ -85,15 +85,15 @@ final class MysqlLogTest extends ServerLogContract {
     }
   }
 
-  /** KILL is written differently elsewhere. */
+  /** An external test server may use a different KILL syntax. */
   @Override
   protected boolean killsSessions() {
     return Server.isOwn();
   }
 
-  /** A quote is written as two bytes, so these rows need several packets. */
+  /** A quote is escaped as two bytes, so these rows need several packets. */
   @Test
-  void batchOfSeveralPacketsIsWholeOrAbsent() throws LogException {
+  void multiPacketBatchIsAppendedAtomically() throws LogException {
     byte[] escaped = new byte[3 << 19];
     Arrays.fill(escaped, (byte) '\'');
     List<LogRow> rows = new ArrayList<>();
@@ -112,7 +112,7 @@ final class MysqlLogTest extends ServerLogContract {
 
   /** W: a key may be as long as a request. */
   @Test
-  void keyOfEtcdsGreatestRequestIsKept() throws LogException {
+  void keyOfMaximumEtcdRequestSizeIsStored() throws LogException {
     byte[] key = new byte[3 << 19];
     Arrays.fill(key, (byte) '\\');
     LogRow row = batches.put(ByteString.copyFrom(key), ByteString.EMPTY);
@@ -122,9 +122,9 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(log.rows(new long[] {row.id()})).containsExactly(row);
   }
 
-  /** Another program's transaction holds the next head and never ends. */
+  /** Another application's transaction has inserted the next head and doesn't commit. */
   @Test
-  void lockThatIsHeldIsUnavailableInTime() throws Exception {
+  void appendBlockedByLockTimesOutAsUnavailable() throws Exception {
     Batch batch = batches.next(batches.put("a", "1"));
     try (Connection holder = Server.connect(database)) {
       holder.setAutoCommit(false);
@@ -139,14 +139,15 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
-  void appendThatADeadlockEndsIsTriedAgain() throws Exception {
+  void appendIsRetriedAfterDeadlock() throws Exception {
     MetaRow meta = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
     log.append(batches.withMeta(meta));
     Batch batch = batches.withMeta(meta);
     try (Connection other = Server.connect(database);
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       other.setAutoCommit(false);
-      // Of two transactions in a deadlock, the server rolls back the smaller one.
+      // The server resolves a deadlock by rolling back the smaller transaction, so this one must be
+      // larger.
       other
           .createStatement()
           .execute(
@@ -171,9 +172,12 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(log.head()).isEqualTo(batches.head());
   }
 
-  /** read_only doesn't bind the tests' user. On a replica its writes would be lost. */
+  /**
+   * The server doesn't enforce read_only for the test user, whose writes to a replica would be
+   * lost.
+   */
   @Test
-  void databaseThatTakesNoWritesIsUnavailable() throws Exception {
+  void readOnlyDatabaseIsReportedAsUnavailable() throws Exception {
     Assumptions.assumeTrue(Server.isOwn(), "the whole server is set read-only");
     InstanceRow self = new InstanceRow(1, 1, "a", List.of());
     Batch batch = batches.next(batches.put("a", "1"));
@@ -190,9 +194,9 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(log.head().revision()).isEqualTo(1);
   }
 
-  /** After a failure, the node that takes over may show an older state for a moment. */
+  /** Without the wait, the new primary could briefly return stale data after a failover. */
   @Test
-  void sessionsOnAGaleraNodeWaitForWhatTheClusterCommitted() throws Exception {
+  void galeraSessionsWaitForClusterCommits() throws Exception {
     Assumptions.assumeTrue(Server.isOwnMariaDb(), "MySQL lacks the variable");
     try (Connection connection = Server.connect("")) {
       new MysqlSettings(Map.of("wsrep_on", "ON")).makeConsistent(connection);
@@ -205,9 +209,11 @@ final class MysqlLogTest extends ServerLogContract {
     }
   }
 
-  /** An open transaction makes the server wait for as long as it may need for a large table. */
+  /**
+   * An open transaction blocks the rebuild, which simulates the time that a large table would take.
+   */
   @Test
-  void defragmentationOutlastsTheOperatorsLimitOfStatements() throws Exception {
+  void defragmentationIgnoresServerStatementTimeout() throws Exception {
     Assumptions.assumeTrue(Server.isOwnMariaDb(), "the limit is the whole server's");
     String waiting =
         "SELECT COUNT(*) FROM information_schema.processlist WHERE time_ms > 1000"
@@ -229,7 +235,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
-  void largeDeletionOutlastsTheOperatorsLimitOfStatements() throws Exception {
+  void largeDeletionIgnoresServerStatementTimeout() throws Exception {
     Assumptions.assumeTrue(Server.isOwnMariaDb(), "the limit is the whole server's");
     Server.execute(
         database, "CREATE TRIGGER slow BEFORE INSERT ON log FOR EACH ROW DO SLEEP(0.02)");
@@ -251,7 +257,7 @@ final class MysqlLogTest extends ServerLogContract {
         "completion_type = 'CHAIN'",
         "autocommit = 0"
       })
-  void settingOfTheServerChangesNoResult(String setting) throws Exception {
+  void globalServerSettingsDoNotAffectResults(String setting) throws Exception {
     Assumptions.assumeTrue(Server.isOwn(), "the setting is the whole server's");
     String variable = setting.substring(0, setting.indexOf(' '));
     List<LogRow> rows = new ArrayList<>();
@@ -274,10 +280,10 @@ final class MysqlLogTest extends ServerLogContract {
     }
   }
 
-  /** The server's own statistics depend on the number of rows, and follow some seconds later. */
+  /** The server's own statistics depend on the number of rows, and lag by several seconds. */
   @Test
-  void sizeFollowsBytes() throws Exception {
-    // An update by the server between two of Rowan's own would count some rows twice.
+  void reportedSizeTracksAppendedBytes() throws Exception {
+    // An automatic statistics update between two of Rowan's updates would count some rows twice.
     execute(database, "ALTER TABLE log STATS_AUTO_RECALC = 0");
     List<LogRow> small = new ArrayList<>();
     for (int i = 0; i < 5_000; i++) {
@@ -294,9 +300,9 @@ final class MysqlLogTest extends ServerLogContract {
     }
   }
 
-  /** Both products create a certificate for themselves. */
+  /** Both MySQL and MariaDB generate a self-signed certificate by default. */
   @Test
-  void connectionIsEncryptedWhereTheServerCan() throws Exception {
+  void connectionIsEncryptedIfServerSupportsTls() throws Exception {
     assertThat(log.head().revision()).isEqualTo(1);
 
     try (Connection connection = Server.connect("");
@@ -308,7 +314,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
-  void certificateOfNobodyKnownIsRejectedWhereItIsVerified() {
+  void untrustedCertificateIsRejectedWithVerifyFull() {
     Map<String, String> login = new HashMap<>(Server.login());
     login.put("sslMode", "verify-full");
 
@@ -317,9 +323,11 @@ final class MysqlLogTest extends ServerLogContract {
         .hasStackTraceContaining("certification path");
   }
 
-  /** The server commits each statement of a migration by itself. */
+  /**
+   * The server commits each statement of a migration separately, so a migration can stop halfway.
+   */
   @Test
-  void tablesThatWereMadeInPartAreCompleted() throws Exception {
+  void partiallyCreatedSchemaIsCompletedOnOpen() throws Exception {
     log.close();
     Server.execute(database, "DROP TABLE store; DROP TABLE rowan_schema_history");
 
@@ -329,7 +337,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
-  void historyThatWasMadeInPartIsCompleted() throws Exception {
+  void partiallyCreatedHistoryTablesAreCompleted() throws Exception {
     LogRow row = batches.put("a", "1");
     log.append(batches.next(row));
     log.keepHistory(List.of());
@@ -348,7 +356,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   @Test
-  void rowBehindTheHeadIsDamage() throws Exception {
+  void existingRowBeyondHeadIsReportedAsCorruption() throws Exception {
     Server.execute(
         database, "INSERT INTO log VALUES (" + RowId.of(2, 0) + ", 'a', 2, 1, 0, 'theirs')");
 

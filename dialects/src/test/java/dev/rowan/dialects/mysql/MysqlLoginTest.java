@@ -12,7 +12,10 @@ import java.sql.SQLException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** MySQL's own logins, while the server's cache of passwords is empty, as after its restart. */
+/**
+ * Tests MySQL's own authentication plugins while the server's password cache is empty, as it is
+ * after a restart.
+ */
 @Suite.Databases
 final class MysqlLoginTest {
   private final MysqlServer server = MysqlServer.shared();
@@ -47,7 +50,7 @@ final class MysqlLoginTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"caching_sha2_password", "sha256_password"})
-  void forbiddenKeyIsNamed(String plugin) {
+  void loginWithoutTlsOrPublicKeyRetrievalFailsWithHint(String plugin) {
     createUser(plugin);
     assertThatThrownBy(
             () -> logsIn("s3cret-\u00e9", tcp, "tls=false&allowPublicKeyRetrieval=false"))

@@ -27,7 +27,7 @@ final class MysqlOwnershipTest extends OwnershipContract {
   }
 
   @Test
-  void nameInOtherLettersIsAnotherTable() throws Exception {
+  void tableNameDifferingOnlyInCaseDoesNotConflict() throws Exception {
     Assumptions.assumeTrue(
         Server.number("SELECT @@lower_case_table_names") == 0,
         "the given server ignores the case of names");
@@ -41,7 +41,7 @@ final class MysqlOwnershipTest extends OwnershipContract {
   }
 
   @Test
-  void emptyTableWithRowansColumnsIsNotTakenOver() throws Exception {
+  void preexistingEmptyTableWithRowansColumnsIsRejected() throws Exception {
     open();
     execute("CREATE TABLE history_value (id bigint PRIMARY KEY, value longblob NOT NULL)");
     assertRejected(this::keepHistory, "the table history_value has Rowan's columns");
@@ -50,9 +50,11 @@ final class MysqlOwnershipTest extends OwnershipContract {
     assertRejected(this::keepHistory, "the table moment is not Rowan's (it lacks the index");
   }
 
-  /** The server commits each statement of a migration by itself. */
+  /**
+   * The server commits each statement of a migration separately, so a migration can stop halfway.
+   */
   @Test
-  void migrationsThatStoppedAfterAnyTableAreCompleted() throws Exception {
+  void migrationInterruptedAfterAnyTableIsCompleted() throws Exception {
     keepHistory();
     for (String missing :
         List.of("moment", "history_state, moment", "history_value, history_state, moment")) {

@@ -20,7 +20,7 @@ final class MysqlPasswordTest {
   @TempDir Path folder;
 
   @Test
-  void connectionsUseThePasswordThatTheFileHoldsNow() throws Exception {
+  void newConnectionsUseRotatedPasswordFromFile() throws Exception {
     String database = Server.newDatabase();
     Path file = Files.writeString(folder.resolve("password"), "p-1-First\n");
     Server.execute("", "CREATE USER IF NOT EXISTS rowan_rotated");
@@ -35,7 +35,7 @@ final class MysqlPasswordTest {
       Server.execute("", "ALTER USER rowan_rotated IDENTIFIED BY 'p-2-Second'");
       Files.writeString(file, "p-2-Second\n");
 
-      // A load makes a new connection.
+      // Loading the log opens a new connection.
       assertThat(Loaded.from(log).head().revision()).isEqualTo(1);
     }
     Files.writeString(file, "s3cret");

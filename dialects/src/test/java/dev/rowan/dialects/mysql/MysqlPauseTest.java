@@ -31,19 +31,24 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** An instance stands still in the middle of a batch of several packets. */
+/** Tests an instance that stalls in the middle of a multi-packet batch. */
 @Suite.Databases
 final class MysqlPauseTest {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlPauseTest.class);
 
-  /** Bytes after which the connection blocks. They end in the batch's second packet. */
+  /**
+   * The number of bytes after which the connection blocks. This offset falls within the batch's
+   * second packet.
+   */
   private static final long STOPS_AFTER = 1L << 20;
 
-  /** Less than the timeout of a request. */
+  /**
+   * The maximum time that other instances may be blocked, which is less than the request timeout.
+   */
   private static final Duration OTHERS_WAIT_MAX = Duration.ofSeconds(5);
 
   @Test
-  void whatItHoldsIsGivenToOthersSoon() throws Exception {
+  void locksOfStalledInstanceAreReleasedQuickly() throws Exception {
     String database = Server.newDatabase();
     try (RevisionLog log = Server.open(database);
         Valve valve = new Valve(Server.host());
@@ -71,8 +76,9 @@ final class MysqlPauseTest {
   }
 
   /**
-   * Makes a batch of two packets: for the limit, each byte counts as two. The first packet is
-   * small, so that the server runs it and rolls it back quickly on a slow machine too.
+   * Builds a batch that needs two packets, because each byte counts twice towards the packet size
+   * limit. The first packet is small, so that the server runs it and rolls it back quickly even on
+   * a slow machine.
    */
   private static Batch largeBatch(Batches batches) {
     byte[] large = new byte[8 << 20];

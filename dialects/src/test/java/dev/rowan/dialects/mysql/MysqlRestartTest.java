@@ -14,7 +14,7 @@ import dev.rowan.harness.Suite;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests that need a server with settings of its own. */
+/** Tests that need a dedicated server, which they restart or start with special settings. */
 @Suite.Databases
 final class MysqlRestartTest {
   private static RevisionLog open(MariaDbServer server) throws LogException {
@@ -22,7 +22,7 @@ final class MysqlRestartTest {
   }
 
   @Test
-  void killedServerIsUnavailableAndServesAgain() throws Exception {
+  void logIsUnavailableWhileServerIsDownAndRecoversAfterRestart() throws Exception {
     try (MariaDbServer server = MariaDbServer.start();
         RevisionLog log = open(server)) {
       Batches batches = new Batches(log.head());
@@ -31,7 +31,7 @@ final class MysqlRestartTest {
 
       server.kill();
       assertThatThrownBy(log::head).isInstanceOf(LogException.Unavailable.class);
-      // The outcome is unknown if the connection hadn't noticed the end of the server.
+      // The outcome is unknown if the connection hadn't yet detected that the server was killed.
       assertThatThrownBy(() -> log.append(waiting))
           .isInstanceOfAny(LogException.Unavailable.class, LogException.UnknownOutcome.class);
 
@@ -45,7 +45,7 @@ final class MysqlRestartTest {
   }
 
   @Test
-  void serverThatTakesTooLittleAtOnceIsRejected() {
+  void serverWithTooSmallMaxAllowedPacketIsRejected() {
     try (MariaDbServer server = MariaDbServer.start("--max-allowed-packet=1M")) {
       assertThatThrownBy(() -> open(server))
           .isInstanceOf(LogException.Unavailable.class)
@@ -54,7 +54,7 @@ final class MysqlRestartTest {
   }
 
   @Test
-  void rowThatIsLargerThanAPacketIsRejectedAndTheNextBatchIsAppended() throws Exception {
+  void rowLargerThanPacketIsRejectedAndNextBatchSucceeds() throws Exception {
     try (MariaDbServer server = MariaDbServer.start("--max-allowed-packet=4M");
         RevisionLog log = open(server)) {
       Batches batches = new Batches(log.head());
@@ -65,7 +65,7 @@ final class MysqlRestartTest {
   }
 
   @Test
-  void binaryLogOfStatementsIsRejected() {
+  void statementBasedBinlogIsRejected() {
     try (MariaDbServer server =
         MariaDbServer.start("--log-bin", "--server-id=1", "--binlog-format=STATEMENT")) {
       assertThatThrownBy(() -> open(server))

@@ -30,23 +30,26 @@ final class MysqlServerTest {
         "8.0.11-TiDB-v8.5.1",
         "5.7.25-TiDB-v6.5.0"
       })
-  void versionsThatHaveWhatIsNeededAreServed(String version) {
+  void supportedVersionsAreAccepted(String version) {
     assertThatCode(() -> new MysqlServer(version, VARIABLES).check("mysql://h/db"))
         .doesNotThrowAnyException();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"5.7.44", "10.5.28-MariaDB"})
-  void olderOnesAreRejectedByTheirVersion(String version) {
+  void unsupportedVersionsAreRejected(String version) {
     assertThatThrownBy(() -> new MysqlServer(version, VARIABLES).check("mysql://h/db"))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining(version);
   }
 
-  /** A replica, a server on a read-only disk, and a Galera node that lost its cluster. */
+  /**
+   * The cases are a replica, a server on a read-only disk, and a Galera node that is disconnected
+   * from its cluster.
+   */
   @ParameterizedTest
   @CsvSource({"read_only, ON", "innodb_read_only, ON", "wsrep_ready, OFF"})
-  void serverThatTakesNoWritesIsKnownByItsVariables(String variable, String value) {
+  void readOnlyServerIsDetectedFromItsVariables(String variable, String value) {
     String other = value.equals("ON") ? "OFF" : "ON";
 
     assertThat(new MysqlSettings(Map.of(variable, value)).takesWrites()).isFalse();
@@ -61,7 +64,7 @@ final class MysqlServerTest {
     "BEFORE_ON_PRIMARY_FAILOVER, OFF, BEFORE",
     "BEFORE_AND_AFTER, OFF,"
   })
-  void groupMemberAppliesItsQueueBeforeItAnswers(
+  void weakGroupReplicationConsistencyLevelIsRaised(
       String level, String singlePrimary, String wanted) {
     var settings =
         new MysqlSettings(
@@ -75,7 +78,7 @@ final class MysqlServerTest {
   }
 
   @Test
-  void outcomeIsUnknownOnlyWhereTheServerDidNotReject() {
+  void outcomeIsUnknownUnlessServerRejectedTheAppend() {
     SQLException killed = new SQLException("killed", "70100", 1927);
     SQLException gone = new SQLException("gone", "08000", 0);
     SQLException deadlock = new SQLException("deadlock", "40001", 1213);

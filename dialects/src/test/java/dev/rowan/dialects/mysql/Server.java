@@ -17,10 +17,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server for the tests of this JVM, and databases in it: a new MariaDB, a new MySQL with {@code
- * -Drowan.mysql}, or the server in the environment variable {@code ROWAN_TEST_MYSQL_URL}, such as
- * {@code mysql://root:secret@127.0.0.1:3306/}. The user in it needs all rights. The tests create
- * and drop databases there whose names begin with {@code rowan_test}.
+ * Provides the database server for the tests in this JVM, and databases on it. The server is a new
+ * MariaDB by default, a new MySQL with {@code -Drowan.mysql}, or the server that the environment
+ * variable {@code ROWAN_TEST_MYSQL_URL} names, such as {@code mysql://root:secret@127.0.0.1:3306/}.
+ * The user in that URL needs all privileges. The tests create and drop databases whose names start
+ * with {@code rowan_test}.
  */
 final class Server {
   private static final @Nullable String GIVEN = System.getenv("ROWAN_TEST_MYSQL_URL");
@@ -39,7 +40,7 @@ final class Server {
     return new Endpoint.Mysql(host, "mysql", login("root", ""));
   }
 
-  /** Whether the tests started the server themselves. */
+  /** Returns whether the tests started the server themselves. */
   static boolean isOwn() {
     return GIVEN == null;
   }
@@ -96,7 +97,7 @@ final class Server {
     return DriverManager.getConnection("jdbc:mariadb://" + host() + "/" + database, properties);
   }
 
-  /** Returns the result of a query for one number. */
+  /** Runs a query that returns a single number. */
   static long number(String sql) throws SQLException {
     try (Connection connection = connect("");
         Statement statement = connection.createStatement();
