@@ -8,20 +8,21 @@ import (
 	"mvdan.cc/sh/v3/interp"
 )
 
-// letters matches several one-letter flags behind one dash, such as -rf.
+// letters matches several one-letter flags combined after a single dash, such as -rf.
 var letters = regexp.MustCompile(`^-[A-Za-z]{2,}$`)
 
-// separated lists the programs whose library doesn't accept such flags.
+// separated lists the commands whose implementation doesn't accept combined flags.
 var separated = []string{"cat", "cp", "ls", "mkdir", "mv", "rm", "touch"}
 
-// flags lets scripts use the usual flags where the libraries have other ones.
+// flags translates the conventional flags that scripts use into the ones that the command
+// implementations accept.
 func flags(next interp.ExecHandlerFunc) interp.ExecHandlerFunc {
 	return func(ctx context.Context, args []string) error {
 		return next(ctx, translate(args))
 	}
 }
 
-// translate replaces -rf by -r -f, and chmod's -R by --recursive.
+// translate replaces -rf with -r -f, and chmod's -R with --recursive.
 func translate(args []string) []string {
 	program := args[0]
 	translated := []string{program}

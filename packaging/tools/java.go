@@ -8,11 +8,12 @@ import (
 
 const home = "/opt/rowan"
 
-// command returns the command that starts the server, the same as in the distribution's bin/rowan.
-//
-// more has flags for the JVM. cluster is the value of ETCD_INITIAL_CLUSTER.
+// command returns the command line that starts the server, which is the same as in the
+// distribution's bin/rowan. more contains additional JVM flags, and cluster is the value of
+// ETCD_INITIAL_CLUSTER.
 func command(more []string, cluster string, terminal bool, args []string) []string {
-	// A quorum's member loads more classes. One cache for both would cost a single server memory.
+	// A quorum member loads more classes, so a shared class cache would waste memory on a single
+	// server.
 	kind := "alone"
 	if cluster != "" || strings.Contains(" "+strings.Join(args, " "), " --initial-cluster") ||
 		hasMember(args, os.Getenv) {
@@ -36,7 +37,8 @@ func command(more []string, cluster string, terminal bool, args []string) []stri
 	return append(command, args...)
 }
 
-// hasMember reports whether the data directory is a member's, which needs no flag that says so.
+// hasMember reports whether the data directory belongs to a quorum member, which can be restarted
+// without any cluster flags.
 func hasMember(args []string, getenv func(string) string) bool {
 	value := func(flag, variable string) string {
 		found := getenv(variable)

@@ -1,5 +1,6 @@
-// Command sh starts the server in the image. Under other names, it is a shell or one of the few
-// commands that scripts need: cp, chmod, cat, ls and so on.
+// Command sh is the image's static binary. Depending on the name under which it is invoked, it
+// starts the server, acts as a shell, or runs one of the few commands that scripts need: cp, chmod,
+// cat, ls and so on.
 package main
 
 import (
@@ -50,8 +51,9 @@ func main() {
 	}
 }
 
-// other returns the program that a container runs instead of the server, or "". etcd's image has no
-// entrypoint, so a Compose file may start etcdctl or a shell in it.
+// other returns the binary that the container should run instead of the server, or "" if there is
+// none. etcd's image has no entrypoint, so a Compose file written for it may start etcdctl or a
+// shell.
 func other(args []string) string {
 	if len(args) > 0 && slices.Contains([]string{"etcdctl", "etcdutl", "sh"}, filepath.Base(args[0])) {
 		return "/bin/" + filepath.Base(args[0])
@@ -59,7 +61,7 @@ func other(args []string) string {
 	return ""
 }
 
-// serve replaces this process by the server, so that signals reach it.
+// serve replaces this process with the server, so that the server receives signals directly.
 func serve(args []string) error {
 	if err := settle(args); err != nil {
 		return err
@@ -79,19 +81,20 @@ func serve(args []string) error {
 			os.Unsetenv(name)
 		}
 	}
-	// In the locale C, Java can't open files whose names have letters outside ASCII. Of others, the image
-	// has only this part of C.UTF-8, and Java takes C if any part is missing.
+	// In the C locale, Java can't open files with non-ASCII names. The only other locale data in
+	// the image is the LC_CTYPE category of C.UTF-8, and Java falls back to C if any requested
+	// category is missing.
 	os.Setenv("LANG", "C")
 	os.Setenv("LC_CTYPE", "C.UTF-8")
 	return syscall.Exec(command[0], command, os.Environ())
 }
 
-// settle lets the server use the data of the image that this one replaces.
+// settle points the server at the data of the image that this image replaces.
 func settle(args []string) error {
 	volumes := mounted()
 	if len(args) > 0 && filepath.Base(args[0]) == "kine" {
-		// By default kine's data is in ./db, and in its image that is a volume. Earlier versions of this
-		// image had it below the working directory.
+		// By default, kine stores its data in ./db, which is a volume in kine's image. Earlier
+		// versions of this image stored that data under the working directory.
 		if (slices.Contains(volumes, kines) || exists(kines+"/state.db")) && !exists("db/state.db") {
 			return os.Chdir("/")
 		}
@@ -107,7 +110,7 @@ func settle(args []string) error {
 	return nil
 }
 
-// run interprets a script. args are the script's arguments.
+// run interprets a script with the arguments args.
 func run(o options, args []string) error {
 	runner, err := interp.New(
 		interp.StdIO(os.Stdin, os.Stdout, os.Stderr),

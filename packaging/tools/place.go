@@ -8,45 +8,49 @@ import (
 	"strings"
 )
 
-// A volume that is mounted where another image keeps its data shows which image this one replaces.
+// The data directories of the known images. A volume mounted at one of them indicates which image
+// this one replaces.
 const (
 	// own is this image's working directory.
 	own = "/var/lib/rowan"
-	// etcds is the working directory of etcd's image. Its data is in default.etcd there.
+	// etcds is the working directory of etcd's image, which stores its data in the subdirectory
+	// default.etcd.
 	etcds = "/var/lib/etcd"
-	// bitnamis is below a volume, in Bitnami's image of etcd.
+	// bitnamis is the data directory of Bitnami's etcd image, where it is inside a volume.
 	bitnamis = "/bitnami/etcd/data"
-	// kines holds the default ./db/state.db.
+	// kines is the directory that contains kine's default database, ./db/state.db.
 	kines = "/db"
 )
 
 var (
-	// locating matches flags of the server that locate its data.
+	// locating matches the server flags that specify the location of the data.
 	locating = regexp.MustCompile(`^--?(data-dir|endpoint|config-file)(=|$)`)
 	// relative matches flags whose effect depends on the working directory: a relative path, or a
-	// configuration file, which may have one.
+	// configuration file, which may contain a relative path.
 	relative = regexp.MustCompile(`(^| )--?(data-dir[= ]([^/]|$)|config-file[= ])`)
-	// kinesOwn matches flags that only kine has.
+	// kinesOwn matches flags that are specific to kine.
 	kinesOwn = regexp.MustCompile(`^--?(listen-address|ca-file|skip-verify|server-(cert|key)-file|` +
 		`metrics-(bind-address|ignore-tls-config|enable-profiling)|` +
 		`compact-(interval|interval-jitter|timeout|min-retain|batch-size)|poll-batch-size|` +
 		`datastore-[a-z-]+|slow-sql-[a-z-]+|emulated-etcd-version)(=|$)`)
-	// neutral matches arguments that both kine and etcd may have, also none.
+	// neutral matches argument lists that are valid for both kine and etcd, including the empty
+	// list.
 	neutral = regexp.MustCompile(`^(--?(debug|log-format[= ]\S+|watch-progress-notify-interval[= ]\S+) )*$`)
-	// database matches Rowan's endpoints. For clients of etcd, ETCD_ENDPOINT is etcd's address.
+	// database matches Rowan's database endpoints. This check is needed because etcd clients set
+	// ETCD_ENDPOINT to etcd's address.
 	database = regexp.MustCompile(`^\s*(jdbc:)?(sqlite|postgres|mysql|mariadb)`)
 )
 
-// place has the directories of a server.
+// place specifies the directories that the server should use.
 type place struct {
-	// directory is the working directory; empty for the current one.
+	// folder is the working directory, or empty to keep the current one.
 	folder string
-	// dataDir is the default of --data-dir; empty for the server's own.
+	// dataDir is the default for --data-dir, or empty to use the server's own default.
 	dataDir string
 }
 
-// isKine reports whether the image runs as kine's does: with its flags, or with a volume for its data
-// and no sign of another image.
+// isKine reports whether the image is being run as a replacement for kine's: either with kine's
+// flags, or with a volume for kine's data and no sign of another image.
 func isKine(args []string, getenv func(string) string, volumes []string) bool {
 	if slices.Contains(volumes, kines) && neutral.MatchString(strings.Join(append(args, ""), " ")) {
 		return !isLocated(args, getenv, volumes)
@@ -55,14 +59,14 @@ func isKine(args []string, getenv func(string) string, volumes []string) bool {
 		slices.ContainsFunc(args, kinesOwn.MatchString) && !hasOwn(volumes)
 }
 
-// find returns the directories of a server that replaces an etcd.
+// find returns the directories for a server that replaces an etcd container.
 func find(args []string, getenv func(string) string, volumes []string) place {
 	inFolder := isRelative(args, getenv)
 	if hasOwn(volumes) || (isLocated(args, getenv, volumes) && !inFolder) {
 		return place{}
 	}
 	for _, volume := range volumes {
-		// The working directory of etcd's image was / once.
+		// Older etcd images used / as their working directory.
 		isDefault := path.Ext(volume) == ".etcd" && slices.Contains([]string{"/", etcds}, path.Dir(volume))
 		switch {
 		case volume == etcds:
@@ -70,7 +74,7 @@ func find(args []string, getenv func(string) string, volumes []string) place {
 		case inFolder && isDefault:
 			return place{folder: path.Dir(volume)}
 		case inFolder:
-			// Other images have no working directory with data.
+			// The other images don't store data in their working directory.
 		case isDefault:
 			return place{dataDir: volume}
 		case isBelow(bitnamis, volume):
@@ -80,7 +84,8 @@ func find(args []string, getenv func(string) string, volumes []string) place {
 	return place{}
 }
 
-// isLocated reports whether a flag or variable locates the data, or a volume is for this image.
+// isLocated reports whether a flag or environment variable specifies the location of the data, or a
+// volume is mounted for this image's own data directory.
 func isLocated(args []string, getenv func(string) string, volumes []string) bool {
 	return slices.ContainsFunc(args, locating.MatchString) ||
 		getenv("ETCD_DATA_DIR")+getenv("ETCD_CONFIG_FILE")+getenv("ROWAN_ENDPOINT") != "" ||
@@ -94,19 +99,20 @@ func isRelative(args []string, getenv func(string) string) bool {
 		(folder != "" && !path.IsAbs(folder))
 }
 
-// hasOwn reports whether there is a volume for this image.
+// hasOwn reports whether a volume is mounted at, above or below this image's own data directory.
 func hasOwn(volumes []string) bool {
 	return slices.ContainsFunc(volumes, func(volume string) bool {
 		return isBelow(own, volume) || isBelow(volume, own)
 	})
 }
 
-// isBelow compares directories. Nothing is below /, which every container has.
+// isBelow reports whether inner is outer or one of its descendants. It is false if outer is /,
+// because every container has that mount.
 func isBelow(inner, outer string) bool {
 	return strings.HasPrefix(inner+"/", outer+"/")
 }
 
-// mounted lists the directories at which something is mounted.
+// mounted returns all mount points.
 func mounted() []string {
 	mounts, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {

@@ -10,12 +10,13 @@ import (
 	"strings"
 )
 
-// As in launch.sh, which explains them.
+// These values match those in launch.sh, where they are explained.
 const smallMiB, outsideHeapMiB = 256, 96
 
 var namesCollector = regexp.MustCompile(`-XX:[+-]Use\w+GC\b`)
 
-// profileFlags returns the JVM's flags for the profile that ROWAN_PROFILE names, or else that suits the memory.
+// profileFlags returns the JVM flags for the profile that ROWAN_PROFILE specifies or, if it is
+// unset, for the profile that suits the available memory.
 func profileFlags(profile, javaOpts string, memoryMiB int64) ([]string, error) {
 	if profile != "" && profile != "small" && profile != "default" {
 		return nil, fmt.Errorf("ROWAN_PROFILE must be small or default, not %q", profile)
@@ -27,7 +28,8 @@ func profileFlags(profile, javaOpts string, memoryMiB int64) ([]string, error) {
 	return []string{"@" + home + "/lib/small.options", fmt.Sprint("-XX:MinRAMPercentage=", percent)}, nil
 }
 
-// memoryMiB is the machine's memory, or the lowest limit of this process's control group and its parents.
+// memoryMiB returns the host's memory or, if lower, the lowest memory limit of this process's
+// cgroup and its ancestors.
 func memoryMiB(root fs.FS) int64 {
 	read := func(name string) string {
 		text, _ := fs.ReadFile(root, name)

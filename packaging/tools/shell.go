@@ -13,9 +13,9 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// options are the shell's arguments before those of the script.
+// options holds the shell's own arguments, which precede those of the script.
 type options struct {
-	// set has the options of the builtin set, such as -e.
+	// set contains the options for the set builtin, such as -e.
 	set         []string
 	script      io.Reader
 	name        string

@@ -8,30 +8,33 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Runs programs of the build machine. */
+/** Runs external commands on the build host. */
 final class Command {
-  /** Variables that would change how the JVM or Rowan runs. Packages must not depend on them. */
+  /**
+   * Environment variables that would change how the JVM or Rowan runs. They are removed, because
+   * packages must not depend on them.
+   */
   private static final List<String> FOREIGN =
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "JDK_AOT_VM_OPTIONS");
 
   private static final List<String> FOREIGN_PREFIXES = List.of("ETCD_", "ROWAN_", "KINE_");
 
-  /** Enough for a download over a slow network. */
+  /** The timeout of a command, which is long enough for a download over a slow network. */
   private static final int MINUTES_MAX = 15;
 
   private Command() {}
 
   /**
-   * Runs a program and returns its standard output.
+   * Runs a command and returns its standard output.
    *
-   * @throws IOException if the program fails or takes too long
+   * @throws IOException if the command fails or times out
    */
   static String run(Path folder, Map<String, String> environment, List<String> command)
       throws IOException, InterruptedException {
     return run(folder, environment, command, false);
   }
 
-  /** Runs a program and returns its standard output, followed by its standard error output. */
+  /** Runs a command and returns its standard output, followed by its standard error. */
   static String runWithErrors(Path folder, List<String> command)
       throws IOException, InterruptedException {
     return run(folder, Map.of("LC_ALL", "C"), command, true);
@@ -60,7 +63,7 @@ final class Command {
       if (process.exitValue() != 0) {
         throw new IOException(
             command
-                + " ended with "
+                + " exited with status "
                 + process.exitValue()
                 + "\n"
                 + printed

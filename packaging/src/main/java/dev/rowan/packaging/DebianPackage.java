@@ -22,38 +22,44 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
 
 /**
- * The current version of a package in a stable release of Debian. Only TLS authenticates the server
- * that it comes from.
+ * The current version of a package in a stable Debian release. The download server is authenticated
+ * only by TLS.
  *
  * @param file the downloaded package
  */
 record DebianPackage(String version, Path file) {
-  /** The release's name. */
+  /** The codename of the Debian release. */
   static final String RELEASE = "trixie";
 
   private static final String ARCHIVE = "https://deb.debian.org/debian/";
   private static final String SECURITY = "https://deb.debian.org/debian-security/";
 
-  /** Matches where a number begins or ends. */
+  /** Matches the boundary between a digit and a non-digit. */
   private static final String BETWEEN_NUMBERS = "(?<=[0-9])(?=[^0-9])|(?<=[^0-9])(?=[0-9])";
 
   private static final String DATA = "data.tar";
 
-  /** Downloads a package for a machine. A security update replaces the release's version. */
+  /**
+   * Downloads a package for the given architecture, preferring a newer security update to the
+   * released version.
+   */
   static DebianPackage of(String name, Machine machine, Downloads downloads)
       throws IOException, InterruptedException {
     Candidate released = candidate(name, machine, ARCHIVE, RELEASE, downloads);
     Candidate updated = candidate(name, machine, SECURITY, RELEASE + "-security", downloads);
     Candidate newest = updated.isNewerThan(released) ? updated : released;
     if (newest.fields.isEmpty()) {
-      throw new IOException("Debian's " + RELEASE + " has no package " + name);
+      throw new IOException("Debian " + RELEASE + " has no package " + name);
     }
     URI there = URI.create(newest.archive + newest.fields.get("Filename"));
     String sha256 = String.valueOf(newest.fields.get("SHA256"));
     return new DebianPackage(newest.version(), downloads.file(there, sha256));
   }
 
-  /** A package's entry in an archive's list; without fields if the archive lacks the package. */
+  /**
+   * A package's entry in an archive's package index. The fields are empty if the archive doesn't
+   * have the package.
+   */
   private record Candidate(String archive, Map<String, String> fields) {
     String version() {
       return fields.getOrDefault("Version", "");
@@ -75,7 +81,9 @@ record DebianPackage(String version, Path file) {
     }
   }
 
-  /** Compares two versions of a package: numbers as numbers, the rest as text. */
+  /**
+   * Compares two package versions. Numeric parts are compared numerically, and the rest as text.
+   */
   static int compareVersions(String one, String other) {
     String[] ones = one.split(BETWEEN_NUMBERS, -1);
     String[] others = other.split(BETWEEN_NUMBERS, -1);
@@ -96,13 +104,17 @@ record DebianPackage(String version, Path file) {
     return before ? -more : more;
   }
 
-  /** Sorts a tilde before everything, even before the end: 1.0~rc1 comes before 1.0. */
+  /**
+   * Returns a sort key in which a tilde sorts before everything, even the end of the string, so
+   * that 1.0~rc1 comes before 1.0.
+   */
   private static String sortable(String text) {
     return text.replace('~', '\0') + '\1';
   }
 
   /**
-   * Reads a package's single-line fields from a list. Returns none if the list lacks the package.
+   * Reads a package's single-line fields from a package index. Returns an empty map if the package
+   * isn't listed.
    */
   static Map<String, String> fields(String name, InputStream list) throws IOException {
     BufferedReader lines = new BufferedReader(new InputStreamReader(list, StandardCharsets.UTF_8));
@@ -122,9 +134,9 @@ record DebianPackage(String version, Path file) {
   }
 
   /**
-   * Unpacks files into a directory and returns them. Skips links.
+   * Unpacks the selected files into a directory and returns their paths. Links are skipped.
    *
-   * @param wanted selects files by their paths, without a leading dot or slash
+   * @param wanted selects files by their paths, which have no leading dot or slash
    */
   List<Path> unpack(Predicate<String> wanted, Path folder) throws IOException {
     try (ArArchiveInputStream archive = new ArArchiveInputStream(Files.newInputStream(file))) {
@@ -149,7 +161,7 @@ record DebianPackage(String version, Path file) {
       if (entry.isFile() && !linked && wanted.test(path)) {
         Path target = folder.resolve(path).normalize();
         if (!target.startsWith(folder)) {
-          throw new IOException("a package has a file outside of it: " + path);
+          throw new IOException("a file in the package would be unpacked outside the target directory: " + path);
         }
         Files.createDirectories(target.getParent());
         Files.write(target, tar.readAllBytes());

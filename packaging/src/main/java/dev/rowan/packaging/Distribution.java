@@ -11,25 +11,29 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The directory that users unpack, with bin, lib, runtime and documents.
+ * The directory that users unpack, which contains bin, lib, runtime and the documentation.
  *
- * @param folder where the build creates it
+ * @param folder the location where the build creates the directory
  */
 record Distribution(Path folder) {
-  /** A single server and a quorum's member load different classes, so each has its own cache. */
+  /**
+   * The kinds of class cache. A single server and a quorum member load different classes, so each
+   * has its own cache.
+   */
   private static final List<String> KINDS = List.of("alone", "quorum");
 
   private static final int TRAININGS_MAX = 3;
 
   /**
-   * Adds the runtime, the list of parts, the manual and the class caches to the assembled directory.
+   * Adds the Java runtime, the SBOM, the man page and the class caches to the assembled directory.
    */
   void complete(Inputs inputs) throws IOException, InterruptedException {
     Path lib = folder.resolve("lib");
     runtime(lib);
     Files.writeString(folder.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
     manual(inputs);
-    // The cache is valid only for jars with the times that they have now.
+    // The timestamps are set before training, because a cache is valid only while the jars'
+    // modification times stay the same.
     setTimes(inputs.time());
     for (String kind : KINDS) {
       train(kind);
@@ -45,7 +49,7 @@ record Distribution(Path folder) {
     RuntimeImage.make(RuntimeImage.modules(jars), folder.resolve("runtime"));
   }
 
-  /** Describes the runtime, with the version from its release file. */
+  /** Returns the SBOM entry of the Java runtime, with the version from its release file. */
   private Sbom.Component openJdk() throws IOException {
     String version = RuntimeImage.property(folder.resolve("runtime"), "JAVA_VERSION");
     return new Sbom.Component(
@@ -66,16 +70,14 @@ record Distribution(Path folder) {
     Files.writeString(pages.resolve("rowan.1"), ManPage.of(help, inputs.version(), date));
   }
 
-  /**
-   * Records the classes that a server loads and links, in a cache that makes later starts faster.
-   */
+  /** Records the classes that a server loads and links in a cache that speeds up later startups. */
   private void train(String kind) throws IOException, InterruptedException {
     Path cache = folder.resolve("lib").resolve(kind + ".aot");
     for (int attempt = 1; !Files.exists(cache); attempt++) {
       try {
         train(kind, cache);
       } catch (IOException e) {
-        // Another process may have taken the training's ports.
+        // The run is retried, because another process may have taken the ports that it uses.
         Files.deleteIfExists(cache);
         Files.deleteIfExists(cache.resolveSibling(kind + ".aot.config"));
         if (attempt == TRAININGS_MAX) {
@@ -94,8 +96,8 @@ record Distribution(Path folder) {
             folder.resolve("runtime/bin/java").toString(),
             "-XX:AOTCacheOutput=" + cache,
             "@" + folder.resolve("lib/jvm.options"),
-            // With a heap of over 32 GB, the JVM uses larger pointers, and other JVMs couldn't use
-            // the cache.
+            // The heap is limited because a JVM with a heap of over 32 GB uses larger pointers, and
+            // other JVMs couldn't use its cache.
             "-Xmx1g",
             "-Dorg.sqlite.lib.path=" + natives,
             "-Djava.library.path=" + natives,
@@ -104,7 +106,7 @@ record Distribution(Path folder) {
             "dev.rowan.cli.warmup.Warmup",
             kind));
     if (!Files.exists(cache)) {
-      throw new IOException("the JVM wrote no " + cache);
+      throw new IOException("the JVM did not create " + cache);
     }
   }
 

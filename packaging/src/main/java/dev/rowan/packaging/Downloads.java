@@ -18,9 +18,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Downloads from public registries by HTTPS.
+ * Downloads files from public registries over HTTPS.
  *
- * @param folder keeps files with a known digest for later builds
+ * @param folder the directory in which files with a known digest are cached for later builds
  */
 record Downloads(Path folder) {
   private static final Duration CONNECT_MAX = Duration.ofSeconds(20);
@@ -29,16 +29,18 @@ record Downloads(Path folder) {
   private static final int PAUSE_SECONDS = 3;
   private static final Duration ANSWER_MAX = Duration.ofMinutes(5);
 
-  /** A registry is unreachable or lacks the file. */
+  /** Thrown if a registry is unreachable or doesn't have the file. */
   static final class Unreachable extends IOException {
     private static final long serialVersionUID = 1;
 
     private Unreachable(URI from, String problem) {
-      super("cannot get " + from + ": " + problem);
+      super("cannot download " + from + ": " + problem);
     }
   }
 
-  /** Returns the file with a digest. Downloads it unless an earlier build has. */
+  /**
+   * Returns the file with the given digest, downloading it unless an earlier build has cached it.
+   */
   Path file(URI from, String sha256) throws IOException, InterruptedException {
     Path file = folder.resolve(sha256);
     if (!Files.exists(file) || !digest(Files.readAllBytes(file)).equals(sha256)) {
@@ -61,7 +63,10 @@ record Downloads(Path folder) {
     }
   }
 
-  /** Downloads a file whose digest isn't known. Retries, because registries fail at times. */
+  /**
+   * Downloads a file whose digest isn't known. Failed attempts are retried, because registries fail
+   * occasionally.
+   */
   byte[] content(URI from) throws IOException, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -94,8 +99,8 @@ record Downloads(Path folder) {
   }
 
   /**
-   * Uses the proxy that HTTPS_PROXY names, for all hosts and without a password. Java itself reads
-   * only its own properties.
+   * Returns a selector for the proxy that HTTPS_PROXY specifies, which is used for all hosts and
+   * without a password. This is needed because Java itself reads only its system properties.
    */
   static ProxySelector proxy(Map<String, String> environment) {
     String url = environment.getOrDefault("HTTPS_PROXY", "");

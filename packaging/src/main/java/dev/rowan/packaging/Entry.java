@@ -7,35 +7,38 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** An entry of an archive. Its path is relative, without a leading or trailing slash. */
+/** An entry in an archive. Its path is relative, without a leading or trailing slash. */
 sealed interface Entry {
   int ROOT = 0;
 
-  /** Mode of files that everybody may read. */
+  /** The mode of world-readable files. */
   int PLAIN = 0644;
 
-  /** Mode of programs and directories that everybody may use. */
+  /** The mode of executables and directories that all users can access. */
   int OPEN = 0755;
 
   String path();
 
-  /** A directory with the user id of its owner. */
+  /** A directory, where {@code owner} is a user id. */
   record Folder(String path, int mode, int owner) implements Entry {
     static Folder of(String path) {
       return new Folder(path, OPEN, ROOT);
     }
   }
 
-  /** A file with the content of a file of the build machine. */
+  /** A file whose content is copied from a file on the build host. */
   record File(String path, int mode, Path content) implements Entry {}
 
-  /** A file with a short text. */
+  /** A file whose content is a short string. */
   record Text(String path, int mode, String content) implements Entry {}
 
   /** A symbolic link. */
   record Link(String path, String target) implements Entry {}
 
-  /** Lists a directory's files below another path. Their modes don't depend on the build machine. */
+  /**
+   * Returns the entries for a directory tree, with {@code below} as their path prefix. Their modes
+   * don't depend on the build host.
+   */
   static List<Entry> tree(Path folder, String below) throws IOException {
     List<Entry> entries = new ArrayList<>();
     try (Stream<Path> paths = Files.walk(folder)) {

@@ -11,19 +11,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A library of a Go program, or Go's standard library.
+ * A Go module that a binary depends on, or Go's standard library.
  *
- * @param folder has the licence
+ * @param folder the module's directory, which contains its licence
  */
 record GoModule(String path, String version, Path folder) {
   private static final String FORMAT =
       "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}";
 
   /**
-   * Lists the modules that are linked into programs.
+   * Lists the modules that are linked into the given binaries.
    *
-   * @param folder the module of the programs
-   * @param environment variables of the build
+   * @param folder the directory of the module from which the binaries are built
+   * @param environment the environment variables of the build
    */
   static List<GoModule> of(Path folder, Map<String, String> environment, List<String> programs)
       throws IOException, InterruptedException {
@@ -48,7 +48,7 @@ record GoModule(String path, String version, Path folder) {
     return Command.run(folder, environment, command);
   }
 
-  /** Finds the file with the licence. */
+  /** Returns the module's licence file. */
   Path license() throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       return files
@@ -58,7 +58,10 @@ record GoModule(String path, String version, Path folder) {
     }
   }
 
-  /** The notices that the Apache License requires copies to include; null if there are none. */
+  /**
+   * Returns the NOTICE file, which the Apache License requires copies to include, or null if there
+   * is none.
+   */
   @Nullable Path notice() {
     Path notice = folder.resolve("NOTICE");
     return Files.exists(notice) ? notice : null;
@@ -85,7 +88,7 @@ record GoModule(String path, String version, Path folder) {
       found.add("MIT");
     }
     if (found.isEmpty()) {
-      throw new IOException("the licence of " + path + " isn't known here; look at it");
+      throw new IOException("the licence of " + path + " is not recognized; review it manually");
     }
     return String.join(" AND ", found);
   }

@@ -9,7 +9,7 @@ import java.util.Map;
 
 /**
  * The container image. It contains a distribution in /opt/rowan, the C library, etcdctl, etcdutl
- * and one static program. That program starts the server when it is called as /bin/rowan, /bin/etcd
+ * and one static binary. That binary starts the server when it is invoked as /bin/rowan, /bin/etcd
  * or /bin/kine. It also provides /bin/sh and the few commands that scripts need.
  *
  * @param work a directory for temporary files
@@ -17,16 +17,19 @@ import java.util.Map;
 record Image(Distribution distribution, Path work) {
   private static final String HOME = "opt/rowan";
 
-  /** The usual user id of distroless images. */
+  /** The user id that distroless images conventionally run as. */
   private static final int USER = 65532;
 
-  /** Names of the static program, other than sh. */
+  /** The names, other than sh, under which the static binary can be invoked. */
   private static final List<String> PROGRAMS =
       List.of(
           "rowan", "etcd", "kine", "cat", "chmod", "cp", "find", "ls", "mkdir", "mv", "rm",
           "touch");
 
-  /** etcd's own tools. Health checks for etcd's image call them. */
+  /**
+   * etcd's command-line tools, which are included because health checks written for etcd's image
+   * call them.
+   */
   private static final List<String> ETCD_TOOLS = List.of("etcdctl", "etcdutl");
 
   /** Builds the image and writes it to a file. */
@@ -70,7 +73,7 @@ record Image(Distribution distribution, Path work) {
     entries.add(new Entry.Text("etc/nsswitch.conf", Entry.PLAIN, "hosts: files dns\n"));
     entries.add(new Entry.File("bin/sh", Entry.OPEN, buildProgram(inputs, "sh", ".")));
     PROGRAMS.forEach(name -> entries.add(new Entry.Link("bin/" + name, "sh")));
-    // etcd's image has its programs in this directory.
+    // etcd's image installs its binaries in this directory.
     for (String folder : List.of("usr", "usr/local", "usr/local/bin")) {
       entries.add(Entry.Folder.of(folder));
     }
@@ -84,7 +87,7 @@ record Image(Distribution distribution, Path work) {
     return entries;
   }
 
-  /** The Go package of one of etcd's tools. */
+  /** Returns the Go package path of one of etcd's tools. */
   private static String goPackageOf(String tool) {
     return "go.etcd.io/etcd/" + tool + "/v3";
   }
@@ -93,7 +96,7 @@ record Image(Distribution distribution, Path work) {
     return Map.of("CGO_ENABLED", "0", "GOOS", "linux", "GOARCH", inputs.machine().name);
   }
 
-  /** Builds a program with Go. */
+  /** Builds a Go binary and returns its path. */
   private Path buildProgram(Inputs inputs, String name, String goPackage)
       throws IOException, InterruptedException {
     Path program = work.resolve(name).toAbsolutePath();
@@ -115,7 +118,8 @@ record Image(Distribution distribution, Path work) {
   }
 
   /**
-   * The licences and notices of the programs' libraries, and an SBOM that also lists the C library.
+   * Returns the entries for the licences and notices of the binaries' libraries, and for an SBOM
+   * that also lists the C library.
    */
   private static List<Entry> licenses(Inputs inputs, SystemLibraries libraries)
       throws IOException, InterruptedException {
@@ -128,9 +132,10 @@ record Image(Distribution distribution, Path work) {
             Entry.PLAIN,
             """
             /opt/rowan: see LICENSE, licenses and sbom.json there, and runtime/legal.
-            /bin: Rowan's program of packaging/tools in its sources, and etcd's etcdctl and etcdutl,
-            unchanged. All three have the Apache License 2.0. The licences and notices of their
-            libraries in Go are here. sbom.json lists them and the C library.
+            /bin: a binary built from packaging/tools in Rowan's sources, and etcd's unmodified
+            etcdctl and etcdutl. All three are under the Apache License 2.0. The licences and
+            notices of their Go libraries are in this directory. sbom.json lists those libraries
+            and the C library.
             /lib, /lib64, /usr/lib: the GNU C Library, LGPL 2.1 or later, unchanged from Debian's
             packages libc6 and libc-bin %s. Its sources are at https://packages.debian.org/source/%s/glibc.
             The LGPL's text is /opt/rowan/licenses/LGPL-2.1.txt.

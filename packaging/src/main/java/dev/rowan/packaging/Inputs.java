@@ -4,13 +4,13 @@ import java.nio.file.Path;
 import java.time.Instant;
 
 /**
- * The inputs of a package.
+ * The inputs for building a package.
  *
- * @param tools the Go module of the image's programs
- * @param bom the list of the server's libraries, CycloneDX in JSON
+ * @param tools the Go module from which the image's binaries are built
+ * @param bom the list of the server's libraries, in CycloneDX JSON format
  * @param time the modification time of all files in the package
- * @param machine the architecture that the package is for
- * @param downloads gets files that the build machine lacks
+ * @param machine the target architecture
+ * @param downloads fetches the files that aren't available on the build host
  */
 record Inputs(
     Path tools, Path bom, String version, Instant time, Machine machine, Downloads downloads) {}

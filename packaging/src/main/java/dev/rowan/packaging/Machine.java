@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * An architecture that packages are built for. Go, Debian and images call it by {@link #name}. Java
- * has other names for it.
+ * An architecture that packages are built for. Go, Debian and container images identify it by
+ * {@link #name}, whereas Java uses different names.
  */
 enum Machine {
   AMD64("amd64", "amd64|x86_64", "x86_64-linux-gnu", "lib64/ld-linux-x86-64.so.2"),
@@ -15,13 +15,13 @@ enum Machine {
 
   final String name;
 
-  /** Matches Java's names. */
+  /** A regular expression that matches Java's names for the architecture. */
   private final String java;
 
-  /** The directory of Debian's libraries in lib. */
+  /** Debian's multiarch triplet, which is the name of the library directory under lib. */
   final String triplet;
 
-  /** Path of glibc's program loader, without the leading slash. */
+  /** The path of glibc's dynamic loader, without the leading slash. */
   final String loader;
 
   Machine(String name, String java, String triplet, String loader) {
@@ -31,7 +31,9 @@ enum Machine {
     this.loader = loader;
   }
 
-  /** The architecture of this process; empty if it can't build packages. */
+  /**
+   * Returns the architecture of this process, or empty if packages can't be built on this platform.
+   */
   static Optional<Machine> here() {
     String architecture = System.getProperty("os.arch", "");
     return Stream.of(values())

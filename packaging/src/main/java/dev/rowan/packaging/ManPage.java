@@ -30,7 +30,10 @@ final class ManPage {
     return page.toString();
   }
 
-  /** Converts a line: a heading ends with a colon, a flag is indented, and its text more so. */
+  /**
+   * Converts one line of help. A heading ends with a colon, a flag is indented, and the flag's
+   * description is indented further.
+   */
   private static void append(StringBuilder page, String line) {
     if (line.startsWith("      ")) {
       page.append(text(line.strip())).append('\n');

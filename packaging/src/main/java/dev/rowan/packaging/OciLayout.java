@@ -20,8 +20,9 @@ import java.util.TreeMap;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Writes an image as a tar in the layout of the Open Container Initiative. The tar also has the
- * file that older versions of Docker need. The same content always gives the same bytes.
+ * Writes an image as a tar archive in the Open Container Initiative's layout. The archive also
+ * contains the manifest that older versions of Docker need. The output is reproducible: the same
+ * content always produces the same bytes.
  */
 final class OciLayout {
   private static final String TYPES = "application/vnd.oci.image.";
@@ -34,7 +35,10 @@ final class OciLayout {
   private final List<Blob> layers = new ArrayList<>();
   private final List<String> contents = new ArrayList<>();
 
-  /** Makes an image without layers. The directory holds the layers until the image is written. */
+  /**
+   * Creates an image without layers. Layers are stored in the {@code work} directory until the
+   * image is written.
+   */
   OciLayout(Path work, Instant time) {
     this.work = work;
     this.time = time;
@@ -42,7 +46,7 @@ final class OciLayout {
     entries.add(Entry.Folder.of("blobs/sha256"));
   }
 
-  /** A part of the image, as its descriptor describes it. */
+  /** A blob of the image, with the fields of its OCI descriptor. */
   private record Blob(String type, String digest, long size) {
     Map<String, Object> descriptor() {
       return new TreeMap<>(Map.of("mediaType", type, "digest", "sha256:" + digest, "size", size));
@@ -68,7 +72,8 @@ final class OciLayout {
   /**
    * Writes the image.
    *
-   * @param config how containers run, with the keys of the image specification
+   * @param config the runtime configuration of containers, using the keys of the image
+   *     specification
    * @param name the name and tag in Docker, such as rowan:1.0
    */
   void write(Path target, Machine machine, Map<String, Object> config, String name)
@@ -115,7 +120,10 @@ final class OciLayout {
     return json(List.of(image));
   }
 
-  /** Writes keys in alphabetical order, so that the same content has the same digest. */
+  /**
+   * Returns JSON with the keys in alphabetical order, so that the same content always has the same
+   * digest.
+   */
   private static String json(Object content) {
     return JSON.toJson(sorted(content));
   }

@@ -7,15 +7,18 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.stream.Stream;
 
-/** Completes the directory that the assembly plugin has begun, and makes the image of it. */
+/**
+ * Completes the distribution directory that the assembly plugin created, and builds the container
+ * image from it.
+ */
 final class Packaging {
   private Packaging() {}
 
   /**
-   * Runs in the directory of this module.
+   * Builds the packages. The working directory must be this module's directory.
    *
    * @param args the distribution's directory, the project's version, the modification time of all
-   *     files, a directory for downloads, and whether a missing image fails the build
+   *     files, a directory for downloads, and whether to fail the build if the image can't be built
    */
   public static void main(String[] args) throws IOException, InterruptedException {
     Path folder = Path.of(args[0]);
@@ -50,9 +53,9 @@ final class Packaging {
 
   private static void skipImage(String reason, boolean required) {
     if (required) {
-      throw new IllegalStateException("no image is made: " + reason);
+      throw new IllegalStateException("cannot build the image: " + reason);
     }
-    System.err.println("no image is made: " + reason);
+    System.err.println("cannot build the image: " + reason);
   }
 
   private static boolean hasGo() {

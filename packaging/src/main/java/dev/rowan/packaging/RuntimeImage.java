@@ -16,38 +16,42 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Makes a Java runtime with jlink, from the modules that Rowan needs. */
+/** Builds a Java runtime with jlink, containing only the modules that Rowan needs. */
 final class RuntimeImage {
   /**
-   * Modules that are used by reflection, as services or by name, so that jdeps doesn't find them.
+   * The modules that jdeps doesn't find, because they are used through reflection, as services or
+   * by name.
    */
   private static final Set<String> UNSEEN =
       Set.of(
-          // Kerberos, if a database requires it.
+          // These provide Kerberos, which a database may require.
           "jdk.security.auth",
           "jdk.security.jgss",
-          // TLS with elliptic curves, on JDKs that have them in a separate module.
+          // Some JDKs have TLS with elliptic curves in this separate module.
           "jdk.crypto.ec",
           // Netty and Protobuf use direct memory.
           "jdk.unsupported",
-          // Linux's socket options.
+          // This provides the Linux-specific socket options.
           "jdk.net",
-          // Monitoring programs attach as agents.
+          // Monitoring tools attach as agents.
           "java.instrument",
           "jdk.management",
           "jdk.management.agent",
-          // jOOQ, which jdeps doesn't read.
+          // jOOQ needs these, and is excluded from the jdeps analysis.
           "java.sql",
           "java.xml",
           // Flyway reads its scripts from the jar.
           "jdk.zipfs");
 
-  /** Needed only by the geometric types of PostgreSQL's driver, which Rowan doesn't use. */
+  /**
+   * A module that is omitted because only the geometric types of the PostgreSQL driver need it, and
+   * Rowan doesn't use them.
+   */
   private static final String UNUSED = "java.desktop";
 
   private RuntimeImage() {}
 
-  /** Lists the modules that jars need. */
+  /** Returns the JDK modules that the given jars need. */
   static Set<String> modules(List<Path> jars) {
     List<String> arguments =
         Stream.concat(
@@ -56,10 +60,12 @@ final class RuntimeImage {
                     "--multi-release",
                     Integer.toString(Runtime.version().feature()),
                     "--print-module-deps"),
-                // jdeps fails on jOOQ, whose module requires a jar that is no module.
+                // jOOQ is skipped because jdeps fails on it: its module requires a jar that isn't a
+                // module.
                 jars.stream().map(Path::toString).filter(jar -> !jar.matches(".*/jooq-[^/]*")))
             .toList();
-    // The last line has the modules. Warnings about packages in several jars come before it.
+    // The last line lists the modules. Any earlier lines are warnings about packages that are split
+    // across jars.
     String found = run("jdeps", arguments).lines().reduce("", (before, line) -> line);
     Set<String> modules =
         Arrays.stream(found.split(",", -1)).collect(Collectors.toCollection(TreeSet::new));
@@ -69,7 +75,7 @@ final class RuntimeImage {
     return modules;
   }
 
-  /** Makes a runtime in a new directory. */
+  /** Builds a runtime in a new directory. */
   static void make(Set<String> modules, Path folder) {
     run(
         "jlink",
@@ -83,7 +89,7 @@ final class RuntimeImage {
             folder.toString()));
   }
 
-  /** Reads a property of a runtime's release file, such as JAVA_VERSION or MODULES. */
+  /** Reads a property, such as JAVA_VERSION or MODULES, from a runtime's release file. */
   static String property(Path runtime, String name) throws IOException {
     Properties release = new Properties();
     try (InputStream in = Files.newInputStream(runtime.resolve("release"))) {

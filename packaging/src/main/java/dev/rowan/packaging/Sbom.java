@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes lists of a package's components, in CycloneDX's JSON format. */
+/** Generates a package's software bill of materials (SBOM) in CycloneDX JSON format. */
 final class Sbom {
   private static final Gson JSON =
       new GsonBuilder().disableHtmlEscaping().setPrettyPrinting().create();
@@ -19,11 +19,11 @@ final class Sbom {
   private Sbom() {}
 
   /**
-   * A component from another project.
+   * A third-party component.
    *
-   * @param type CycloneDX's type: library or platform
+   * @param type the CycloneDX component type: library or platform
    * @param license an SPDX expression
-   * @param purl the package URL, https://github.com/package-url/purl-spec
+   * @param purl the package URL; see https://github.com/package-url/purl-spec
    */
   record Component(String type, String name, String version, String license, String purl) {
     private JsonObject json() {
@@ -42,7 +42,7 @@ final class Sbom {
     }
   }
 
-  /** Adds components to the list in a file. */
+  /** Returns the SBOM from the given file, extended with additional components. */
   static String with(Path list, List<Component> more) throws IOException {
     JsonObject bom = JsonParser.parseString(Files.readString(list)).getAsJsonObject();
     JsonElement components = bom.get("components");
@@ -50,7 +50,7 @@ final class Sbom {
     return JSON.toJson(bom);
   }
 
-  /** Lists only these components. */
+  /** Returns an SBOM that lists only the given components. */
   static String of(List<Component> components) {
     JsonObject bom = new JsonObject();
     bom.addProperty("bomFormat", "CycloneDX");

@@ -11,25 +11,29 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The C library of an image, with its program loader. They come from Debian, whatever system builds
- * the image.
+ * The image's C library and dynamic loader. They always come from Debian, regardless of the system
+ * that builds the image.
  *
- * @param version the version of Debian's package
- * @param files the unpacked libraries, in one directory
- * @param letters the characters of the locale C.UTF-8, so that file names may have any letter
+ * @param version the version of the Debian package
+ * @param files the unpacked libraries, which are all in one directory
+ * @param letters the LC_CTYPE file of the C.UTF-8 locale, which allows non-ASCII characters in file
+ *     names
  */
 record SystemLibraries(Machine machine, String version, List<Path> files, Path letters) {
-  /** Libraries that programs link with or need to look up hosts and users. */
+  /** Matches the libraries that binaries link against, or need for looking up hosts and users. */
   private static final String NAMES =
       "(?:ld-linux-.*|lib(?:c|m|dl|pthread|rt|resolv|util|nss_dns|nss_files))\\.so\\.[0-9]+";
 
-  /** The characters of the locale C.UTF-8. */
+  /** The path of the file that defines the character set of the C.UTF-8 locale. */
   private static final String LETTERS = "usr/lib/locale/C.utf8/LC_CTYPE";
 
-  /** The loader's message if a library, or a version of one, is missing. */
+  /**
+   * The message that the loader prints if a library, or the required version of a library, is
+   * missing.
+   */
   private static final String NOT_FOUND = "not found";
 
-  /** Downloads the libraries for a machine. */
+  /** Downloads the libraries for the given architecture. */
   static SystemLibraries of(Machine machine, Downloads downloads, Path work)
       throws IOException, InterruptedException {
     DebianPackage library = DebianPackage.of("libc6", machine, downloads);
@@ -50,7 +54,8 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
   }
 
   /**
-   * Checks that these libraries can load the programs and native libraries of a distribution.
+   * Checks that a distribution's executables and native libraries can be loaded with these
+   * libraries.
    *
    * @throws IOException if a library is missing or too old
    */
@@ -73,7 +78,7 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
     }
   }
 
-  /** Whether a file is the program loader. */
+  /** Returns whether a file is the dynamic loader. */
   private boolean starts(Path file) {
     return file.endsWith(machine.loaderName());
   }
@@ -102,7 +107,9 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
             + "&upstream=glibc");
   }
 
-  /** The libraries at the paths where programs search for them. */
+  /**
+   * Returns the archive entries that put the libraries at the paths where binaries search for them.
+   */
   List<Entry> entries() {
     List<Entry> entries = new ArrayList<>();
     for (Path file : files) {

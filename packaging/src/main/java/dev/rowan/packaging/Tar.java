@@ -12,7 +12,8 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 
 /**
- * Writes tars. The same entries always give the same bytes: sorted, with one time, without names.
+ * Writes reproducible tar archives. The same entries always produce the same bytes, because they
+ * are sorted, share one timestamp, and have no user or group names.
  */
 final class Tar {
   private Tar() {}

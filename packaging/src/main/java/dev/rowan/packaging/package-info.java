@@ -1,6 +1,6 @@
 /**
- * Builds the packages that users install: a distribution as a tar, and a container image. Runs
- * during the build, for the architecture of its machine.
+ * Builds the packages that users install: a distribution tarball and a container image. This code
+ * runs during the build, and targets the architecture of the build host.
  */
 @NullMarked
 package dev.rowan.packaging;

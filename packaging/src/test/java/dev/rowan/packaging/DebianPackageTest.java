@@ -34,7 +34,7 @@ class DebianPackageTest {
   }
 
   @Test
-  void aPackageIsFoundByItsWholeName() throws IOException {
+  void packageIsFoundByExactName() throws IOException {
     assertThat(fields("libc6"))
         .containsEntry("Version", "2.41-12")
         .containsEntry("Filename", "pool/libc6.deb")
@@ -51,14 +51,14 @@ class DebianPackageTest {
     "2.41-12+deb13u1, 2.41-12~rc1",
     "2.41-12, ''",
   })
-  void aLaterVersionIsNewer(String newer, String older) {
+  void versionsAreComparedInDebianOrder(String newer, String older) {
     assertThat(DebianPackage.compareVersions(newer, older)).isPositive();
     assertThat(DebianPackage.compareVersions(older, newer)).isNegative();
     assertThat(DebianPackage.compareVersions(newer, newer)).isZero();
   }
 
   @Test
-  void whatIsNotThereHasNoFields() throws IOException {
+  void unknownPackageHasNoFields() throws IOException {
     assertThat(fields("libc")).isEmpty();
   }
 }

@@ -21,7 +21,7 @@ class DownloadsTest {
     "https_proxy, 127.0.0.1:3128/, 3128",
     "https_proxy, http://127.0.0.1, 80",
   })
-  void theProxyOfTheEnvironmentIsUsed(String variable, String value, int port) {
+  void proxyFromEnvironmentVariableIsUsed(String variable, String value, int port) {
     ProxySelector selector = Downloads.proxy(Map.of(variable, value));
 
     assertThat(selector.select(URI.create("https://example.org/")))
@@ -30,7 +30,7 @@ class DownloadsTest {
   }
 
   @Test
-  void withoutOneJavasOwnAre() {
+  void defaultProxySelectorIsUsedWithoutProxyVariable() {
     assertThat(Downloads.proxy(Map.of())).isSameAs(ProxySelector.getDefault());
   }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 @Suite.Packages
 class ManPageTest {
   @Test
-  void itIsMadeOfTheHelp() {
+  void manPageIsGeneratedFromHelpOutput() {
     String help =
         """
         Usage: rowan [flags]

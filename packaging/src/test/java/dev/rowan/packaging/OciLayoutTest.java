@@ -74,7 +74,7 @@ class OciLayoutTest {
   }
 
   @Test
-  void itIsReadFromTheIndexDownwards() throws IOException, GeneralSecurityException {
+  void manifestConfigAndLayersAreReachableFromIndex() throws IOException, GeneralSecurityException {
     Map<String, byte[]> files = files(Files.readAllBytes(image("image.tar")));
     JsonObject listed =
         json(file(files, "index.json")).getAsJsonArray("manifests").get(0).getAsJsonObject();
@@ -96,7 +96,7 @@ class OciLayoutTest {
   }
 
   @Test
-  void dockerFindsTheSameBlobs() throws IOException {
+  void dockerManifestRefersToExistingBlobs() throws IOException {
     Map<String, byte[]> files = files(Files.readAllBytes(image("image.tar")));
     String text = new String(file(files, "manifest.json"), StandardCharsets.UTF_8);
     JsonObject image = JsonParser.parseString(text).getAsJsonArray().get(0).getAsJsonObject();
@@ -109,7 +109,7 @@ class OciLayoutTest {
   }
 
   @Test
-  void itDependsOnNothingButItsContents() throws IOException {
+  void sameContentProducesIdenticalImage() throws IOException {
     assertThat(image("one.tar")).hasSameBinaryContentAs(image("other.tar"));
   }
 }

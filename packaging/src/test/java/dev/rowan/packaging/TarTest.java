@@ -29,7 +29,7 @@ class TarTest {
   }
 
   @Test
-  void itDependsOnNothingButItsContents() throws IOException {
+  void sameEntriesInAnyOrderProduceIdenticalArchive() throws IOException {
     Path file = Files.writeString(folder.resolve("file"), "content");
     List<Entry> entries =
         List.of(
@@ -44,7 +44,7 @@ class TarTest {
   }
 
   @Test
-  void entriesAreNobodysAndOfOneTime() throws IOException {
+  void entriesHaveFixedTimestampAndNoUserName() throws IOException {
     List<Entry> entries =
         List.of(
             new Entry.Text("t".repeat(150), Entry.PLAIN, "text"),
@@ -66,7 +66,7 @@ class TarTest {
   }
 
   @Test
-  void aTreeKeepsWhatRunsAndWhatIsLinked() throws IOException {
+  void treePreservesExecutableBitsAndSymlinks() throws IOException {
     Path program = Files.createFile(folder.resolve("program"));
     assertThat(program.toFile().setExecutable(true)).isTrue();
     Files.createDirectory(folder.resolve("sub"));

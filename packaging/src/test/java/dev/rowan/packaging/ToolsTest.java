@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The tests of the image's program, which is written in Go. */
+/** Runs the tests of the image's static binary, which is written in Go. */
 @Suite.Packages
 class ToolsTest {
   @Test
-  void itsOwnTestsPass() throws IOException, InterruptedException {
+  void goTestsOfImageBinaryPass() throws IOException, InterruptedException {
     Command.run(
         Path.of("tools"),
         Map.of("CGO_ENABLED", "0"),

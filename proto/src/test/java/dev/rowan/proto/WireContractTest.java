@@ -28,14 +28,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Our messages and services are those of the table of etcd's API, number for number, and nothing
- * besides. Both sides are compared as lines of that table.
+ * Checks that Rowan's messages and services match the table of etcd's API exactly, including all
+ * numbers, with nothing added. Both sides are compared in the line format of that table.
  */
 class WireContractTest {
   private static final Path TABLE = Path.of("src/test/resources/etcd-wire.tsv");
   private static final Path SOURCES = Path.of("src/main/proto");
 
-  /** What etcd doesn't have. */
+  /** The files that are specific to Rowan and have no counterpart in etcd. */
   private static final Set<String> OWN =
       Set.of("archive.proto", "follow.proto", "history.proto", "quorum.proto", "quota.proto");
 
@@ -62,7 +62,7 @@ class WireContractTest {
   }
 
   @Test
-  void enumValuesAreThoseOfTheTable() throws IOException {
+  void enumValuesMatchEtcdWireTable() throws IOException {
     List<String> ours = new ArrayList<>();
     for (FileDescriptor file : FILES) {
       file.getEnumTypes().forEach(type -> addEnum(type, ours));
@@ -73,7 +73,7 @@ class WireContractTest {
   }
 
   @Test
-  void fieldsAreThoseOfTheTable() throws IOException {
+  void fieldsMatchEtcdWireTable() throws IOException {
     List<String> ours = new ArrayList<>();
     for (FileDescriptor file : FILES) {
       file.getMessageTypes().forEach(message -> addFields(message, ours));
@@ -83,7 +83,7 @@ class WireContractTest {
   }
 
   @Test
-  void callsAreThoseOfTheTable() throws IOException {
+  void rpcsMatchEtcdWireTable() throws IOException {
     List<String> ours = new ArrayList<>();
     for (FileDescriptor file : FILES) {
       for (ServiceDescriptor service : file.getServices()) {
@@ -94,9 +94,12 @@ class WireContractTest {
     assertThat(ours).containsExactlyInAnyOrderElementsOf(table("rpc"));
   }
 
-  /** Extensions and top-level names of other packages would be wire that the table doesn't show. */
+  /**
+   * Extensions and top-level names from other packages would add to the wire format without
+   * appearing in the table.
+   */
   @Test
-  void nothingElseIsDeclared() {
+  void noExtensionsOrOptionalFieldsAreDeclared() {
     for (FileDescriptor file : FILES) {
       assertThat(file.getExtensions()).isEmpty();
       for (Descriptor message : file.getMessageTypes()) {
@@ -177,7 +180,10 @@ class WireContractTest {
     return method.isServerStreaming() ? "server-stream" : "unary";
   }
 
-  /** The path of the first binding: POST, with the whole message as its body. */
+  /**
+   * Returns the path of the method's first HTTP binding, which must be a POST with the whole
+   * message as its body.
+   */
   private static String path(MethodDescriptor method) {
     if (!method.getOptions().hasExtension(AnnotationsProto.http)) {
       return "-";

@@ -1,9 +1,10 @@
 package dev.rowan.raft;
 
 /**
- * The initial state of a directory's member.
+ * The initial state of the member that a directory belongs to.
  *
- * @param begun whether the member has begun a log. Until then it has never voted
- * @param first the cluster's first members, in the application's form; empty if they are unknown
+ * @param begun whether the member has started a log. A member without a log has never voted
+ * @param first the cluster's initial members in the application's format, or empty if they are
+ *     unknown
  */
 public record Beginning(boolean begun, String first) {}

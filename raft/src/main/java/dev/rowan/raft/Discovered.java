@@ -3,8 +3,8 @@ package dev.rowan.raft;
 import com.google.protobuf.ByteString;
 
 /**
- * The identity of the member at an address.
+ * The identity of the member that was discovered at an address.
  *
- * @param description from its {@link PeerCalls#describe}
+ * @param description the result of that member's {@link PeerCalls#describe}
  */
 public record Discovered(long clusterId, long memberId, ByteString description) {}

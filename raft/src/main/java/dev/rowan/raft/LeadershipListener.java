@@ -1,13 +1,13 @@
 package dev.rowan.raft;
 
-/** Receives each change of the leader on the Raft thread, in order. May miss short terms. */
+/** Receives leader changes, in order, on the Raft thread. Short-lived terms may be skipped. */
 @FunctionalInterface
 public interface LeadershipListener {
 
   /**
    * Reports a new leader or a new term.
    *
-   * @param leaderId 0 while no leader is known
+   * @param leaderId the leader's id, or 0 if no leader is known
    */
   void changed(long term, long leaderId);
 }

@@ -2,10 +2,13 @@ package dev.rowan.raft;
 
 import java.io.IOException;
 
-/** The leader's store doesn't descend from this member's. A restart doesn't help. */
+/**
+ * Thrown if the leader's store isn't a continuation of this member's store. Restarting doesn't fix
+ * this.
+ */
 public final class OtherStoreException extends IOException {
 
   public OtherStoreException(String evidence) {
-    super("this member's store differs from the others': " + evidence);
+    super("this member's store differs from that of the other members: " + evidence);
   }
 }

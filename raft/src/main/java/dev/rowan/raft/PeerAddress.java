@@ -7,19 +7,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One address of a member.
+ * One of the addresses of a member.
  *
- * @param place host:port, with an IPv6 host in brackets, or {@link #UNIX} and a socket's path.
- *     Raft's set of members holds only this part
+ * @param place the endpoint: either host:port, with an IPv6 host in brackets, or {@link #UNIX}
+ *     followed by a socket path. Raft's configuration stores only this part
  * @param secure whether connections use TLS
  */
 public record PeerAddress(String place, boolean secure) {
-  /** The prefix of the place of a unix socket. No host has a slash. */
+  /**
+   * The prefix of a unix socket endpoint. It is unambiguous, because a host name can't contain a
+   * slash.
+   */
   public static final String UNIX = "unix://";
 
   private static final int PORT_MAX = 65_535;
 
-  /** A socket's name that looks like host:port, as test frameworks write it. */
+  /** Matches a socket file name of the form host:port, which test frameworks use. */
   private static final Pattern NAMED_SOCKET = Pattern.compile("(?:.*/)?([^/:]+):[^/:]*");
 
   public PeerAddress {
@@ -27,9 +30,9 @@ public record PeerAddress(String place, boolean secure) {
   }
 
   /**
-   * Parses a place. The host is looked up at each connection, not here.
+   * Parses an endpoint. The host isn't resolved here, but each time a connection is opened.
    *
-   * @throws IllegalArgumentException if the text isn't a place
+   * @throws IllegalArgumentException if the string isn't a valid endpoint
    */
   public static SocketAddress parse(String place) {
     if (place.startsWith(UNIX) && place.length() > UNIX.length()) {
@@ -54,8 +57,8 @@ public record PeerAddress(String place, boolean secure) {
   }
 
   /**
-   * The host that the certificate of the member at a place must name. For a unix socket that is
-   * localhost, unless the file's name looks like host:port.
+   * Returns the host name that the certificate of the member at an endpoint must contain. For a
+   * unix socket this is localhost, unless the file name has the form host:port.
    */
   public static String host(String place) {
     if (parse(place) instanceof InetSocketAddress inet) {
@@ -66,7 +69,7 @@ public record PeerAddress(String place, boolean secure) {
   }
 
   private static String expected(String place) {
-    return "a peer's address is host:port or " + UNIX + "path, not " + place;
+    return "a peer address must be host:port or " + UNIX + "path, not " + place;
   }
 
   @Override

@@ -4,21 +4,25 @@ import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The application's handlers for other members' calls. Calls begin once {@code RaftMembers.open}
- * returns. They run on threads that Raft doesn't need, and must not block.
+ * The application's handlers for calls from other members. Calls can arrive as soon as {@code
+ * RaftMembers.open} returns. The handlers run on threads that Raft doesn't depend on, and must not
+ * block.
  */
 public interface PeerCalls {
 
-  /** Most bytes of a description. Small, because the caller isn't authenticated yet. */
+  /**
+   * The maximum size of a description in bytes. It is small because the caller isn't authenticated
+   * yet.
+   */
   int DESCRIPTION_BYTES_MAX = 64 << 10;
 
   /**
-   * Executes a {@link RaftMember#call} of another member. Calls of one member come in the order in
-   * which they were sent, and may be answered in any order. If the future fails, the caller gets
-   * {@link RaftException.UnknownOutcome}.
+   * Handles a {@link RaftMember#call} from another member. Calls from the same member arrive in the
+   * order in which they were sent, and may be completed in any order. If the future fails, the
+   * caller receives {@link RaftException.UnknownOutcome}.
    */
   CompletableFuture<ByteString> call(long from, ByteString request);
 
-  /** The description for {@code RaftMembers.discover}. */
+  /** Returns the description of this member that {@code RaftMembers.discover} reports. */
   ByteString describe();
 }

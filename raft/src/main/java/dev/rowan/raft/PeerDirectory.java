@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * All addresses of the members, as the application knows them. Raft's own set has one place for
- * each member, and doesn't say whether it needs TLS. Any thread.
+ * All the addresses of each member, as known to the application. Raft's own configuration stores
+ * only one endpoint per member, and doesn't record whether it requires TLS. Thread safe.
  */
 public final class PeerDirectory {
   private final List<List<PeerAddress>> expected;
@@ -20,14 +20,16 @@ public final class PeerDirectory {
   private record Listing(Map<Long, List<PeerAddress>> byId, boolean anySecure, boolean allSecure) {}
 
   /**
-   * @param expected the addresses of each member whose id may be unknown. They count for a member
-   *     that isn't {@linkplain #list listed}
+   * Creates a directory in which no member is listed yet.
+   *
+   * @param expected the addresses of each member whose id may not be known yet. They are used for
+   *     any member that isn't {@linkplain #list listed}
    */
   public PeerDirectory(Collection<List<PeerAddress>> expected) {
     this.expected = expected.stream().map(PeerDirectory::secureFirst).toList();
   }
 
-  /** Replaces the addresses of all members, this one included. */
+  /** Replaces the addresses of all members, including this member. */
   public void list(Map<Long, List<PeerAddress>> members) {
     Map<Long, List<PeerAddress>> byId = new HashMap<>();
     members.forEach((id, addresses) -> byId.put(id, secureFirst(addresses)));
@@ -50,9 +52,10 @@ public final class PeerDirectory {
   }
 
   /**
-   * The addresses of a member, the preferred one first. Never empty.
+   * Returns the addresses of a member, with the preferred one first. The list is never empty.
    *
-   * @param place from Raft's set. An unlisted place needs TLS as soon as any member does
+   * @param place the member's endpoint in Raft's configuration. An unlisted endpoint requires TLS
+   *     if any member does
    * @param listensSecurely whether this member accepts TLS
    */
   public List<PeerAddress> addresses(long peerId, String place, boolean listensSecurely) {
@@ -69,7 +72,7 @@ public final class PeerDirectory {
     return List.of(new PeerAddress(place, listensSecurely || now.anySecure));
   }
 
-  /** Whether members are listed, and all their addresses need TLS. */
+  /** Returns whether any members are listed and all of their addresses require TLS. */
   public boolean allSecure() {
     return listing.allSecure;
   }

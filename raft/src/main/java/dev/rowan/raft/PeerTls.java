@@ -3,29 +3,38 @@ package dev.rowan.raft;
 import io.netty.handler.ssl.SslContext;
 
 /**
- * Mutual TLS between members. Called for each connection, so that certificates can be replaced
- * while the member runs.
+ * Provides mutual TLS between members. It is called for each connection, so that certificates can
+ * be replaced while the member is running.
  */
 public interface PeerTls {
 
-  /** For incoming connections. The engine's peer host is the caller's address. */
+  /**
+   * Returns the context for incoming connections. The engine's peer host is the caller's address.
+   */
   SslContext server();
 
   /**
-   * For outgoing connections. The other certificate must name the host of the address.
+   * Returns the context for outgoing connections. The peer's certificate must be valid for the host
+   * being connected to.
    *
    * @throws IllegalStateException if this member has no usable certificate
    */
   SslContext client();
 
-  /** False if {@link #server} admits anyone, although {@link #client} checks certificates. */
+  /**
+   * Returns false if {@link #server} accepts any caller, even though {@link #client} verifies
+   * certificates.
+   */
   default boolean checksCallers() {
     return true;
   }
 
-  /** Reports a member's address. A certificate for its host may then count as a member's. */
+  /**
+   * Registers a member's address, so that a certificate for its host may be accepted as a member's
+   * certificate.
+   */
   default void expect(String address) {}
 
-  /** Reports a handshake with a host that failed, on either side. */
+  /** Reports a failed handshake with a host, on either an incoming or an outgoing connection. */
   default void failed(String host, Throwable cause) {}
 }

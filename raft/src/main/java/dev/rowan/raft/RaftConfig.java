@@ -8,14 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How to open a member.
+ * The configuration of a Raft member.
  *
- * @param memberId not 0; one of {@code peers} if these are given
- * @param folder of the log; created if it is missing
- * @param listeners for the other members; at least one
- * @param peers the first members of a new cluster, the same on all of them; empty for a member that
- *     joins. Ignored once the directory has a log
- * @param tls null if this member has no certificate
+ * @param memberId this member's id, which must not be 0, and must be among {@code peers} if any are
+ *     given
+ * @param folder the log directory, which is created if it is missing
+ * @param listeners the sockets to which other members connect; at least one is required
+ * @param peers the initial members of a new cluster, which must be the same on every member, or
+ *     empty when joining a cluster. Ignored once the directory contains a log
+ * @param tls the TLS configuration, or null if this member has no certificate
  */
 public record RaftConfig(
     long clusterId,
@@ -33,19 +34,19 @@ public record RaftConfig(
    * A socket on which the member listens.
    *
    * @param address a resolved InetSocketAddress, or a UnixDomainSocketAddress
-   * @param secure whether it accepts TLS, and nothing else
+   * @param secure whether the socket accepts only TLS connections
    */
   public record Listener(SocketAddress address, boolean secure) {}
 
-  /** How to use the directory. */
+  /** Determines how the member starts from its directory. */
   public enum Start {
-    /** Begins a cluster of {@code peers}, or continues with the directory's log. */
+    /** Bootstraps a new cluster of {@code peers}, or resumes from the directory's existing log. */
     NEW,
-    /** Waits to be added to a cluster, or continues with the directory's log. */
+    /** Waits to be added to a cluster, or resumes from the directory's existing log. */
     JOIN,
     /**
-     * Continues with the directory's log as the only member, because the others are lost. All of the
-     * log counts as committed. The others must never come back.
+     * Resumes from the directory's log as the only member, because the other members are lost. The
+     * whole log is treated as committed. The other members must never be started again.
      */
     FORCE_NEW
   }
@@ -54,20 +55,23 @@ public record RaftConfig(
     peers = List.copyOf(peers);
     listeners = List.copyOf(listeners);
     if (listeners.isEmpty() || (tls == null && listeners.stream().anyMatch(Listener::secure))) {
-      throw new IllegalArgumentException("a member needs a listener, and a certificate for TLS");
+      throw new IllegalArgumentException("a member needs at least one listener, and a certificate if any listener uses TLS");
     }
     if (memberId == 0) {
-      throw new IllegalArgumentException("0 is no member's id");
+      throw new IllegalArgumentException("a member id must not be 0");
     }
     if (start == Start.NEW && peers.stream().noneMatch(peer -> peer.id() == memberId)) {
-      throw new IllegalArgumentException("a new cluster's peers must name this member");
+      throw new IllegalArgumentException("the peers of a new cluster must include this member");
     }
     if (start == Start.JOIN && !peers.isEmpty()) {
-      throw new IllegalArgumentException("a member that joins gets the peers from its leader");
+      throw new IllegalArgumentException("a joining member must not specify peers, because it receives them from the leader");
     }
   }
 
-  /** Configures a quorum whose members have one address each. All use TLS if {@code tls} is set. */
+  /**
+   * Creates the configuration for a quorum in which each member has a single address. If {@code
+   * tls} is set, all members use TLS.
+   */
   public RaftConfig(
       long clusterId,
       long memberId,
@@ -96,10 +100,12 @@ public record RaftConfig(
   }
 
   /**
-   * @param heartbeat interval between the leader's heartbeats. etcd's --heartbeat-interval
-   * @param election time without a heartbeat after which a member stands for election; at random up
-   *     to twice as long. etcd's --election-timeout
-   * @param proposal longest time of a proposal, a read or a change of members
+   * The intervals and timeouts of a member.
+   *
+   * @param heartbeat the interval between the leader's heartbeats, like etcd's --heartbeat-interval
+   * @param election how long a member waits for a heartbeat before it starts an election, like
+   *     etcd's --election-timeout. The actual wait is randomized, up to twice this value
+   * @param proposal the timeout of a proposal, a read or a membership change
    */
   public record Timing(Duration heartbeat, Duration election, Duration proposal) {
     public static final Timing DEFAULT =
@@ -108,25 +114,28 @@ public record RaftConfig(
     public Timing {
       if (heartbeat.toMillis() < 1 || election.compareTo(heartbeat.multipliedBy(5)) < 0) {
         throw new IllegalArgumentException(
-            "the election timeout must be at least 5 heartbeats, not "
+            "the election timeout must be at least 5 heartbeat intervals, but is "
                 + election
-                + " with one of "
+                + " with a heartbeat interval of "
                 + heartbeat);
       }
     }
   }
 
   /**
-   * @param entryBytesMax most bytes of a proposal
-   * @param waitingMax most proposals under way, and most calls
-   * @param waitingBytesMax most bytes of proposals under way, and of calls. Snapshots leave as much
-   *     free space for the log
-   * @param snapshotEntries entries after which the state is persisted and the log before it
-   *     deleted; after 128 full files of the log at the latest. etcd's --snapshot-count
-   * @param catchUpEntries older entries that stay for members that are behind, in 128 full files at
-   *     most. etcd's --snapshot-catchup-entries
-   * @param segmentBytes size of a file of the log. The log is deleted by whole files, and the
-   *     newest file is in memory
+   * The size limits of a member's requests and log.
+   *
+   * @param entryBytesMax the maximum size of a proposal in bytes
+   * @param waitingMax the maximum number of pending proposals, and separately of pending calls
+   * @param waitingBytesMax the maximum total size of pending proposals, and separately of pending
+   *     calls. Snapshots leave this much disk space free for the log
+   * @param snapshotEntries the number of entries after which the state is persisted and the earlier
+   *     log is deleted, like etcd's --snapshot-count. This happens after 128 full log files at the
+   *     latest
+   * @param catchUpEntries the number of older entries retained for lagging members, limited to 128
+   *     full log files, like etcd's --snapshot-catchup-entries
+   * @param segmentBytes the size of one log file. The log is deleted in whole files, and the newest
+   *     file is cached in memory
    */
   public record Limits(
       int entryBytesMax,
@@ -141,10 +150,11 @@ public record RaftConfig(
 
     public Limits {
       if (entryBytesMax < 1 || waitingMax < 1 || waitingBytesMax < entryBytesMax) {
-        throw new IllegalArgumentException("a proposal must fit into what may wait");
+        throw new IllegalArgumentException("the limits on pending proposals must allow at least one proposal of the maximum "
+            + "size");
       }
       if (snapshotEntries < 1 || catchUpEntries < 0 || segmentBytes < 1) {
-        throw new IllegalArgumentException("limits of the log must be positive");
+        throw new IllegalArgumentException("the log limits must be positive");
       }
     }
   }

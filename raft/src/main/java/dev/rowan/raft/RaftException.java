@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** A failure of a member. */
+/** The base class of the errors that a Raft member reports. */
 public abstract sealed class RaftException extends Exception {
 
   private RaftException(String message) {
@@ -16,7 +16,7 @@ public abstract sealed class RaftException extends Exception {
     super(message, cause);
   }
 
-  /** The listen address is in use, or isn't this machine's. */
+  /** The listen address is in use, or doesn't belong to this host. */
   public static final class AddressUnusable extends RaftException {
     public AddressUnusable(String message, Throwable cause) {
       super(message, cause);
@@ -51,13 +51,13 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** Nothing was done, and nothing will be. The request may be retried. */
+  /** The request had no effect and never will, so it is safe to retry. */
   public abstract static sealed class NotDone extends RaftException {
     private NotDone(String message) {
       super(message);
     }
 
-    /** Whether a future failed for this reason. */
+    /** Returns whether a future failed with this kind of exception, possibly wrapped. */
     public static boolean causes(Throwable thrown) {
       boolean wrapped =
           thrown instanceof CompletionException || thrown instanceof ExecutionException;
@@ -65,49 +65,57 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** Too many requests wait already. */
+  /** Too many requests are already pending. */
   public static final class Busy extends NotDone {
     public Busy(String message) {
       super(message);
     }
   }
 
-  /** This member doesn't lead, or lost the leadership before the entry was on a majority. */
+  /**
+   * This member isn't the leader, or lost its leadership before the entry was replicated to a
+   * majority.
+   */
   public static final class NotProposed extends NotDone {
     public NotProposed(String message) {
       super(message);
     }
   }
 
-  /** The entry or the call may have been executed, or may still be, but at most once. */
+  /**
+   * The entry or call may already have been executed, or may be executed later, but at most once.
+   */
   public static final class UnknownOutcome extends RaftException {
     public UnknownOutcome(String message) {
       super(message);
     }
   }
 
-  /** The member that was called wasn't reached, or isn't ready. */
+  /** The called member was unreachable, or isn't ready. */
   public static final class NotSent extends NotDone {
     public NotSent(String message) {
       super(message);
     }
   }
 
-  /** No member answered at the address: unreachable, another program, or not ready yet. */
+  /**
+   * No member responded at the address, because the address is unreachable, another program is
+   * listening there, or the member isn't ready yet.
+   */
   public static final class NotDiscovered extends RaftException {
     public NotDiscovered(String message, @Nullable Throwable cause) {
       super(message, cause);
     }
   }
 
-  /** No leader answered before the timeout. */
+  /** No leader responded before the timeout. */
   public static final class NoLeader extends RaftException {
     public NoLeader(String message) {
       super(message);
     }
   }
 
-  /** The change of members cannot be made; nothing was changed. */
+  /** The membership change was rejected, and nothing was changed. */
   public static final class ChangeRejected extends RaftException {
     public ChangeRejected(String message) {
       super(message);

@@ -7,9 +7,12 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A member's counters and timings since it was opened, for metrics. Any thread; takes no locks. */
+/**
+ * The counters and timings of a member since it was opened, for use in metrics. Thread safe and
+ * lock-free.
+ */
 public final class RaftMeasures {
-  /** Time above which a read index is slow. etcd's. */
+  /** The duration above which a read index request counts as slow. etcd uses the same threshold. */
   private static final Duration SLOW_READ = Duration.ofMillis(500);
 
   private final ConcurrentMap<Long, OfPeer> peers = new ConcurrentHashMap<>();
@@ -20,18 +23,21 @@ public final class RaftMeasures {
 
   public RaftMeasures() {}
 
-  /** Receives each duration, on threads that must not block. */
+  /** Receives each measured duration. It is called on threads that must not block. */
   public interface Observer {
-    /** An fsync of the log. */
+    /** Reports the duration of an fsync of the log. */
     void synced(long nanos);
 
-    /** The round trip of a ping, which waits for earlier calls of its connection. */
+    /**
+     * Reports the round-trip time of a ping, which includes waiting for earlier calls on the same
+     * connection.
+     */
     void answered(long peerId, long nanos);
 
     /**
-     * A snapshot that was received and is on the disk.
+     * Reports that a snapshot has been received and written to disk.
      *
-     * @param nanos since the request
+     * @param nanos the time since the snapshot was requested
      * @param syncNanos the part of {@code nanos} that the fsync took
      */
     void received(long nanos, long syncNanos);
@@ -48,7 +54,7 @@ public final class RaftMeasures {
     public void received(long nanos, long syncNanos) {}
   }
 
-  /** The traffic with one other member. Any thread. */
+  /** The counters for the traffic with one other member. Thread safe. */
   public static final class OfPeer {
     private final LongAdder bytesSent = new LongAdder();
     private final LongAdder bytesReceived = new LongAdder();
@@ -96,52 +102,52 @@ public final class RaftMeasures {
       (whole ? statesReceived : statesNotReceived).increment();
     }
 
-    /** Bytes of frames sent, without TLS. */
+    /** Returns the total size of the frames sent, excluding TLS overhead. */
     public long bytesSent() {
       return bytesSent.sum();
     }
 
-    /** Bytes of frames received, without TLS. */
+    /** Returns the total size of the frames received, excluding TLS overhead. */
     public long bytesReceived() {
       return bytesReceived.sum();
     }
 
-    /** Calls that could not be sent, or got no reply in time. */
+    /** Returns the number of calls that could not be sent or that timed out. */
     public long sendFailures() {
       return sendFailures.sum();
     }
 
-    /** Calls of the member that could not be read. */
+    /** Returns the number of calls from the member that could not be read. */
     public long receiveFailures() {
       return receiveFailures.sum();
     }
 
-    /** Snapshots sent whole. */
+    /** Returns the number of snapshots that were sent completely. */
     public long statesSent() {
       return statesSent.sum();
     }
 
-    /** Snapshots that were not sent to the end. */
+    /** Returns the number of snapshots that could not be sent completely. */
     public long statesNotSent() {
       return statesNotSent.sum();
     }
 
-    /** Snapshots that are being sent. */
+    /** Returns the number of snapshots that are currently being sent. */
     public int statesUnderWay() {
       return statesUnderWay.get();
     }
 
-    /** Snapshots received whole. */
+    /** Returns the number of snapshots that were received completely. */
     public long statesReceived() {
       return statesReceived.sum();
     }
 
-    /** Snapshots that were not received to the end, or were damaged. */
+    /** Returns the number of snapshots that arrived incomplete or damaged. */
     public long statesNotReceived() {
       return statesNotReceived.sum();
     }
 
-    /** Whether the member answered the last ping. */
+    /** Returns whether the member responded to the last ping. */
     public boolean connected() {
       return connected;
     }
@@ -168,27 +174,33 @@ public final class RaftMeasures {
     return observer;
   }
 
-  /** Sets the observer of the durations. */
+  /** Sets the observer that receives the measured durations. */
   public void setObserver(Observer to) {
     observer = to;
   }
 
-  /** The traffic by member. */
+  /** Returns the traffic counters, keyed by member id. */
   public Map<Long, OfPeer> peers() {
     return Map.copyOf(peers);
   }
 
-  /** Read indexes that timed out. */
+  /** Returns the number of read index requests that timed out. */
   public long readsFailed() {
     return readsFailed.sum();
   }
 
-  /** Read indexes that took more than half a second, failed ones included. */
+  /**
+   * Returns the number of read index requests that took more than half a second, including failed
+   * ones.
+   */
   public long readsSlow() {
     return readsSlow.sum();
   }
 
-  /** Elections for which this member stood before the election timeout. */
+  /**
+   * Returns the number of elections that this member started before the election timeout had
+   * expired.
+   */
   public long earlyElections() {
     return earlyElections.sum();
   }

@@ -10,67 +10,72 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * A member of a cluster that agrees on one order of entries. {@code RaftMembers} opens it, and the
- * package's page shows how to use it.
+ * A member of a cluster that agrees on a single order of entries. It is opened with {@code
+ * RaftMembers}; see the package documentation for an example.
  *
- * <p>Any thread. Only {@link #close} waits, and {@link #propose} for a moment while leadership
- * changes. The applier or the Raft thread completes the futures, so their dependent stages must not
- * wait.
+ * <p>Thread safe. No method blocks except {@link #close}, and {@link #propose} briefly during a
+ * leadership change. The futures are completed on the applier thread or the Raft thread, so their
+ * dependent stages must not block.
  */
 public interface RaftMember extends AutoCloseable {
 
-  /** The first TCP address on which this member listens. It must have one. */
+  /**
+   * Returns the first TCP address on which this member listens. The member must have a TCP
+   * listener.
+   */
   InetSocketAddress address();
 
   /**
-   * Appends an entry to the log, if this member leads. Entries that one thread proposes are applied
-   * in that order, each at most once.
+   * Appends an entry to the log, if this member is the leader. Entries proposed by the same thread
+   * are applied in the order in which they were proposed, each at most once.
    *
    * <p>The future is completed with the entry's position once this member's state machine has
-   * applied it. By then it is on the disks of a majority. The future fails with:
+   * applied the entry. By then, a majority of the members have it on disk. The future fails with:
    *
    * <ul>
-   *   <li>{@link RaftException.NotProposed}, {@link RaftException.Busy} or {@link
-   *       RaftException.Stopped} if the entry never will be applied. If another member leads, the
-   *       {@link LeadershipListener} knows that already in most cases
-   *   <li>{@link RaftException.UnknownOutcome} if the entry may be applied, or may have been
+   * <li>{@link RaftException.NotProposed}, {@link RaftException.Busy} or {@link
+   *     RaftException.Stopped} if the entry will never be applied. If another member is the leader,
+   *     the {@link LeadershipListener} has usually been notified already
+   * <li>{@link RaftException.UnknownOutcome} if the entry may have been applied, or may be applied
+   *     later
    * </ul>
    *
-   * @throws IllegalArgumentException if it is larger than an entry may be
+   * @throws IllegalArgumentException if the entry exceeds the maximum size
    */
   CompletableFuture<LogPosition> propose(ByteString entry);
 
   /**
-   * Requests from the leader the index that this member must have applied before it may answer a
-   * read. Then the read sees every entry that was acknowledged before this call.
+   * Asks the leader for the index that this member must apply before it can serve a read. A read
+   * served after that point sees every entry that was acknowledged before this call.
    *
    * <p>Fails with {@link RaftException.NoLeader}, {@link RaftException.Busy} or {@link
-   * RaftException.Stopped}. Each call costs a round trip to the leader and one from there to the
-   * others, so waiting reads should share one.
+   * RaftException.Stopped}. Each call costs one round trip to the leader and another from the
+   * leader to the other members, so concurrent reads should share a call.
    */
   CompletableFuture<Long> readIndex();
 
   /**
-   * Calls another member's {@link PeerCalls}. Many calls may be under way, and the answers may come
-   * in any order.
+   * Calls another member's {@link PeerCalls}. Many calls may be in flight at the same time, and the
+   * responses may arrive in any order.
    *
    * <p>Fails with {@link RaftException.NotSent}, {@link RaftException.Busy} or {@link
    * RaftException.Stopped} if the call was not executed and never will be, and with {@link
-   * RaftException.UnknownOutcome} if that isn't known. {@link RaftConfig.Limits} limits the calls
-   * under way.
+   * RaftException.UnknownOutcome} if the outcome is unknown. {@link RaftConfig.Limits} limits the
+   * calls in flight.
    *
-   * @param request at most as long as an entry
-   * @param atMost longest wait for the answer
-   * @throws IllegalArgumentException if the request is longer, or for this member itself
+   * @param request the request, which must not exceed the maximum size of an entry
+   * @param atMost how long to wait for the response
+   * @throws IllegalArgumentException if the request is too large, or is addressed to this member
+   *     itself
    */
   CompletableFuture<ByteString> call(long peerId, ByteString request, Duration atMost);
 
   RaftStatus status();
 
-  /** The newest members in this member's log, in the order of their ids. */
+  /** Returns the members of the latest configuration in this member's log, ordered by id. */
   List<Peer> peers();
 
-  /** The ids of the members with a vote. */
+  /** Returns the ids of the voting members. */
   default Set<Long> voters() {
     return peers().stream()
         .filter(peer -> peer.role() == Peer.Role.VOTER)
@@ -79,54 +84,64 @@ public interface RaftMember extends AutoCloseable {
   }
 
   /**
-   * The members that are known to have the entry with {@link #peers}. Empty until that change is
-   * complete and committed. Only a leader knows about the others.
+   * Returns the members that are known to have the configuration entry that {@link #peers}
+   * reflects. The set is empty until that change is complete and committed. Only the leader has
+   * this information about other members.
    */
   Set<Long> withNewestMembers();
 
-  /** Whether all these members answer a call that begins now, within an election timeout. */
+  /** Checks whether all the given members respond to a new call within one election timeout. */
   CompletableFuture<Boolean> allAnswer(Set<Long> peerIds);
 
-  /** The progress of the other members; empty on a member that doesn't lead. */
+  /**
+   * Returns the replication progress of the other members, or an empty list if this member isn't
+   * the leader.
+   */
   List<PeerProgress> progress();
 
-  /** Makes this member give up its leadership while it can't propose what its clients send. */
+  /**
+   * Makes this member step down as leader whenever {@code stalled} reports that it can't propose
+   * its clients' requests.
+   */
   void stepDownWhile(BooleanSupplier stalled);
 
-  /** This member's counters and timings. */
+  /** Returns this member's counters and timings. */
   RaftMeasures measures();
 
   /**
    * Transfers leadership to another voter. Fails with {@link RaftException.ChangeRejected} if this
-   * member doesn't lead or the other has no vote, and with {@link RaftException.UnknownOutcome} if
-   * the other doesn't lead in time.
+   * member isn't the leader or the target isn't a voter, and with {@link
+   * RaftException.UnknownOutcome} if the target doesn't become the leader in time.
    */
   CompletableFuture<Void> transferLeadership(long peerId);
 
   /**
-   * Adds a member that runs and waits to join, without a vote. Like every change of members, this
-   * works only at the leader. It fails with {@link RaftException.ChangeRejected} or {@link
-   * RaftException.NoLeader} if nothing was changed, and with {@link RaftException.UnknownOutcome}
-   * if that isn't known.
+   * Adds a running member that is waiting to join, as a non-voting learner. Like every membership
+   * change, this works only on the leader. It fails with {@link RaftException.ChangeRejected} or
+   * {@link RaftException.NoLeader} if nothing was changed, and with {@link
+   * RaftException.UnknownOutcome} if the outcome is unknown.
    */
   CompletableFuture<Void> addLearner(long peerId, String address);
 
-  /** Gives a learner a vote. Check its {@link #progress} first: it may be far behind. */
+  /**
+   * Promotes a learner to a voter. Check its {@link #progress} first, because it may lag far
+   * behind.
+   */
   CompletableFuture<Void> promote(long peerId);
 
   /**
-   * Removes a member, which may be this one. The member detects its removal and stops. Never use
-   * its id again.
+   * Removes a member, which may be this one. The removed member detects its removal and stops. Its
+   * id must never be reused.
    */
   CompletableFuture<Void> remove(long peerId);
 
-  /** Changes the address at which the others reach a member. */
+  /** Changes the address at which the other members reach a member. */
   CompletableFuture<Void> changeAddress(long peerId, String address);
 
-  /** Completed with the reason once this member has stopped. */
+  /** Returns a future that is completed with the reason once this member has stopped. */
   CompletableFuture<RaftStop> stopped();
 
-  /** Stops this member. After the return nothing calls the state machine. */
+  /** Stops this member. The state machine is not called after this method returns. */
   @Override
   void close();
 }

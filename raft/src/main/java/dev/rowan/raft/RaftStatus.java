@@ -1,11 +1,11 @@
 package dev.rowan.raft;
 
 /**
- * A member's state. Its parts are read one after the other.
+ * The status of a member. The fields are read one at a time, not atomically.
  *
- * @param leaderId 0 while no leader is known
+ * @param leaderId the leader's id, or 0 if no leader is known
  * @param commitIndex the last entry that this member knows to be committed
- * @param lastIndex the last entry of this member's log, committed or not
+ * @param lastIndex the last entry in this member's log, whether committed or not
  * @param appliedIndex the last entry that this member's state machine has applied
  */
 public record RaftStatus(

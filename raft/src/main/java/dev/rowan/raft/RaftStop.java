@@ -1,13 +1,13 @@
 package dev.rowan.raft;
 
-/** Why a member stopped. */
+/** The reason why a member stopped. */
 public sealed interface RaftStop {
-  /** The application closed it. */
+  /** The application closed the member. */
   record Closed() implements RaftStop {}
 
-  /** The others removed it. Its id and its directory can't be used again. */
+  /** The member was removed from the cluster. Its id and its directory can't be reused. */
   record Removed() implements RaftStop {}
 
-  /** Its disk or its state machine failed. The process should end. */
+  /** The member's disk or state machine failed. The process should exit. */
   record Failed(Throwable cause) implements RaftStop {}
 }

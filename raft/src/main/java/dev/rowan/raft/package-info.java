@@ -1,6 +1,6 @@
 /**
- * Agrees on one order of entries among several members, with Apache Ratis. Entries are opaque bytes
- * here.
+ * Lets several members agree on a single order of entries, using Apache Ratis. This module treats
+ * entries as opaque bytes.
  *
  * <pre>{@code
  * RaftMember member = RaftMembers.open(config, new RaftStateMachine() {
@@ -11,46 +11,49 @@
  *   ...
  * }, (term, leader) -> ..., calls);
  *
- * member.propose(batch)                                  // on the leader; one batch an entry
- *     .whenComplete((position, thrown) -> ...);          // applied here; or lost; or unknown
+ * member.propose(batch)                                  // on the leader; one entry per batch
+ *     .whenComplete((position, thrown) -> ...);          // applied locally, lost, or unknown
  * member.readIndex().thenAccept(index -> whenApplied(index, reads));
  * }</pre>
  *
- * <p>This package has the types that the application uses. {@code ratis} adapts Ratis, {@code
- * files} checks the member's directory, and {@code transport} has the connections between members.
- * {@code member} puts them together.
+ * <p>This package contains the types that the application uses. The subpackage {@code ratis} adapts
+ * Ratis, {@code files} checks the member's directory, and {@code transport} manages the connections
+ * between members. {@code member} assembles these parts.
  *
- * <p><b>A write.</b> {@link dev.rowan.raft.RaftMember#propose} appends the entry to Ratis' log, if
- * this member leads ({@code Proposals}, {@code Intake}). An {@code Appender} for each other member
- * sends it at once, while Ratis syncs it here. The others sync it too. With a majority of disks,
- * this member's among them, Ratis commits the entry. On each member the {@code Applier} gives it to
- * the state machine, and completes the proposal's future on the leader.
+ * <p><b>Writes.</b> If this member is the leader, {@link dev.rowan.raft.RaftMember#propose} appends
+ * the entry to the Ratis log ({@code Proposals}, {@code Intake}). One {@code Appender} for each
+ * other member sends the entry immediately, while Ratis syncs it to the local disk. The other
+ * members sync it too. Ratis commits the entry once it is on disk on a majority that includes the
+ * leader. On each member, the {@code Applier} passes the entry to the state machine, and on the
+ * leader it also completes the proposal's future.
  *
- * <p><b>At most once.</b> A proposal is appended once. So once an entry of a later term is applied,
- * every open proposal of an earlier one is known to be lost, and the application may propose it
- * again. If that isn't known at the timeout, the outcome is reported as unknown.
+ * <p><b>At most once.</b> A proposal is appended only once. Therefore, when an entry of a later
+ * term is applied, every pending proposal of an earlier term is known to be lost, and the
+ * application may propose it again. If a proposal times out before that is known, its outcome is
+ * reported as unknown.
  *
- * <p><b>Durability.</b> An entry is acknowledged when a majority has it on disk, in the log. After
- * a crash the state machine may lack entries since the last {@link
- * dev.rowan.raft.RaftStateMachine#persist}; they are applied again, from {@link
- * dev.rowan.raft.RaftStateMachine#applied} on. {@code persist} is called after a number of entries
- * or bytes, and then the log before it is deleted by whole files. {@code RaftFolder} describes the
- * files, and checks them before the member starts.
+ * <p><b>Durability.</b> An entry is acknowledged when a majority of the members have it in their
+ * logs on disk. After a crash, the state machine may be missing the entries since the last {@link
+ * dev.rowan.raft.RaftStateMachine#persist}; they are replayed from {@link
+ * dev.rowan.raft.RaftStateMachine#applied}. {@code persist} is called after a certain number of
+ * entries or bytes, and the earlier part of the log is then deleted in whole files. {@code
+ * RaftFolder} describes the files, and checks them before the member starts.
  *
- * <p><b>Snapshots.</b> A member that needs deleted entries requests the leader's state. There
- * {@link dev.rowan.raft.RaftStateMachine#snapshot} writes a file while entries are being applied.
- * Here {@link dev.rowan.raft.RaftStateMachine#install} replaces the state between two entries.
+ * <p><b>Snapshots.</b> A member that needs deleted entries requests a snapshot from the leader. On
+ * the leader, {@link dev.rowan.raft.RaftStateMachine#snapshot} writes a file while entries are
+ * being applied. On the receiving member, {@link dev.rowan.raft.RaftStateMachine#install} replaces
+ * the state between two entries.
  *
- * <p><b>Calls.</b> Members also exchange messages that don't belong in the log: {@link
- * dev.rowan.raft.RaftMember#call}. A call is sent once the other member has confirmed its identity.
- * A call that fails before the confirmation was not executed. After a later failure, the outcome is
+ * <p><b>Calls.</b> Members use {@link dev.rowan.raft.RaftMember#call} to exchange messages that
+ * don't belong in the log. A call is sent only after the other member has confirmed its identity,
+ * so a call that fails before the confirmation was not executed. If it fails later, its outcome is
  * unknown.
  *
- * <p><b>Older versions.</b> Members of version 0.1 can belong to the same quorum. As followers they
- * stream proposals to the leader, which accepts them ({@code ProposalStreams}).
+ * <p><b>Older versions.</b> Members that run version 0.1 can belong to the same quorum. As
+ * followers, they stream proposals to the leader, which accepts them ({@code ProposalStreams}).
  *
- * <p><b>Threads.</b> {@code PeerThreads} creates this module's threads. Ratis names its own after
- * the member's id.
+ * <p><b>Threads.</b> {@code PeerThreads} creates this module's threads. Ratis names its own threads
+ * after the member's id.
  */
 @NullMarked
 package dev.rowan.raft;

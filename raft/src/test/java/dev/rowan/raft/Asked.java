@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** What a member answers the others: with what it was asked, unless a test says otherwise. */
+/**
+ * A handler for calls from other members. It echoes each request, unless a test overrides the
+ * response.
+ */
 public final class Asked implements PeerCalls {
   private final long memberId;
   private final List<String> requests = new ArrayList<>();
@@ -27,7 +30,7 @@ public final class Asked implements PeerCalls {
     description = changed;
   }
 
-  /** Who asked, and the first letters of what, in order. */
+  /** Returns the caller and the first few characters of each request, in order of arrival. */
   public List<String> requests() {
     synchronized (requests) {
       return List.copyOf(requests);

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members are down, and disks stall or lose files. */
+/** Tests failures in which members are down, or disks stall or lose files. */
 @Suite.Ci
 class BadDayTest {
   private static final RaftConfig.Limits SMALL_FILES =
@@ -42,7 +42,9 @@ class BadDayTest {
     }
   }
 
-  /** Its log works, so it commits each proposal, but it can't answer any of them. */
+  /**
+   * The leader's log still works, so it commits each proposal, but it can't respond to any of them.
+   */
   @Test
   void leaderWhoseStateMachineStallsStepsDown() throws Exception {
     var timing =
@@ -61,9 +63,9 @@ class BadDayTest {
     }
   }
 
-  /** A write must be answered while the transfer is still open. */
+  /** A write must complete while the leadership transfer is still pending. */
   @Test
-  void transferToADeadMemberDoesNotHoldWritesUntilItsEnd() throws Exception {
+  void pendingTransferToDeadMemberDoesNotBlockWrites() throws Exception {
     RaftConfig.Timing endless =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofHours(1));
     try (Cluster cluster = new Cluster(folder).timing(endless).begin(3)) {
@@ -83,7 +85,7 @@ class BadDayTest {
   }
 
   @Test
-  void leaderStopsIfAFollowerNeedsAFileThatIsGone() throws Exception {
+  void leaderStopsIfFollowerNeedsMissingLogFile() throws Exception {
     try (Cluster cluster =
         new Cluster(folder, SMALL_FILES, null).timing(Cluster.PATIENT).begin(3)) {
       long behind = cluster.aFollower();
@@ -93,7 +95,7 @@ class BadDayTest {
       }
       long leader = cluster.awaitLeader();
       cluster.close(leader);
-      // Started again, it has only its newest files in memory.
+      // After a restart, the member has only its newest log files in memory.
       cluster.open(leader, RaftConfig.Start.NEW);
       cluster.write("applied");
       leader = cluster.awaitLeader();
@@ -114,7 +116,7 @@ class BadDayTest {
   }
 
   @Test
-  void memberThatLostItsDiskGetsTheDataAgain() throws Exception {
+  void memberThatLostItsDiskRecoversDataFromLeader() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       cluster.write("before");
       cluster.awaitSame("before");
@@ -129,7 +131,7 @@ class BadDayTest {
   }
 
   @Test
-  void membersChangeOnlyIfAMajorityOfThemHasTheLog() throws Exception {
+  void removalIsRejectedIfTooFewRemainingMembersHaveTheLog() throws Exception {
     RaftConfig.Timing impatient =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(3));
     try (Cluster cluster = new Cluster(folder).timing(impatient).begin(3)) {
@@ -145,9 +147,12 @@ class BadDayTest {
     }
   }
 
-  /** Ratis would still take the first learner for new, and give up on it and the change. */
+  /**
+   * Ratis would otherwise still treat the first learner as new, and abandon both that learner and
+   * the change.
+   */
   @Test
-  void learnerThatIsDownDoesNotKeepAnotherFromJoining() throws Exception {
+  void stoppedLearnerDoesNotPreventAnotherFromJoining() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       for (long id = 2; id <= 3; id++) {
         cluster.open(id, RaftConfig.Start.JOIN);
@@ -162,7 +167,7 @@ class BadDayTest {
     }
   }
 
-  /** Only the new member got the entry that adds it. Then another leader was elected. */
+  /** Only the new member received the entry that adds it, and then another leader was elected. */
   @Test
   void memberWhoseAdditionWasNeverCommittedIsNotRemoved() throws Exception {
     try (Cluster cluster = new Cluster(folder);
@@ -174,7 +179,7 @@ class BadDayTest {
       others.write("without it");
       var _ = leader.append(1, -1, Peers.entry(new LogPosition(1, 0), peers));
 
-      // It would ask after two election timeouts.
+      // The member would ask whether it has been removed after two election timeouts.
       await()
           .during(Cluster.QUICK.election().multipliedBy(5))
           .atMost(Cluster.PATIENCE)

@@ -22,7 +22,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members ask of each other beside the order. */
+/** Tests the direct calls between members, which bypass the Raft log. */
 @Suite.Ci
 class CallTest {
   private static final Duration LONG = Duration.ofSeconds(20);
@@ -40,7 +40,7 @@ class CallTest {
   }
 
   @Test
-  void manyCallsAreAnsweredInAnyOrderAndHandedOverInTheirs() throws Exception {
+  void callsArriveInOrderAndMayCompleteInAnyOrder() throws Exception {
     record Held(ByteString request, CompletableFuture<ByteString> answer) {}
     try (Cluster cluster = Cluster.of(2, folder)) {
       List<Held> held = Collections.synchronizedList(new ArrayList<>());
@@ -71,7 +71,7 @@ class CallTest {
   }
 
   @Test
-  void anAnswerLargerThanAFrameArrivesWhole() throws Exception {
+  void responseLargerThanOneFrameArrivesIntact() throws Exception {
     try (Cluster cluster = Cluster.of(2, folder)) {
       byte[] large = new byte[21 << 20];
       new java.util.Random(5).nextBytes(large);
@@ -87,7 +87,7 @@ class CallTest {
   }
 
   @Test
-  void aRequestLargerThanAnEntryAndOneOfItselfAreDefects() throws Exception {
+  void oversizedRequestAndCallToSelfAreRejected() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       int max = RaftConfig.Limits.DEFAULT.entryBytesMax();
       ByteString larger = ByteString.copyFrom(new byte[max + 1]);
@@ -100,7 +100,7 @@ class CallTest {
   }
 
   @Test
-  void whatFailsThereHasAnUnknownOutcome() throws Exception {
+  void handlerFailureIsReportedAsUnknownOutcome() throws Exception {
     try (Cluster cluster = Cluster.of(2, folder)) {
       cluster
           .asked(2)
@@ -123,7 +123,7 @@ class CallTest {
   }
 
   @Test
-  void whatIsNotAnsweredInTimeHasAnUnknownOutcome() throws Exception {
+  void timedOutCallIsReportedAsUnknownOutcome() throws Exception {
     try (Cluster cluster = Cluster.of(2, folder)) {
       Cluster.get(call(cluster, 1, 2, "connected", LONG));
       cluster.asked(2).answers(request -> new CompletableFuture<>());
@@ -139,7 +139,7 @@ class CallTest {
   }
 
   @Test
-  void aMemberThatIsDownOrUnknownIsNotCalled() throws Exception {
+  void callToStoppedOrUnknownMemberFailsAsNotSent() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       Cluster.get(call(cluster, 1, 3, "there", LONG));
       cluster.close(3);
@@ -161,9 +161,12 @@ class CallTest {
     }
   }
 
-  /** A member that was rejected tries again after a heartbeat only, unless the other one calls. */
+  /**
+   * After a refused connection, a member waits one heartbeat interval before it reconnects, unless
+   * the peer calls it first.
+   */
   @Test
-  void whoeverCallsIsReachedAtOnce() throws Exception {
+  void incomingCallFromPeerTriggersImmediateReconnect() throws Exception {
     RaftConfig.Timing slow =
         new RaftConfig.Timing(
             Duration.ofSeconds(10), Duration.ofSeconds(60), Duration.ofSeconds(60));
@@ -184,9 +187,9 @@ class CallTest {
     }
   }
 
-  /** Something listens at the other's address that never says that it is the other. */
+  /** A socket is listening at the peer's address, but never identifies itself as that peer. */
   @Test
-  void withoutTheOthersGreetingACallIsNeverSent() throws Exception {
+  void callIsNotSentUntilPeerConfirmsItsIdentity() throws Exception {
     try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         Cluster cluster = new Cluster(folder)) {
       for (long id = 1; id <= 2; id++) {
@@ -206,7 +209,7 @@ class CallTest {
   }
 
   @Test
-  void aCutLeavesWhatWasSentUnknownAndWhatComesAfterItUnsent() throws Exception {
+  void partitionFailsSentCallsAsUnknownAndLaterCallsAsNotSent() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress first = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
@@ -256,7 +259,7 @@ class CallTest {
   }
 
   @Test
-  void moreThanMayBeOpenIsRejected() throws Exception {
+  void callsBeyondPendingLimitsAreRejectedAsBusy() throws Exception {
     RaftConfig.Limits d = RaftConfig.Limits.DEFAULT;
     RaftConfig.Limits few =
         new RaftConfig.Limits(
@@ -297,7 +300,7 @@ class CallTest {
   }
 
   @Test
-  void whoeverIsAnsweredHasRoomForTheNextCall() throws Exception {
+  void completedCallReleasesItsCapacityBeforeCallbackRuns() throws Exception {
     RaftConfig.Limits d = RaftConfig.Limits.DEFAULT;
     RaftConfig.Limits one =
         new RaftConfig.Limits(
@@ -314,9 +317,9 @@ class CallTest {
     }
   }
 
-  /** The order needs both of the members that are left. */
+  /** One member is stopped, so committing an entry requires both of the remaining members. */
   @Test
-  void applicationsThatWaitHoldUpNoEntries() throws Exception {
+  void blockedCallHandlersDoNotDelayReplication() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       cluster.close(cluster.aFollower());
       long leader = cluster.awaitLeader();
@@ -356,7 +359,7 @@ class CallTest {
   }
 
   @Test
-  void aClosedMemberCallsNobody() throws Exception {
+  void closingMemberFailsPendingAndNewCalls() throws Exception {
     try (Cluster cluster = Cluster.of(2, folder)) {
       cluster.asked(2).answers(request -> new CompletableFuture<>());
       RaftMember member = cluster.member(1);

@@ -21,27 +21,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Members in this process, on loopback, each with a ledger; ids from 1. */
+/**
+ * A test cluster whose members run in this process and communicate over loopback. Each member has a
+ * {@link Ledger} as its state machine, and ids start at 1.
+ */
 public final class Cluster implements AutoCloseable {
   public static final long ID = 0xC1L;
   public static final Duration PATIENCE = Duration.ofSeconds(20);
 
-  /** Quick elections. A proposal survives several of them: each vote takes some fsyncs. */
+  /**
+   * Timing with quick elections. The proposal timeout spans several elections, because each vote
+   * takes a few fsyncs.
+   */
   public static final RaftConfig.Timing QUICK =
       new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofMillis(500), PATIENCE);
 
-  /** For tests that wait until a proposal or a read is given up. */
+  /** Timing for tests that wait for a proposal or a read to time out. */
   public static final RaftConfig.Timing IMPATIENT =
       new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(5));
 
-  /** The leader stays, though its connections break for moments. */
+  /** Timing under which the leader keeps its leadership even if its connections break briefly. */
   public static final RaftConfig.Timing PATIENT =
       new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(5), PATIENCE);
 
   private static final RaftConfig.Timing LONG_ELECTIONS =
       new RaftConfig.Timing(Duration.ofMillis(100), Duration.ofSeconds(10), PATIENCE);
 
-  /** Longer than any proposal, read or change of members may take. */
+  /** A timeout longer than that of any proposal, read or membership change. */
   private static final Duration ANSWER_MAX = PATIENCE.multipliedBy(2);
 
   private final Path folder;
@@ -67,7 +73,7 @@ public final class Cluster implements AutoCloseable {
     this.tls = tls;
   }
 
-  /** Opens the first members. */
+  /** Starts a cluster with the given number of initial members. */
   public static Cluster of(int members, Path folder) throws Exception {
     return new Cluster(folder).begin(members);
   }
@@ -83,22 +89,23 @@ public final class Cluster implements AutoCloseable {
     return this;
   }
 
-  /** For members that are opened from now on. */
+  /** Sets the timing for members that are opened after this call. */
   public Cluster timing(RaftConfig.Timing other) {
     timing = other;
     return this;
   }
 
-  /** For members that are opened from now on. */
+  /** Sets the limits for members that are opened after this call. */
   public Cluster limits(RaftConfig.Limits other) {
     limits = other;
     return this;
   }
 
   /**
-   * Gives members that are opened from now on an election timeout of 10 s. So the target of a
-   * transfer has its votes before the old leader stands again, even on a slow disk. The first
-   * election doesn't wait for the timeout; if it is lost, the next one starts up to 20 s later.
+   * Sets an election timeout of 10 s for members that are opened after this call, so that the
+   * target of a leadership transfer collects its votes before the old leader campaigns again, even
+   * on a slow disk. The first election doesn't wait for the timeout; if it fails, the next one
+   * starts up to 20 s later.
    */
   public Cluster longElections() {
     timing = LONG_ELECTIONS;
@@ -106,7 +113,7 @@ public final class Cluster implements AutoCloseable {
     return this;
   }
 
-  /** Sets where a first member listens and is reached. */
+  /** Registers an initial member, which both listens and is reached at the given address. */
   public void name(long id, InetSocketAddress address) {
     name(id, address, address);
   }
@@ -132,12 +139,12 @@ public final class Cluster implements AutoCloseable {
     return listens.computeIfAbsent(id, unknown -> Ports.freeAddress());
   }
 
-  /** Sets where a member listens from its next start on. */
+  /** Sets the listeners that a member uses from its next startup onwards. */
   public void listen(long id, RaftConfig.Listener... all) {
     listeners.put(id, List.of(all));
   }
 
-  /** Shared by all members. */
+  /** Returns the peer directory, which all members share. */
   public PeerDirectory directory() {
     return directory;
   }
@@ -153,7 +160,7 @@ public final class Cluster implements AutoCloseable {
     return open(id, start, ledger -> {});
   }
 
-  /** Opens a member whose ledger was told something before. */
+  /** Opens a member, first letting {@code told} configure its ledger. */
   public RaftMember open(long id, RaftConfig.Start start, Consumer<Ledger> told) throws Exception {
     RaftConfig config = config(id, start);
     java.nio.file.Files.createDirectories(folder(id));
@@ -180,7 +187,10 @@ public final class Cluster implements AutoCloseable {
     return java.util.Objects.requireNonNull(ledgers.get(id));
   }
 
-  /** What answers the calls of the others there; the same before and after a restart. */
+  /**
+   * Returns the member's handler for calls from other members. The handler is retained across
+   * restarts.
+   */
   public Asked asked(long id) {
     return asked.computeIfAbsent(id, Asked::new);
   }
@@ -193,7 +203,7 @@ public final class Cluster implements AutoCloseable {
     return members.keySet();
   }
 
-  /** Waits until all open members know the same open leader. */
+  /** Waits until all open members agree on a leader that is itself open, and returns its id. */
   public long awaitLeader() {
     return await()
         .atMost(patience)
@@ -201,7 +211,9 @@ public final class Cluster implements AutoCloseable {
         .until(this::leader, leader -> leader != 0);
   }
 
-  /** 0 unless all open members know the same open leader. */
+  /**
+   * Returns the leader's id, or 0 unless all open members agree on a leader that is itself open.
+   */
   private long leader() {
     List<Long> known =
         members.values().stream().map(each -> each.status().leaderId()).distinct().toList();
@@ -233,7 +245,7 @@ public final class Cluster implements AutoCloseable {
     return member(id).propose(ByteString.copyFromUtf8(text));
   }
 
-  /** Proposes at whichever member leads; again if the entry is known to be lost. */
+  /** Proposes an entry on the current leader, and retries if the entry is known to be lost. */
   public LogPosition write(String text) throws Exception {
     long end = System.nanoTime() + PATIENCE.toNanos();
     while (true) {
@@ -251,12 +263,12 @@ public final class Cluster implements AutoCloseable {
     return future.get(ANSWER_MAX.toSeconds(), TimeUnit.SECONDS);
   }
 
-  /** Waits until a member has applied an entry of a later term than this. */
+  /** Waits until a member has applied an entry from a term later than {@code term}. */
   public void awaitTermAfter(long term, long id) {
     await().atMost(PATIENCE).until(() -> ledger(id).position().term() > term);
   }
 
-  /** Waits until all open members have applied the same, in which the text is. */
+  /** Waits until all open members have applied the same entries, including {@code text}. */
   public void awaitSame(String text) {
     await()
         .atMost(PATIENCE)
@@ -270,7 +282,7 @@ public final class Cluster implements AutoCloseable {
         });
   }
 
-  /** Closes all members at once. */
+  /** Closes all members concurrently. */
   @Override
   public void close() {
     List<Thread> closing =

@@ -28,9 +28,9 @@ class CrashTest {
 
   @TempDir Path folder;
 
-  /** Three processes are killed at once while they write, again and again. */
+  /** Repeatedly kills all three member processes at the same time while they are writing. */
   @Test
-  void whatWasAcknowledgedIsThereAfterAllMembersWereKilled() throws Exception {
+  void acknowledgedWritesSurviveKillingAllMembers() throws Exception {
     int[] ports = new int[3];
     for (int i = 0; i < ports.length; i++) {
       ports[i] = Ports.free();
@@ -96,12 +96,15 @@ class CrashTest {
         }
       }
     } catch (IOException e) {
-      // The process was killed, as it should be.
+      // This is expected, because the test kills the process.
       return;
     }
   }
 
-  /** Returns the entry's index. On a busy machine, the first leader may lose its office at once. */
+  /**
+   * Commits a final entry and returns its index. It retries, because on a busy machine the first
+   * leader may lose its leadership immediately.
+   */
   private static long commitLastEntry(List<RaftMember> members) {
     var attempts = new AtomicInteger();
     return await()

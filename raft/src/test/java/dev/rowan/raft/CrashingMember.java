@@ -10,15 +10,16 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 
 /**
- * A member in a process of its own, to be killed: proposes without end while it leads, and prints
- * each text once it is acknowledged. Arguments: its id, a prefix, a directory, the ports of all.
+ * A member that runs in its own process, so that a test can kill it. It proposes entries
+ * continuously while it is the leader, and prints each entry once it is acknowledged. The arguments
+ * are the member's id, a prefix for the entries, a directory, and the ports of all members.
  */
 final class CrashingMember {
   private static final int PENDING_MAX = 50;
 
   private CrashingMember() {}
 
-  /** Whether the member leads. */
+  /** Lets a thread wait until the member is the leader. */
   private static final class Turn {
     private boolean leads;
 

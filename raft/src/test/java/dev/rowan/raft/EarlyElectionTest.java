@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Members that a leader's silence would tell much later that it is gone. An early election may be
- * lost, as any other, on machines that have no time for it: then there is the ordinary one.
+ * Tests early elections, using an election timeout so long that missing heartbeats would reveal a
+ * failed leader only much later. On an overloaded machine, an early election can fail like any
+ * other, in which case a regular election follows.
  */
 @Suite.Quorum
 class EarlyElectionTest {
@@ -30,7 +31,7 @@ class EarlyElectionTest {
   }
 
   @Test
-  void whoSeesTheLeadersProcessGoneElectsAtOnce() throws Exception {
+  void followersStartElectionImmediatelyWhenLeaderExits() throws Exception {
     long old = cluster.awaitLeader();
     cluster.write("before");
     long before = earlyElections(old);
@@ -45,7 +46,7 @@ class EarlyElectionTest {
   }
 
   @Test
-  void soItIsWithItsSuccessor() throws Exception {
+  void earlyElectionFollowsEachSuccessiveLeaderExit() throws Exception {
     for (int round = 0; round < 3; round++) {
       long old = cluster.awaitLeader();
       long before = earlyElections(old);
@@ -57,9 +58,9 @@ class EarlyElectionTest {
     }
   }
 
-  /** A leader that still holds a majority keeps it, whoever else is gone. */
+  /** A leader that still has a majority remains the leader, no matter which other member fails. */
   @Test
-  void aFollowersLossChangesNothing() throws Exception {
+  void followerExitDoesNotTriggerElection() throws Exception {
     long leader = cluster.awaitLeader();
     long term = cluster.member(leader).status().term();
     long follower = cluster.aFollower();
@@ -74,14 +75,17 @@ class EarlyElectionTest {
     assertThat(earlyElections(follower)).isEqualTo(before);
   }
 
-  /** A member may lead before it has counted the election. */
+  /**
+   * Waits for the counter to increase, because a member may become the leader before it has counted
+   * the election.
+   */
   private void awaitEarlyElection(long without, long before) {
     await()
         .atMost(Cluster.PATIENCE)
         .untilAsserted(() -> assertThat(earlyElections(without)).isGreaterThan(before));
   }
 
-  /** Of the open members but one. */
+  /** Returns the total number of early elections on all open members except {@code without}. */
   private long earlyElections(long without) {
     return cluster.open().stream()
         .filter(id -> id != without)

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log has an entry that is larger than a member's limit. */
+/** Tests a log that contains an entry larger than a member's entry size limit. */
 final class EntryLimitTest {
 
   private static final RaftConfig.Limits LOW =
@@ -17,7 +17,7 @@ final class EntryLimitTest {
   @TempDir Path folder;
 
   @Test
-  void membersStartWithALowerLimitAndOneCatchesUp() throws Exception {
+  void laggingMemberCatchesUpAfterEntryLimitIsLowered() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       cluster.write("small");
       cluster.awaitSame("small");
@@ -38,7 +38,7 @@ final class EntryLimitTest {
   }
 
   @Test
-  void memberWithALowerLimitJoins() throws Exception {
+  void memberWithLowerEntryLimitJoinsFromSnapshot() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.write(LARGE);
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The members of a new quorum start, one after the other. */
+/** Tests the first election of a new quorum whose members start one after the other. */
 class FirstElectionTest {
   private static final RaftConfig.Timing LONG_ELECTIONS =
       new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(30), Duration.ofSeconds(60));
@@ -19,7 +19,7 @@ class FirstElectionTest {
 
   /** The second member cannot reach the first one, so only the first can be elected. */
   @Test
-  void aMajorityThatRunsElectsWithoutWaitingForATimeout() throws Exception {
+  void firstElectionStartsAsSoonAsMajorityIsRunning() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress second = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);

@@ -6,11 +6,11 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Directories of tests. */
+/** Directory utilities for tests. */
 public final class Folders {
   private Folders() {}
 
-  /** Empties a directory. Makes it if it is missing. */
+  /** Empties a directory, or creates it if it is missing. */
   public static void clear(Path folder) throws IOException {
     Files.createDirectories(folder);
     try (Stream<Path> found = Files.walk(folder)) {

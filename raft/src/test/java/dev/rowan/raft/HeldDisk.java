@@ -2,7 +2,10 @@ package dev.rowan.raft;
 
 import java.util.concurrent.CountDownLatch;
 
-/** Keeps the log's thread between an fsync and what waits for it. */
+/**
+ * Simulates a stalled disk by blocking the log's thread after an fsync, before it notifies the
+ * operations that wait for that fsync.
+ */
 final class HeldDisk implements RaftMeasures.Observer {
   private final CountDownLatch released = new CountDownLatch(1);
 

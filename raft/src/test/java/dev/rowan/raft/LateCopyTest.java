@@ -15,7 +15,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A copy of a leader's store takes so long that entries of the next leader are faster. */
+/**
+ * Tests a snapshot from the leader that arrives so late that the next leader's entries overtake it.
+ */
 @Suite.Ci
 class LateCopyTest {
   private static final RaftConfig.Limits LONG_LOG = log(1_000);
@@ -34,7 +36,7 @@ class LateCopyTest {
     }
   }
 
-  /** Keeps a received copy back. */
+  /** Blocks the installation of a received snapshot until it is released. */
   private static final class SlowCopy implements RaftMeasures.Observer {
     final CountDownLatch arrived = new CountDownLatch(1);
     final CountDownLatch released = new CountDownLatch(1);
@@ -56,9 +58,12 @@ class LateCopyTest {
     }
   }
 
-  /** With the members of the copy, it and others could elect a leader that the quorum lacks. */
+  /**
+   * If the member reverted to the snapshot's configuration, it could help to elect a leader that
+   * the current quorum doesn't support.
+   */
   @Test
-  void membersThatAreNewerThanTheCopyStayAfterARestart() throws Exception {
+  void configurationNewerThanSnapshotSurvivesRestart() throws Exception {
     CountDownLatch ready = new CountDownLatch(1);
     SlowCopy slow = new SlowCopy();
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
@@ -91,7 +96,7 @@ class LateCopyTest {
           });
       assertThat(cluster.ledger(behind).installs()).isZero();
 
-      // It first: an election would bring it the members again.
+      // This member is closed first, because an election would send it the configuration again.
       cluster.close(behind);
       List.copyOf(cluster.open()).forEach(cluster::close);
       RaftMember restarted = cluster.open(behind, RaftConfig.Start.NEW);
@@ -100,9 +105,12 @@ class LateCopyTest {
     }
   }
 
-  /** The process ends when it has the copy, and before the copy has replaced its log. */
+  /**
+   * The process exits after it has received the snapshot, but before the snapshot has replaced its
+   * log.
+   */
   @Test
-  void membersThatWereNeverCommittedEndWithTheCopy() throws Exception {
+  void snapshotDiscardsUncommittedConfiguration() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).timing(Cluster.PATIENT).begin(3)) {
       cluster.awaitSame(filled(cluster));
       long alone = cluster.awaitLeader();
@@ -136,7 +144,10 @@ class LateCopyTest {
     }
   }
 
-  /** As if the process ended before it had written the copy's members into the log's directory. */
+  /**
+   * Simulates a process that exited before it wrote the snapshot's configuration to the log
+   * directory.
+   */
   private static void forgetMembers(Path folder) throws IOException {
     try (Stream<Path> files = Files.walk(folder)) {
       Files.delete(files.filter(file -> file.endsWith("raft-meta.conf")).findFirst().orElseThrow());
@@ -148,9 +159,9 @@ class LateCopyTest {
     return "together";
   }
 
-  /** Ratis would keep the old entries in the file that reaches beyond the copy. */
+  /** Ratis by itself would keep the old entries in a log file that extends past the snapshot. */
   @Test
-  void entriesThatTheCopyContradictsLeaveTheLog() throws Exception {
+  void entriesThatConflictWithSnapshotAreRemovedFromLog() throws Exception {
     RaftConfig.Limits oneFile = new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 1 << 20);
     try (Cluster cluster = new Cluster(folder, oneFile, null).timing(Cluster.PATIENT).begin(3)) {
       cluster.awaitSame(filled(cluster));

@@ -11,14 +11,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
-/** A state machine that remembers the texts that it was given, durable when it is told to be. */
+/**
+ * A state machine that records each applied entry as a string. It writes them to its file only when
+ * it is asked to make them durable.
+ */
 public final class Ledger implements RaftStateMachine {
-  /** A text is stored in parts of this length, and one that is shorter. */
+  /** Each string is stored as chunks of this length, followed by one shorter chunk. */
   private static final int PART_CHARS = 20_000;
 
   private final Path file;
 
-  /** What is in the file, and what came after it. */
+  /** The entries that are in the file, followed by those applied since it was written. */
   private final List<String> texts = new ArrayList<>();
 
   private LogPosition position = LogPosition.NONE;
@@ -27,19 +30,19 @@ public final class Ledger implements RaftStateMachine {
   private boolean failing;
   private int snapshots;
 
-  /** Snapshots that are written go on once this is at 0. */
+  /** After writing a snapshot, the ledger blocks until this latch reaches zero. */
   private volatile CountDownLatch held = new CountDownLatch(0);
 
   public Ledger(Path file) {
     this.file = file;
   }
 
-  /** Writes one that a cluster is to begin with. */
+  /** Writes a ledger file to serve as the initial state of a cluster. */
   public static void seed(Path file, String text) throws IOException {
     seed(file, text, new LogPosition(0, 0));
   }
 
-  /** Writes one with a text, as it is at a position. */
+  /** Writes a ledger file that contains one entry and is at the given position. */
   public static void seed(Path file, String text, LogPosition position) throws IOException {
     Ledger seeded = new Ledger(file);
     seeded.texts.add(text);
@@ -63,7 +66,7 @@ public final class Ledger implements RaftStateMachine {
     return snapshots;
   }
 
-  /** Has it take over no state, as if the process ended there. */
+  /** Makes snapshot installation fail, as if the process had exited at that point. */
   public synchronized void failInstall() {
     failing = true;
   }
@@ -113,7 +116,7 @@ public final class Ledger implements RaftStateMachine {
     return position;
   }
 
-  /** Keeps the next snapshots back until the latch is at 0. */
+  /** Makes subsequent snapshots block until the latch reaches zero. */
   public void holdSnapshots(CountDownLatch latch) {
     held = latch;
   }
@@ -149,7 +152,7 @@ public final class Ledger implements RaftStateMachine {
     write(file);
   }
 
-  /** Whole or not at all, if the process is killed. */
+  /** Writes the file atomically, in case the process is killed. */
   private void write(Path to) throws IOException {
     Path made = to.resolveSibling(to.getFileName() + ".new");
     try (DataOutputStream out = new DataOutputStream(Files.newOutputStream(made))) {

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogSizeTest {
-  /** Files of 1 KiB. The log may have 256 of them, and room for thousands of entries. */
+  /**
+   * Limits with 1 KiB log files. The log may grow to 256 files, while the entry limits allow
+   * thousands of entries.
+   */
   private static final RaftConfig.Limits SMALL_FILES =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 10_000, 5_000, 1 << 10);
 
@@ -26,7 +29,7 @@ class LogSizeTest {
   }
 
   @Test
-  void fewLargeEntriesAreDeletedLikeManySmallOnes() throws Exception {
+  void logIsTruncatedBySizeEvenWithFewEntries() throws Exception {
     try (Cluster cluster = new Cluster(folder, SMALL_FILES, null).begin(1)) {
       for (int i = 0; i < 40; i++) {
         cluster.write(i + "-".repeat(30_000));

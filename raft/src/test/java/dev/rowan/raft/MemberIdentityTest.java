@@ -13,7 +13,7 @@ class MemberIdentityTest {
   @TempDir Path folder;
 
   @Test
-  void aMembersFolderSaysWhoseItIs() throws Exception {
+  void identityIsReadFromMemberDirectory() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       assertThat(RaftMembers.identity(cluster.folder(1)))
           .isEqualTo(new MemberIdentity(Cluster.ID, 1));
@@ -21,13 +21,13 @@ class MemberIdentityTest {
   }
 
   @Test
-  void aFolderThatNobodyUsedIsNobodys() throws Exception {
+  void emptyOrMissingDirectoryHasNoIdentity() throws Exception {
     assertThat(RaftMembers.identity(folder)).isNull();
     assertThat(RaftMembers.identity(folder.resolve("missing"))).isNull();
   }
 
   @Test
-  void aFileThatCannotBeReadIsNamed() throws Exception {
+  void malformedIdentityFileIsReportedWithItsPath() throws Exception {
     Path file = Files.writeString(folder.resolve("member"), "member=7\n");
 
     assertThatThrownBy(() -> RaftMembers.identity(folder))

@@ -26,14 +26,17 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Suite.Ci
 class MembershipTest {
-  /** Of the log little is kept, so that who was away needs a snapshot. */
+  /**
+   * Limits that retain very little of the log, so that a member that has been down needs a
+   * snapshot.
+   */
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 4 << 10);
 
   @TempDir Path folder;
 
   @Test
-  void aClusterGrowsFromOneToThree() throws Exception {
+  void clusterGrowsFromOneMemberToThree() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.write("alone");
       for (long id = 2; id <= 3; id++) {
@@ -58,7 +61,7 @@ class MembershipTest {
   }
 
   @Test
-  void aMemberThatIsNotThereIsNotAdded() throws Exception {
+  void invalidMembershipChangesAreRejected() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       assertThatThrownBy(
               () -> Cluster.get(cluster.member(1).addLearner(2, Cluster.text(Ports.freeAddress()))))
@@ -77,9 +80,9 @@ class MembershipTest {
     }
   }
 
-  /** For longer than an election timeout nobody answers at its address. */
+  /** Nothing responds at the new member's address for longer than an election timeout. */
   @Test
-  void aMemberThatIsSlowToAnswerIsAdded() throws Exception {
+  void slowlyRespondingMemberIsStillAdded() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder);
         ServerSocket slow = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       cluster.open(2, RaftConfig.Start.JOIN);
@@ -99,7 +102,7 @@ class MembershipTest {
   }
 
   @Test
-  void aLearnerCatchesUpAndIsPromoted() throws Exception {
+  void learnerCatchesUpAndIsPromoted() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections().begin(1)) {
       cluster.write("before");
       cluster.open(2, RaftConfig.Start.JOIN);
@@ -133,7 +136,7 @@ class MembershipTest {
   }
 
   @Test
-  void aRemovedMemberFindsOut() throws Exception {
+  void removedVoterDetectsRemovalAndStops() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long follower = cluster.aFollower();
       assertThatThrownBy(() -> Cluster.get(cluster.member(follower).remove(follower)))
@@ -155,7 +158,7 @@ class MembershipTest {
   }
 
   @Test
-  void aRemovedLearnerFindsOut() throws Exception {
+  void removedLearnerDetectsRemovalAndStops() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.open(2, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(1).addLearner(2, cluster.address(2)));
@@ -170,7 +173,7 @@ class MembershipTest {
   }
 
   @Test
-  void aMemberMovesToAnotherAddress() throws Exception {
+  void replicationUsesNewAddressAfterAddressChange() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long follower = cluster.aFollower();
       long leader = cluster.awaitLeader();
@@ -194,7 +197,7 @@ class MembershipTest {
   }
 
   @Test
-  void whoWasAwayCatchesUpByTheLog() throws Exception {
+  void restartedMemberCatchesUpFromLogWithoutSnapshot() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long away = cluster.aFollower();
       cluster.close(away);
@@ -209,7 +212,7 @@ class MembershipTest {
   }
 
   @Test
-  void whoWasAwayForTooLongGetsASnapshotWhileProposalsGoOn() throws Exception {
+  void laggingMemberReceivesSnapshotWhileWritesContinue() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
       long away = cluster.aFollower();
       cluster.write("together");
@@ -236,9 +239,12 @@ class MembershipTest {
     }
   }
 
-  /** The log is cut by then, and what comes after the snapshot may be in it. */
+  /**
+   * By that point the log has already been truncated, and may contain entries that follow the
+   * snapshot.
+   */
   @Test
-  void aReceivedStateIsTakenOverAtTheNextStartIfTheMemberEndedBeforeItWas() throws Exception {
+  void interruptedSnapshotInstallIsCompletedAtNextStartup() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
       long away = cluster.aFollower();
       cluster.write("together");
@@ -267,7 +273,7 @@ class MembershipTest {
   }
 
   @Test
-  void aNewMemberGetsASnapshotIfTheLogDoesNotReachBack() throws Exception {
+  void newMemberReceivesSnapshotIfLogWasTruncated() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(1)) {
       String filler = "-".repeat(200);
       for (int i = 0; i < 100; i++) {
@@ -283,9 +289,9 @@ class MembershipTest {
     }
   }
 
-  /** The member is a voter in the new set, and a learner in the old one. */
+  /** The member is a voter in the new configuration, and a learner in the old one. */
   @Test
-  void leaderThatIsElectedDuringAPromotionCompletesIt() throws Exception {
+  void leaderElectedDuringPromotionCompletesIt() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       RaftMember first = cluster.member(cluster.awaitLeader());
       cluster.open(2, RaftConfig.Start.JOIN);
@@ -305,9 +311,12 @@ class MembershipTest {
     }
   }
 
-  /** The others began again with the same ids, and the old member's log is longer than theirs. */
+  /**
+   * The other members were reinitialized with the same ids, and the old member's log is longer than
+   * theirs.
+   */
   @Test
-  void memberOfAnEarlierClusterAnswersNoRead() throws Exception {
+  void memberOfPreviousClusterRejectsReadsAndStops() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       for (int i = 0; i < 30; i++) {
         cluster.write("old" + i);
@@ -337,7 +346,7 @@ class MembershipTest {
   }
 
   @Test
-  void learnerThatCannotCatchUpBlocksNoOtherChange() throws Exception {
+  void stuckLearnerDoesNotBlockOtherMembershipChanges() throws Exception {
     RaftConfig.Limits shortLog = new RaftConfig.Limits(1 << 16, 100, 1 << 20, 2, 0, 256);
     CountDownLatch never = new CountDownLatch(1);
     try (Cluster cluster = new Cluster(folder, shortLog, null).begin(3)) {
@@ -377,7 +386,10 @@ class MembershipTest {
     }
   }
 
-  /** No list names the caller: the survivor was down when it joined. */
+  /**
+   * The caller is in none of the survivor's member lists, because the survivor was down when the
+   * caller joined.
+   */
   @Test
   void survivorRefusesAnUnknownMemberOfTheOldCluster() throws Exception {
     try (Cluster cluster = new Cluster(folder);

@@ -15,15 +15,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Directories that released versions wrote. */
+/** Tests compatibility with directories that released versions wrote. */
 @Suite.Ci
 class OlderVersionTest {
   @TempDir Path folder;
 
-  /** 52 entries in three files, a learner that came and went, and a state that is behind them. */
+  /**
+   * Each archive contains 52 entries in three log files, a learner that was added and removed, and
+   * a state machine that lags behind the log.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"/version-0.1.zip", "/commit-5028e516.zip"})
-  void folderIsContinued(String archive) throws Exception {
+  void memberResumesFromDirectoryOfOlderVersion(String archive) throws Exception {
     try (Cluster cluster = new Cluster(folder)) {
       cluster.name(1, Ports.freeAddress());
       unpack(archive, cluster.folder(1));

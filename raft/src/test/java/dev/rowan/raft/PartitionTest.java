@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members that reach each other over ways that can be cut. */
+/**
+ * Tests network partitions among three members, which are connected through proxies that can cut
+ * connections.
+ */
 class PartitionTest {
   @TempDir Path folder;
   private final Map<Long, TcpProxy> ways = new TreeMap<>();
@@ -53,7 +56,7 @@ class PartitionTest {
     }
   }
 
-  /** Cuts one member off, both ways. */
+  /** Disconnects one member from the other members in both directions. */
   private void isolate(long id) throws Exception {
     for (long other = 1; other <= 3; other++) {
       if (other != id) {
@@ -84,9 +87,12 @@ class PartitionTest {
     return 0;
   }
 
-  /** The old one believes that it leads for a while after the others have another leader. */
+  /**
+   * The old leader still considers itself the leader for a while after the other members have
+   * elected a new one.
+   */
   @Test
-  void aDeposedLeaderAnswersNoRead() throws Exception {
+  void deposedLeaderDoesNotServeStaleReads() throws Exception {
     open(Cluster.QUICK);
     for (int round = 0; round < 2; round++) {
       long old = cluster.awaitLeader();
@@ -115,7 +121,7 @@ class PartitionTest {
   }
 
   @Test
-  void whatALeaderAppendedWhileItWasCutOffIsKnownToBeLost() throws Exception {
+  void proposalsOfIsolatedLeaderFailAsNotProposed() throws Exception {
     open(Cluster.QUICK);
     long old = cluster.awaitLeader();
     Cluster.get(cluster.propose(old, "before"));
@@ -139,7 +145,7 @@ class PartitionTest {
   }
 
   @Test
-  void aProposalThatStaysInDoubtIsReportedAsUnknown() throws Exception {
+  void proposalStillInDoubtAtTimeoutIsReportedAsUnknown() throws Exception {
     open(Cluster.IMPATIENT);
     long old = cluster.awaitLeader();
     cluster.awaitTermAfter(0, old);
@@ -150,7 +156,8 @@ class PartitionTest {
     assertThatThrownBy(() -> Cluster.get(doubtful))
         .cause()
         .isInstanceOf(RaftException.UnknownOutcome.class);
-    // Without an entry of a later term, the old leader could win the next election and commit it.
+    // Without an entry from a later term, the old leader could win the next election and commit the
+    // proposal.
     cluster.awaitTermAfter(term, awaitOtherLeader(old));
     heal();
     cluster.awaitTermAfter(term, old);
@@ -160,7 +167,7 @@ class PartitionTest {
   }
 
   @Test
-  void connectionsAreCutAgainAndAgainAndNothingIsLostOrDoubled() throws Exception {
+  void repeatedDisconnectsNeitherLoseNorDuplicateEntries() throws Exception {
     open(Cluster.PATIENT);
     long leader = cluster.awaitLeader();
     long follower = cluster.aFollower();

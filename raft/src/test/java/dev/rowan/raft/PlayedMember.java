@@ -18,14 +18,14 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 
-/** Sends Ratis' messages to member 1 in the name of member 2, which doesn't run. */
+/** Simulates member 2, which isn't running, by sending Ratis messages to member 1 on its behalf. */
 public final class PlayedMember implements AutoCloseable {
   private final PeerThreads threads = PeerThreads.open();
   private final RaftConfig.Start start;
   private PeerLinks links;
   private final Cluster cluster;
 
-  /** Names three members and opens the first, which has no majority. */
+  /** Registers three members and opens only the first, which therefore has no majority. */
   public PlayedMember(Cluster cluster) throws Exception {
     this(cluster, RaftConfig.Start.NEW);
   }
@@ -64,7 +64,7 @@ public final class PlayedMember implements AutoCloseable {
             RaftGroupIdProto.newBuilder().setId(Peers.group(Cluster.ID).toByteString()));
   }
 
-  /** An entry with the three members. */
+  /** Returns a configuration entry that lists the three members. */
   public LogEntryProto entry(long term, long index) {
     return Peers.entry(
         new LogPosition(term, index), cluster.config(1, RaftConfig.Start.NEW).peers());
@@ -80,7 +80,7 @@ public final class PlayedMember implements AutoCloseable {
     return call(Frame.VOTE, request, RequestVoteReplyProto.parser());
   }
 
-  /** Sends an append that names no previous entry. */
+  /** Sends an append request that specifies no previous entry. */
   public AppendEntriesReplyProto append(long term, long commitIndex, LogEntryProto... entries)
       throws Exception {
     AppendEntriesRequestProto request =

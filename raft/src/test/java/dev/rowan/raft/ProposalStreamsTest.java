@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Followers of version 0.1, which stream their proposals to the leader. Written byte by byte, as
- * that version writes them.
+ * Tests compatibility with followers that run version 0.1, which stream their proposals to the
+ * leader. The frames are built byte by byte, exactly as that version writes them.
  */
 @Suite.Ci
 class ProposalStreamsTest {
@@ -34,7 +34,7 @@ class ProposalStreamsTest {
 
   @TempDir Path folder;
 
-  /** A connection of member 9 to another one. */
+  /** A connection from simulated member 9 to another member. */
   private static final class OlderMember implements AutoCloseable {
     private final Socket socket = new Socket();
     private final DataOutputStream out;
@@ -87,7 +87,7 @@ class ProposalStreamsTest {
       return kindOfAnswerTo(STREAM_NUMBER) == REFUSED;
     }
 
-    /** Whether nothing that was sent until now was rejected. */
+    /** Returns whether everything sent so far was accepted. */
     boolean taken() throws IOException {
       send(PING, 2, new byte[0]);
       return kindOfAnswerTo(2) == REPLY;
@@ -100,7 +100,7 @@ class ProposalStreamsTest {
   }
 
   @Test
-  void theyGetAReadIndexWithoutNamingTheirTerm() throws Exception {
+  void olderFollowerGetsReadIndexWithoutSendingItsTerm() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       cluster.write("before");
       long leader = cluster.awaitLeader();
@@ -113,7 +113,7 @@ class ProposalStreamsTest {
   }
 
   @Test
-  void theirProposalsAreAppliedOnceAndInOrder() throws Exception {
+  void streamedProposalsAreAppliedOnceAndInOrder() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long term = cluster.write("before").term();
       InetSocketAddress leader = cluster.member(cluster.awaitLeader()).address();
@@ -123,7 +123,8 @@ class ProposalStreamsTest {
         member.propose(4, term, "four");
         assertThat(member.taken()).isTrue();
       }
-      // The connection was cut, and the follower sends again what it doesn't know to be applied.
+      // After losing the connection, the follower resends every proposal that it doesn't know to
+      // have been applied.
       try (OlderMember member = new OlderMember(leader, cluster.awaitLeader())) {
         member.stream(term, 4);
         member.propose(4, term, "four");
@@ -142,7 +143,7 @@ class ProposalStreamsTest {
   }
 
   @Test
-  void aMemberThatDoesNotLeadInTheirTermRejectsThem() throws Exception {
+  void streamToFollowerOrWithStaleTermIsRejected() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long term = cluster.write("before").term();
       long leader = cluster.awaitLeader();

@@ -19,15 +19,16 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures members in this process, by hand: no argument, or the seconds of each part and the
- * number of members. CPU is that of all members and of the load together.
+ * A manually run benchmark of members in this process. The optional arguments are the duration of
+ * each phase in seconds and the number of members. The reported CPU time covers all members and the
+ * load generator together.
  */
 final class RaftLoad {
   private static final RaftConfig.Timing TIMING = RaftConfig.Timing.DEFAULT;
 
   private RaftLoad() {}
 
-  /** Remembers when it applied what. */
+  /** A state machine that records when it applied each entry. */
   private static final class Clock implements RaftStateMachine {
     final ConcurrentMap<Long, Long> appliedNanos = new ConcurrentHashMap<>();
     volatile boolean remembers;
@@ -178,7 +179,7 @@ final class RaftLoad {
     report(name + ", readIndex, 1", nanos, time, cpuNanos() - cpu);
   }
 
-  /** How much later than the leader the others apply. */
+  /** Measures how much later the followers apply an entry than the leader does. */
   private static void lag(RaftMember leader, int index, List<Clock> clocks, Duration time)
       throws Exception {
     clocks.forEach(clock -> clock.remembers = true);

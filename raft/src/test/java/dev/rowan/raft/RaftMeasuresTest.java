@@ -13,16 +13,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What members count and time. */
+/** Tests the counters and timings that members record. */
 @Suite.Quorum
 class RaftMeasuresTest {
-  /** Of the log little is kept, so that who joins needs a whole state. */
+  /** Limits that retain very little of the log, so that a joining member needs a snapshot. */
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 4 << 10);
 
   @TempDir Path folder;
 
-  /** Counts what it is told. */
+  /** An observer that counts the events reported to it. */
   private static final class Told implements RaftMeasures.Observer {
     final AtomicLong syncs = new AtomicLong();
     final AtomicLong states = new AtomicLong();
@@ -51,7 +51,7 @@ class RaftMeasuresTest {
   }
 
   @Test
-  void everyMemberTimesItsOwnDiskAndCountsWhatIsSaid() throws Exception {
+  void everyMemberReportsFsyncsAndPeerTraffic() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long leader = cluster.awaitLeader();
       List<Told> all = List.of(told(cluster, 1), told(cluster, 2), told(cluster, 3));
@@ -61,7 +61,8 @@ class RaftMeasuresTest {
       cluster.awaitSame("entry19");
 
       assertThat(all).allSatisfy(told -> assertThat(told.syncs).hasPositiveValue());
-      // Each entry was on two disks before the next was proposed; the third may take several.
+      // Each entry was on two disks before the next was proposed, but the third member may sync
+      // several entries together.
       assertThat(all.stream().mapToLong(told -> told.syncs.get()).sum())
           .isGreaterThanOrEqualTo(2 * 20);
       for (long id = 1; id <= 3; id++) {
@@ -77,7 +78,7 @@ class RaftMeasuresTest {
   }
 
   @Test
-  void whoAnswersPingsIsConnectedUntilItDoesNot() throws Exception {
+  void peerCountsAsConnectedOnlyWhileItRespondsToPings() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long leader = cluster.awaitLeader();
       long follower = cluster.aFollower();
@@ -93,7 +94,7 @@ class RaftMeasuresTest {
   }
 
   @Test
-  void readsThatNoLeaderAnswersAreCountedAsFailedAndSlow() throws Exception {
+  void readsWithoutLeaderAreCountedAsFailedAndSlow() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.IMPATIENT).begin(3)) {
       long left = cluster.awaitLeader();
       cluster.awaitTermAfter(0, left);
@@ -123,7 +124,7 @@ class RaftMeasuresTest {
   }
 
   @Test
-  void statesAreCountedWhereTheyLeaveAndWhereTheyArrive() throws Exception {
+  void snapshotsAreCountedBySenderAndReceiver() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(1)) {
       String filler = "-".repeat(200);
       for (int i = 0; i < 100; i++) {

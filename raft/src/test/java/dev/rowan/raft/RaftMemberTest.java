@@ -34,7 +34,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void aSingleMemberAppliesInOrderAndGoesOnAfterARestart() throws Exception {
+  void singleMemberAppliesInOrderAndResumesAfterRestart() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       proposeAll(cluster, 1, numbered("a", 100));
       long read = Cluster.get(cluster.member(1).readIndex());
@@ -52,7 +52,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void allMembersApplyTheSameOrderAndEachThreadsOwn() throws Exception {
+  void membersAgreeOnOrderAndPreservePerThreadOrder() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       long leader = cluster.awaitLeader();
@@ -80,7 +80,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void aMemberThatDoesNotLeadProposesNothing() throws Exception {
+  void proposalOnFollowerFailsAsNotProposed() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long follower = cluster.aFollower();
 
@@ -93,12 +93,12 @@ class RaftMemberTest {
   }
 
   @Test
-  void whatIsKnownToBeLostMayBeProposedAgainWhileLeadershipMoves() throws Exception {
+  void retriesDuringLeadershipTransferAreAppliedExactlyOnce() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
       cluster.write("x0");
       for (int i = 1; i < 100; i++) {
         if (i % 20 == 10) {
-          // The transfer and the next entries go on at the same time.
+          // The transfer runs concurrently with the next proposals.
           var _ = cluster.member(cluster.awaitLeader()).transferLeadership(cluster.aFollower());
         }
         cluster.write("x" + i);
@@ -110,7 +110,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void whatALeaderThatStopsHadUnderWayIsAppliedOnceAtMost() throws Exception {
+  void pendingProposalsOfStoppedLeaderAreAppliedAtMostOnce() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long leader = cluster.awaitLeader();
       List<String> texts = numbered("x", 100);
@@ -140,7 +140,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void aReadIndexCoversWhatTheLeaderAcknowledged() throws Exception {
+  void readIndexCoversAllAcknowledgedEntries() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       for (int i = 0; i < 30; i++) {
         long reader = 1L + i % 3;
@@ -152,7 +152,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void leadershipIsTransferred() throws Exception {
+  void leadershipTransferMakesTargetTheLeader() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
       long leader = cluster.awaitLeader();
       long next = cluster.aFollower();
@@ -170,7 +170,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void withoutAMajorityNothingIsProposedOrRead() throws Exception {
+  void proposalsAndReadsFailWithoutMajority() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.IMPATIENT).begin(3)) {
       long leader = cluster.awaitLeader();
       for (long id = 1; id <= 3; id++) {
@@ -192,7 +192,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void whatWaitsIsBounded() throws Exception {
+  void proposalsBeyondCountOrSizeLimitAreRejected() throws Exception {
     RaftConfig.Limits limits = new RaftConfig.Limits(1000, 10, 5000, 10_000, 5_000, 1 << 20);
     HeldDisk disk = new HeldDisk();
     try (Cluster cluster = new Cluster(folder, limits, null).begin(1)) {
@@ -216,7 +216,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void anEntryAsLargeAsTheLimitIsTaken() throws Exception {
+  void entryOfMaximumSizeIsAccepted() throws Exception {
     int bytes = 65 << 20;
     RaftConfig.Limits limits = new RaftConfig.Limits(bytes, 10, bytes, 10_000, 5_000, 4 << 20);
     try (Cluster cluster = new Cluster(folder, limits, null).begin(1)) {
@@ -227,7 +227,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void aStateMachineThatFailsStopsItsMember() throws Exception {
+  void stateMachineFailureStopsMember() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       var _ = cluster.propose(1, "fail");
 

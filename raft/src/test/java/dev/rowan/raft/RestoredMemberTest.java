@@ -11,17 +11,19 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member that begins with a state, among others that were given none. */
+/** Tests a member that starts from a restored state while the other members start empty. */
 @Suite.Ci
 class RestoredMemberTest {
-  /** The members answer each other within two heartbeats, also on a busy machine. */
+  /**
+   * Timing under which members respond to each other within two heartbeats, even on a busy machine.
+   */
   private static final RaftConfig.Timing SLOW_HEARTBEATS =
       new RaftConfig.Timing(Duration.ofMillis(400), Duration.ofSeconds(2), Cluster.PATIENCE);
 
   @TempDir Path folder;
 
   @Test
-  void membersWithoutDataWaitForAMajorityThatHasIt() throws Exception {
+  void emptyMembersWaitUntilMajorityHasRestoredData() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(SLOW_HEARTBEATS)) {
       for (long id = 1; id <= 3; id++) {
         cluster.name(id, Ports.freeAddress());
@@ -51,7 +53,7 @@ class RestoredMemberTest {
     Ledger.seed(cluster.folder(id).resolve("ledger"), "restored");
   }
 
-  /** Waits until a member knows the term in which the restored one stood for election. */
+  /** Waits until a member has learned the term in which the restored member started an election. */
   private static void awaitTerm(Cluster cluster, long id) {
     await().atMost(Cluster.PATIENCE).until(() -> cluster.member(id).status().term() > 0);
   }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members, some of whose disks finish no fsync until they are let go. */
+/** Tests three members, some of whose disks block in fsync until the test releases them. */
 class SlowDiskTest {
   @TempDir Path folder;
   private final Map<Long, TcpProxy> ways = new TreeMap<>();
@@ -30,7 +30,8 @@ class SlowDiskTest {
 
   @BeforeEach
   void open() throws Exception {
-    // A call to a member whose disk is held doesn't time out by itself.
+    // The timeouts are long, so that a call to a member with a blocked disk doesn't time out during
+    // the test.
     cluster = new Cluster(folder).timing(Cluster.PATIENT);
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
@@ -61,7 +62,7 @@ class SlowDiskTest {
   }
 
   @Test
-  void anEntryThatIsSentAgainIsAcknowledgedOnceItIsOnTheDisk() throws Exception {
+  void resentEntryIsAcknowledgedOnlyAfterFsync() throws Exception {
     followers.forEach(id -> cluster.member(id).measures().setObserver(disk));
     String large = "x".repeat(50_000);
 
@@ -72,7 +73,8 @@ class SlowDiskTest {
           .atMost(Cluster.PATIENCE)
           .pollInterval(Duration.ofMillis(5))
           .until(() -> written.isDone() || followers.stream().allMatch(id -> sentTo(id) > bytes));
-      // Behind the entry on the same connection: an early answer to it is there by then.
+      // These reads follow the entry on the same connection, so a premature acknowledgement of the
+      // entry would arrive before they complete.
       for (int i = 0; i < 3; i++) {
         Cluster.get(cluster.member(leader).readIndex());
       }
@@ -88,9 +90,9 @@ class SlowDiskTest {
     cluster.awaitSame(large);
   }
 
-  /** A new leader's first heartbeat names an entry that the other has in memory only. */
+  /** A new leader's first heartbeat refers to an entry that the follower has only in memory. */
   @Test
-  void anAnswerToAHeartbeatDoesNotCountForEntriesThatAreNotOnTheDisk() throws Exception {
+  void heartbeatResponseDoesNotAcknowledgeUnsyncedEntries() throws Exception {
     long slow = followers.get(0);
     long next = followers.get(1);
     cluster.member(slow).measures().setObserver(disk);
@@ -104,9 +106,12 @@ class SlowDiskTest {
     await().atMost(Cluster.PATIENCE).until(() -> matched(next, slow) > index);
   }
 
-  /** It leads at once, but hands over only after the first entry of its term. */
+  /**
+   * The member becomes the leader immediately, but can transfer leadership only after the first
+   * entry of its term is committed.
+   */
   @Test
-  void aLeaderThatWasJustElectedHandsOverOnceItCan() throws Exception {
+  void newLeaderDefersTransferUntilItsFirstEntryCommits() throws Exception {
     long next = followers.get(0);
     long last = followers.get(1);
     cluster.member(leader).measures().setObserver(disk);

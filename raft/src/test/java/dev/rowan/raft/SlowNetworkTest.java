@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members, each of which gets two megabytes in a second. */
+/** Tests three members whose incoming bandwidth is limited to two megabytes per second each. */
 @Suite.Quorum
 class SlowNetworkTest {
   private static final long BYTES_PER_SECOND = 2_000_000;
@@ -51,9 +51,12 @@ class SlowNetworkTest {
     }
   }
 
-  /** It travels for four seconds. An election begins after three without a heartbeat, at most. */
+  /**
+   * Sending the entry takes four seconds, whereas an election starts after at most three seconds
+   * without a heartbeat.
+   */
   @Test
-  void aLargeEntryDeposesNoLeader() throws Exception {
+  void replicatingLargeEntryDoesNotTriggerElection() throws Exception {
     long term = cluster.write("before").term();
     long leader = cluster.awaitLeader();
     String large = "x".repeat(RaftConfig.Limits.DEFAULT.entryBytesMax());

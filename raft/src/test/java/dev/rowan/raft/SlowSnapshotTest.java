@@ -9,10 +9,16 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The log moves on while a large store is copied. */
+/**
+ * Tests that a member catches up although the log advances while a large snapshot is being
+ * transferred.
+ */
 @Suite.Quorum
 class SlowSnapshotTest {
-  /** The state is persisted every 20 entries, and then old ones are deleted. */
+  /**
+   * Limits under which the state is persisted every 20 entries, after which old entries are
+   * deleted.
+   */
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 4 << 10);
 
@@ -31,7 +37,7 @@ class SlowSnapshotTest {
   }
 
   @Test
-  void memberCatchesUpFromOneCopy() throws Exception {
+  void memberCatchesUpFromSingleSnapshotWhileLogAdvances() throws Exception {
     CountDownLatch copied = new CountDownLatch(1);
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).timing(Cluster.PATIENT).begin(3)) {
       long away = cluster.aFollower();

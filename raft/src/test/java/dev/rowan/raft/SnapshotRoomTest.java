@@ -9,12 +9,15 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A snapshot is as large as the store, and on the same disk as the log. */
+/**
+ * Tests snapshots when disk space is short. A snapshot is as large as the store, and is written to
+ * the same disk as the log.
+ */
 @Suite.Quorum
 class SnapshotRoomTest {
   private static final RaftConfig.Limits SHORT_LOG = shortLog(1 << 20);
 
-  /** No disk has room for this log and a snapshot. */
+  /** Limits that reserve so much space for the log that no disk has room for a snapshot. */
   private static final RaftConfig.Limits NO_ROOM = shortLog(Long.MAX_VALUE / 2);
 
   @TempDir Path folder;
@@ -23,7 +26,10 @@ class SnapshotRoomTest {
     return new RaftConfig.Limits(1 << 16, 1_000, waitingBytesMax, 20, 5, 4 << 10);
   }
 
-  /** Closes a follower until the log doesn't reach back to it. */
+  /**
+   * Stops a follower, writes until the entries that it needs have been deleted from the log, and
+   * returns its id.
+   */
   private static long away(Cluster cluster) throws Exception {
     long away = cluster.aFollower();
     cluster.write("together");
@@ -44,7 +50,7 @@ class SnapshotRoomTest {
   }
 
   @Test
-  void aMemberWithoutRoomForASnapshotReceivesNoneAndContinues() throws Exception {
+  void followerLowOnSpaceRejectsSnapshotAndKeepsRunning() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
       long away = away(cluster);
       cluster.limits(NO_ROOM).open(away, RaftConfig.Start.NEW);
@@ -61,7 +67,7 @@ class SnapshotRoomTest {
   }
 
   @Test
-  void aLeaderWithoutRoomForASnapshotWritesNoneAndContinues() throws Exception {
+  void leaderLowOnSpaceWritesNoSnapshotAndKeepsRunning() throws Exception {
     try (Cluster cluster = new Cluster(folder, NO_ROOM, null).begin(3)) {
       long away = away(cluster);
       cluster.open(away, RaftConfig.Start.NEW);

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import jdk.jfr.consumer.RecordingStream;
 
-/** The files and directories that this process syncs, as the JDK records them. */
+/** Records which files and directories this process syncs, using JDK Flight Recorder events. */
 public final class Syncs implements AutoCloseable {
   private static final String SYNC = "jdk.FileForce";
 
@@ -24,7 +24,7 @@ public final class Syncs implements AutoCloseable {
     recording.startAsync();
   }
 
-  /** Ends the recording, and returns the paths in the order of their syncs. */
+  /** Stops the recording, and returns the paths in the order in which they were synced. */
   public List<Path> paths() {
     recording.stop();
     return syncs.stream().sorted(Comparator.comparing(Sync::end)).map(Sync::path).toList();

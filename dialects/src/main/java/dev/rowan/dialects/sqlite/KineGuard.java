@@ -9,9 +9,9 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteOpenMode;
 
 /**
- * Makes kine fail on a file of Rowan's. kine would otherwise add its table to the file and serve an
- * empty cluster. A view takes the table's name, so kine exits when it creates its indexes, with
- * "views may not be indexed".
+ * Makes kine fail when it is started on a Rowan database file. kine would otherwise add its table
+ * to the file and serve an empty cluster. The guard is a view with the same name as kine's table,
+ * so kine exits with "views may not be indexed" when it creates its indexes.
  */
 public final class KineGuard {
   /** The view has the two columns that earlier versions of Rowan read from kine's table. */
@@ -24,8 +24,8 @@ public final class KineGuard {
   private KineGuard() {}
 
   /**
-   * Adds the view to a store that the caller has open. If kine has already created its table there,
-   * the table is renamed and keeps its rows.
+   * Adds the view to a store that the caller has already opened. If kine has already created its
+   * table there, the table is renamed and keeps its rows.
    */
   public static void install(Path store) throws LogException {
     SQLiteConfig config = new SQLiteConfig();

@@ -19,38 +19,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The revision log of one member of a quorum. Raft's log makes batches durable, so nobody waits for
- * this file:
- *
+ * The revision log of one quorum member. Batches are already durable in the Raft log, so commits
+ * don't wait for this file:
  * <pre>
- * append   keeps the batch in memory, with a note that says how far this member is
- * write    puts all such batches into the file, in one transaction. Who reads rows calls it before
- * sync     waits for the disk
+ * append   buffers the batch in memory, with a note that records this member's progress
+ * write    writes all buffered batches to the file in one transaction; call it before reading rows
+ * sync     waits until the file is on disk
  * </pre>
  *
- * <p>If the process ends, batches since the last write are lost. A power cut loses whole commits
- * since the last sync, the newest first.
+ * <p>If the process exits, the batches appended since the last write are lost. A power failure can
+ * lose whole commits made since the last sync, starting with the most recent.
  *
- * <p>Any thread; changes of the file wait for each other, but {@link #append} doesn't. After a
- * failed write the file has to be closed.
+ * <p>Thread safe. Operations that modify the file are serialized, but {@link #append} doesn't wait
+ * for them. The file must be closed after a failed write.
  */
 public final class MemberFile implements AutoCloseable {
   private final Path path;
   private final long clusterId;
   private volatile SqliteLog log;
 
-  /** Appended batches that aren't in the file yet, in their order. Guards the two below. */
+  /**
+   * The batches that were appended but not yet written to the file, in order. This list is also the
+   * lock for the next two fields.
+   */
   private final List<Batch> unwritten = new ArrayList<>();
 
-  /** Stored with the last of them. */
+  /** The note to store with the last unwritten batch. */
   private ByteString unwrittenNote = ByteString.EMPTY;
 
-  /** The head after them. */
+  /** The head of the log, including the unwritten batches. */
   private volatile Head head;
 
   /**
-   * The keys without a history. Null if this file keeps none. Each file that replaces this one
-   * keeps the same.
+   * The keys that are excluded from the history, or null if this file retains no history. The
+   * setting carries over to any file that replaces this one.
    */
   private @Nullable List<ByteString> excluded;
 
@@ -62,21 +64,22 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Opens the file. Creates it and its directory if they are missing.
+   * Opens the file, creating it and its directory if they are missing.
    *
-   * @param clusterId the cluster id of all members; not 0
+   * @param clusterId the cluster id that all members share; not 0
    * @throws LogException.Corrupt if the file is damaged
-   * @throws LogException.Conflict if it belongs to another cluster, or to none
+   * @throws LogException.Conflict if the file belongs to another cluster, or to no cluster
    */
   public static MemberFile open(Path path, long clusterId) throws LogException {
     if (Files.exists(path) && DatabaseFile.diskLacksSpace(path)) {
-      openLog(path, clusterId).close(); // frees the space of the write-ahead log
+      openLog(path, clusterId).close(); // Closing frees the WAL's disk space.
     }
     return new MemberFile(path, clusterId, openLog(path, clusterId));
   }
 
   /**
-   * Opens a file of any cluster, also a single server's.
+   * Opens an existing file regardless of its cluster id. The file may also be that of a single
+   * server.
    *
    * @throws LogException.Unavailable if the file is missing or in use
    */
@@ -91,38 +94,45 @@ public final class MemberFile implements AutoCloseable {
     if (found != clusterId) {
       log.close();
       throw new LogException.Conflict(
-          "%s is of cluster %016x, and this member is of %016x; it was left as it is"
+          ("%s belongs to cluster %016x, but this member belongs to cluster %016x; the "
+              + "file was not modified")
               .formatted(path, found, clusterId));
     }
     return log;
   }
 
-  /** Whether the file is that of a single server which follows another store. */
+  /** Returns whether the file belongs to a single server that mirrors another store. */
   public boolean isFollower() {
     return log.isFollower();
   }
 
-  /** The newest head, also if its batch isn't in the file yet. */
+  /** Returns the latest head, even if its batch hasn't been written to the file yet. */
   public Head head() {
     return head;
   }
 
-  /** The log, for reading. {@link #replace} ends running reads and opens another log. */
+  /**
+   * Returns the log, for reading. {@link #replace} aborts any reads in progress and opens a new
+   * log.
+   */
   public RevisionLog log() {
     return log;
   }
 
-  /** Like {@link #log}, but waits for a running {@link #replace}. */
+  /**
+   * Returns the log like {@link #log}, but first waits for any {@link #replace} in progress to
+   * finish.
+   */
   public synchronized RevisionLog settledLog() {
     return log;
   }
 
-  /** The newest note; empty in a new file. */
+  /** Returns the latest note, which is empty in a new file. */
   public ByteString note() throws LogException {
     return log.note();
   }
 
-  /** The note in a copy that {@link #copyTo} wrote. */
+  /** Returns the note stored in a copy that {@link #copyTo} created. */
   public static ByteString noteOf(Path copy) throws LogException {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + copy);
         Statement statement = connection.createStatement()) {
@@ -133,12 +143,12 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Begins to fill a fresh file with a history from another store, before the member runs for the
-   * first time. It is durable after {@link #sync}.
+   * Starts a bulk load of another store's revisions into a new, empty file, before the member first
+   * starts. The loaded data is durable after {@link #sync}.
    *
-   * @param token token of the head that the filling leads to; the same on all members
-   * @param note stored with that head
-   * @throws LogException.Conflict if the file isn't fresh
+   * @param token the token of the resulting head, which must be the same on all members
+   * @param note the note to store with that head
+   * @throws LogException.Conflict if the file isn't new and empty
    */
   public synchronized Filling fill(long token, ByteString note) throws LogException {
     return log.fill(token, note);
@@ -150,9 +160,9 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Appends a batch if the head is where the batch expects it, and the note with it.
+   * Appends a batch and its note, provided that the head is at the position that the batch expects.
    *
-   * @return false, with nothing appended, if the head is elsewhere
+   * @return false if the head is at a different position, in which case nothing is appended
    */
   public boolean append(Batch batch, ByteString note) {
     synchronized (unwritten) {
@@ -166,7 +176,7 @@ public final class MemberFile implements AutoCloseable {
     }
   }
 
-  /** Puts the appended batches into the file. */
+  /** Writes the buffered batches to the file. */
   public synchronized void write() throws LogException {
     List<Batch> batches;
     ByteString note;
@@ -182,7 +192,10 @@ public final class MemberFile implements AutoCloseable {
     }
   }
 
-  /** Puts the appended batches into the file if one of them has a revision up to this. */
+  /**
+   * Writes the buffered batches to the file if any of them contains a revision at or below {@code
+   * revision}.
+   */
   public void write(long revision) throws LogException {
     boolean needed;
     synchronized (unwritten) {
@@ -197,33 +210,42 @@ public final class MemberFile implements AutoCloseable {
     return batch.rows().isEmpty() ? batch.revision() : batch.rows().getFirst().revision();
   }
 
-  /** Waits until every batch is on the disk. */
+  /** Waits until every appended batch is on disk. */
   public synchronized void sync() throws LogException {
     write();
     log.sync();
   }
 
   public synchronized void prune(long[] ids) throws LogException {
-    write(); // also the compaction that allows it
+    write(); // The compaction that permits this pruning may still be buffered.
     log.prune(ids);
   }
 
-  /** Does what {@link LogUpkeep#keepHistory} does, also in each file that replaces this one. */
+  /**
+   * Enables the history like {@link LogUpkeep#keepHistory}, both in this file and in any file that
+   * later replaces it.
+   */
   public synchronized void keepHistory(List<ByteString> without) throws LogException {
     write();
     History _ = log.keepHistory(without);
     excluded = without;
   }
 
-  /** Does what {@link History#move} does. */
+  /**
+   * Writes the buffered batches, then moves rows to the history as described in {@link
+   * History#move}.
+   */
   public synchronized int move(long[] ids, long[] ends) throws LogException {
     write();
     return history().move(ids, ends);
   }
 
-  /** Does what {@link History#expire} does. */
+  /**
+   * Writes the buffered batches, then deletes old history rows as described in {@link
+   * History#expire}.
+   */
   public synchronized int expire(long throughEnd, int rowsMax) throws LogException {
-    write(); // with the times of its batches
+    write(); // This also stores the timestamps of the buffered batches.
     return history().expire(throughEnd, rowsMax);
   }
 
@@ -239,33 +261,38 @@ public final class MemberFile implements AutoCloseable {
     log.idle();
   }
 
-  /** Takes a step of {@link LogUpkeep#defragment}. */
+  /** Performs one step of {@link LogUpkeep#defragment}. */
   public synchronized boolean defragment() throws LogException {
     return log.defragment();
   }
 
-  /** Whether little space is left, on the disk and in the file itself. */
+  /** Returns whether free space is low both on the disk and inside the file itself. */
   public boolean lacksSpace() throws LogException {
     return DatabaseFile.diskLacksSpace(path)
         && path.toFile().length() - log.copyBytes() < DatabaseFile.FREE_BYTES_MIN;
   }
 
-  /** The most bytes that a copy takes. It has the history too. */
+  /** Returns the maximum size of a copy of the file in bytes, including the history. */
   public long copyBytes() throws LogException {
     return log.copyBytes();
   }
 
-  /** Copies what was appended, including the note, to a new file. Appends go on. */
+  /**
+   * Copies everything appended so far, including the note, to a new file. Appends can continue
+   * concurrently.
+   */
   public void copyTo(Path copy) throws LogException {
     write();
     log.copyTo(copy);
   }
 
   /**
-   * Replaces the file with a copy from another member. It is durable on return.
+   * Replaces the file with a copy from another member. The new file is durable when this method
+   * returns.
    *
-   * @throws LogException.Corrupt if the copy is incomplete; the file stays as it was
-   * @throws LogException.Conflict if the copy belongs to another cluster; the file stays as it was
+   * @throws LogException.Corrupt if the copy is incomplete; the file is left unchanged
+   * @throws LogException.Conflict if the copy belongs to another cluster; the file is left
+   *     unchanged
    */
   public synchronized void replace(Path copy) throws LogException {
     write();
@@ -278,7 +305,7 @@ public final class MemberFile implements AutoCloseable {
     sync();
   }
 
-  /** Opens the copy as a log and closes it. */
+  /** Validates the copy by opening it as a log and closing it again. */
   private void check(Path copy) throws LogException {
     try (SqliteLog checked = openLog(copy, clusterId)) {
       checked.sync();

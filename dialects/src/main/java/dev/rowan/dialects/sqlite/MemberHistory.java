@@ -5,15 +5,18 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.history.QueriedHistory;
 
 /**
- * The history in this member's file. Each member moves and expires its own rows. If another
- * member's copy replaces the file, the history is that of the copy.
+ * The history stored in this member's file. Each member moves and expires its own rows. If the file
+ * is replaced with a copy from another member, the copy's history replaces this one too.
  */
 public final class MemberHistory extends QueriedHistory {
   private final MemberFile file;
   private final Move move;
   private final FileReads reads;
 
-  /** Moves rows as {@link History#move} does. The member's state machine must learn of that. */
+  /**
+   * Moves rows as described in {@link History#move}. The member's state machine must be informed of
+   * the move.
+   */
   public interface Move {
     int move(long[] ids, long[] ends) throws LogException;
   }
@@ -47,7 +50,7 @@ public final class MemberHistory extends QueriedHistory {
         return history.read(read);
       }
       throw new LogException.Unavailable(
-          "another member's copy, which has no history, replaced the file",
+          "the file was replaced with a copy from another member that has no history",
           new IllegalStateException("no history"));
     });
   }

@@ -9,13 +9,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns of network file systems, which can damage SQLite files: locks and shared memory don't
- * always work there, and a second machine may write to the same file.
+ * Warns about network file systems, which can damage SQLite files: locks and shared memory don't
+ * always work on them, and a second host may write to the same file.
  */
 final class NetworkFileSystem {
   private static final Logger LOG = LoggerFactory.getLogger(NetworkFileSystem.class);
 
-  /** The kernel's names. */
+  /** The types of network file systems, as the kernel names them. */
   private static final Set<String> TYPES =
       Set.of(
           "nfs",
@@ -35,7 +35,7 @@ final class NetworkFileSystem {
           "panfs",
           "ncpfs");
 
-  /** The kernel's names of FUSE programs for remote files. */
+  /** The subtypes of FUSE file systems that access remote files, as the kernel names them. */
   private static final Set<String> FUSE_TYPES =
       Set.of(
           "sshfs",
@@ -64,15 +64,15 @@ final class NetworkFileSystem {
   /**
    * Logs a warning if a file is on a network file system.
    *
-   * @param file may be missing, but its directory must exist
+   * @param file the file to check, which need not exist as long as its directory does
    */
   static void warnOf(Path file) {
     String type;
     try {
       type = Files.getFileStore(file.resolveSibling("")).type();
     } catch (IOException e) {
-      // For example in a chroot, where the process can't see the mount points.
-      LOG.atDebug().setCause(e).log("the type of the file system cannot be found out");
+      // This happens in a chroot, for example, where the process can't see the mount points.
+      LOG.atDebug().setCause(e).log("cannot determine the type of the file system");
       return;
     }
     if (is(type)) {
@@ -85,7 +85,10 @@ final class NetworkFileSystem {
     }
   }
 
-  /** Whether a type, as in {@code /proc/mounts}, is a network file system. */
+  /**
+   * Returns whether a file system type, as listed in {@code /proc/mounts}, is a network file
+   * system.
+   */
   static boolean is(String type) {
     String name = type.toLowerCase(Locale.ROOT);
     return name.startsWith(FUSE)

@@ -6,14 +6,17 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Finds other processes that have a file open, even without a lock. It sees only what Linux shows
- * in /proc: processes of the same container, and of the same user unless this one is root.
+ * Detects other processes that have a file open, even if they hold no lock on it. Only the
+ * processes that Linux shows in /proc are detected: those in the same container and, unless this
+ * process runs as root, of the same user.
  */
 final class OpenFiles {
   private OpenFiles() {}
 
   /**
-   * @param file a real path
+   * Returns whether another process has the file open.
+   *
+   * @param file the file's real path, with symbolic links resolved
    */
   static boolean isOpenElsewhere(Path file) {
     String self = Long.toString(ProcessHandle.current().pid());
@@ -31,11 +34,12 @@ final class OpenFiles {
 
   private static boolean leadsTo(Path descriptor, Path file) {
     try {
-      // The name is compared first, because another file may be on a mount that hangs.
+      // The name is compared first, because accessing an unrelated file could block on a hung
+      // mount.
       return Files.readSymbolicLink(descriptor).endsWith(file.getFileName())
           && Files.isSameFile(descriptor, file);
     } catch (IOException e) {
-      // The process has closed it, or has exited.
+      // The process has closed the descriptor or exited in the meantime.
       return false;
     }
   }

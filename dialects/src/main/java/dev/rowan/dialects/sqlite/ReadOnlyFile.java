@@ -24,7 +24,9 @@ import org.sqlite.SQLiteConfig;
 import org.sqlite.SQLiteDataSource;
 import org.sqlite.SQLiteErrorCode;
 
-/** Reads a SQLite file of Rowan's or of kine's without changing it, and without Rowan's lock. */
+/**
+ * Reads a Rowan or kine SQLite file without modifying it and without acquiring Rowan's file lock.
+ */
 public final class ReadOnlyFile {
   private static final Logger LOG = LoggerFactory.getLogger(ReadOnlyFile.class);
 
@@ -36,7 +38,10 @@ public final class ReadOnlyFile {
     @Nullable T from(Connection connection) throws SQLException, LogException;
   }
 
-  /** Returns null if the file is missing, is another program's, or has a new, empty store. */
+  /**
+   * Returns a summary of the store in the file, or null if the file is missing, belongs to another
+   * program, or contains a new, empty store.
+   */
   public static @Nullable StoreSummary findStore(Path file, List<String> buckets)
       throws LogException {
     return isMissing(file)
@@ -63,13 +68,16 @@ public final class ReadOnlyFile {
     }
   }
 
-  /** Explains a store that was restored from an SQL dump, which omits the file's header. */
+  /**
+   * Throws an exception that explains the remedy if the store was restored from an SQL dump, which
+   * omits the file header.
+   */
   static void rejectDump(Path file) throws LogException.Corrupt {
     try (Connection connection = untouched(file).getConnection();
         Statement statement = connection.createStatement()) {
       rejectDump(file, statement);
     } catch (IOException | SQLException e) {
-      LOG.debug("another program's file cannot be read", e);
+      LOG.debug("cannot read a file that belongs to another program", e);
     }
   }
 
@@ -96,7 +104,7 @@ public final class ReadOnlyFile {
     return requireNonNull(read(file, "counting the keys in ", count));
   }
 
-  /** Returns null if the file or kine's table is missing. */
+  /** Returns a summary of kine's table, or null if the file or the table is missing. */
   public static @Nullable KineSummary findKine(Path file) throws LogException {
     return isMissing(file) ? null : read(file, "looking for kine's table in ", ReadOnlyFile::kine);
   }
@@ -116,13 +124,16 @@ public final class ReadOnlyFile {
    */
   public static KineTable openKine(Path file) throws LogException {
     if (findKine(file) == null && findStore(file, List.of()) != null) {
-      String message = file + " is a store of Rowan's, not of kine's: use rowan copy";
+      String message = file + " is a Rowan store, not a kine database: use rowan copy";
       throw new LogException.Unavailable(message, new SQLException(message));
     }
     return KineTable.ofFile(source(file), Sql.sqlite(), file.toString(), ReadOnlyFile::translate);
   }
 
-  /** An empty file is never opened, because SQLite would delete a WAL next to it. */
+  /**
+   * Returns whether the file is missing or empty. An empty file is never opened, because SQLite
+   * would delete any WAL file next to it.
+   */
   static boolean isMissing(Path file) {
     return !Files.isRegularFile(file) || file.toFile().length() == 0;
   }
@@ -139,8 +150,9 @@ public final class ReadOnlyFile {
   }
 
   /**
-   * Even a reader leaves two files next to a database in WAL mode. SQLite creates none for an
-   * immutable database, and a database without a journal is complete in its own file.
+   * Returns a data source that creates no files next to the database if that can be avoided. In WAL
+   * mode, even a reader leaves two files behind, unless it opens the database as immutable. That is
+   * safe if there is no journal, because the main file then contains all the data.
    */
   private static SQLiteDataSource untouched(Path file) throws IOException {
     Path real = file.toRealPath();
@@ -154,7 +166,8 @@ public final class ReadOnlyFile {
   private static SQLiteDataSource source(Path file) {
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
-    // There may be no temporary directory. The queries sort only keys.
+    // A temporary directory may not exist. Memory is sufficient, because the queries sort only
+    // keys.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
     SQLiteDataSource source = new SQLiteDataSource(config);
@@ -162,7 +175,10 @@ public final class ReadOnlyFile {
     return source;
   }
 
-  /** A missing table isn't damage in the file of another program. */
+  /**
+   * Translates an error without reporting corruption, because a missing table doesn't mean that
+   * another program's file is damaged.
+   */
   static LogException translate(SQLException e, String doing) {
     boolean notOpened = SqliteErrors.primary(e) == SQLiteErrorCode.SQLITE_CANTOPEN.code;
     return new LogException.Unavailable(
@@ -170,8 +186,9 @@ public final class ReadOnlyFile {
             + ": "
             + e.getMessage()
             + (notOpened
-                ? ". It has to be there, and its directory to be one that this user may write to: SQLite"
-                    + " keeps a file beside it. Copy it there, with its -wal"
+                ? ". The file must exist in a directory that this user can write to, "
+                    + "because SQLite creates a file next to it. Copy it to such a directory, "
+                    + "together with its -wal file"
                 : ""),
         e);
   }

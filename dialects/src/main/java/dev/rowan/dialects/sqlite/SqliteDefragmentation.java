@@ -13,46 +13,56 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes a file smaller, in short steps between which others write. Used by one thread at a time.
+ * Shrinks the database file in short steps, so that other writes can run in between. Used by one
+ * thread at a time.
  *
- * <p>Pruning deletes rows between others that stay, which leaves pages half empty. First, each step
- * deletes some rows from the log and inserts them again, which fills their pages:
- *
+ * <p>Pruning deletes rows that are scattered among retained rows, which leaves pages half empty. In
+ * the first phase, each step deletes some rows from the log and reinserts them, which packs them
+ * into full pages:
  * <pre>
  * pages before   [1 . . 4] [. . 7 .] [. 10 . 12]
  * after a step   [1 4 7 10] [12 . . .]             and a free page
  * </pre>
  *
- * Then each step returns some free pages to the file system. SQLite's own {@code VACUUM} packs
- * pages better, but blocks every write until it has copied the whole file.
+ * In the second phase, each step returns some free pages to the file system. SQLite's own {@code
+ * VACUUM} packs pages better, but blocks every write until it has copied the whole file.
  */
 final class SqliteDefragmentation {
-  /** Limits of a step, which takes about 10 ms: rows of any size, and bytes of small rows. */
+  /**
+   * The limits that keep a step to about 10 ms: the number of rows of any size, and the total bytes
+   * of the small rows.
+   */
   private static final int STEP_ROWS = 1_000;
 
   private static final int STEP_BYTES = 512 << 10;
 
-  /** Free pages that a step returns. For each, SQLite moves a page from the end of the file. */
+  /**
+   * The number of free pages that one step returns to the file system. For each of them, SQLite
+   * moves a page from the end of the file.
+   */
   private static final int STEP_PAGES = 256;
 
   private final Sql sql = Sql.sqlite();
 
-  /** Rows up to this id are packed. */
+  /** The id of the last row that has been packed. */
   private long packedId = -1;
 
-  /** The newest row at the beginning. Later rows fill their pages by themselves. */
+  /**
+   * The id of the latest row when defragmentation started. Rows appended later are already densely
+   * packed.
+   */
   private long lastId = -1;
 
   private boolean packed;
   private long freePages = Long.MAX_VALUE;
 
-  /** Takes the next step. Returns false if there is nothing left to do. */
+  /** Performs the next step. Returns false if there is nothing left to do. */
   boolean step(Connection connection, SqliteWriter writer) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       if (packed) {
         return free(statement);
       }
-      // Takes the write lock before anything is read.
+      // The write lock is acquired before anything is read.
       statement.executeUpdate("BEGIN IMMEDIATE");
       pack(connection, writer);
       statement.executeUpdate("COMMIT");
@@ -78,7 +88,10 @@ final class SqliteDefragmentation {
     packedId = through;
   }
 
-  /** Reads the next small rows. Returns false if there are more up to {@code through}. */
+  /**
+   * Reads the next small rows into {@code rows}. Returns false if the byte limit was reached before
+   * {@code through}.
+   */
   private boolean smallRows(Connection connection, long through, List<LogRow> rows)
       throws SQLException {
     int bytes = 0;
@@ -97,7 +110,10 @@ final class SqliteDefragmentation {
     return true;
   }
 
-  /** Also ends if the number of free pages doesn't fall, because others free them as fast. */
+  /**
+   * Returns some free pages to the file system. The result is false if none are left, or if their
+   * number has stopped falling because other writes free pages just as fast.
+   */
   private boolean free(Statement statement) throws SQLException {
     long before = freePages;
     statement.executeUpdate("PRAGMA incremental_vacuum(" + STEP_PAGES + ")");

@@ -13,9 +13,12 @@ import java.util.UUID;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
-/** SQLite's result codes. */
+/** Interprets SQLite's result codes and translates them into {@link LogException}s. */
 final class SqliteErrors {
-  /** Bytes of a test file, 8 MiB: twice the usual maximum of a batch. */
+  /**
+   * The size of the file that probes for a quota: 8 MiB, which is twice the usual maximum size of a
+   * batch.
+   */
   private static final int TRY_BYTES = 8 << 20;
 
   private static final int STEP_BYTES = 1 << 20;
@@ -28,13 +31,13 @@ final class SqliteErrors {
 
   private SqliteErrors() {}
 
-  /** Separates the primary result code from the bits of the extended one. */
+  /** The mask that extracts the primary result code from an extended result code. */
   private static final int PRIMARY_MASK = 0xff;
 
   /**
-   * Translates an error of a call that committed nothing.
+   * Translates an error from a call that committed nothing.
    *
-   * @param doing what failed, with the file's name
+   * @param doing a description of the failed operation, including the file name
    */
   static LogException translate(SQLException e, String doing) {
     String message = doing + ": " + e.getMessage();
@@ -48,22 +51,26 @@ final class SqliteErrors {
   }
 
   /**
-   * Translates an error of a write that committed nothing.
+   * Translates an error from a write that committed nothing.
    *
-   * @param database the file, to find out whether a quota is the reason
+   * @param database the database file, which is needed to check whether a disk quota caused the
+   *     error
    */
   static LogException translateWrite(SQLException e, String doing, Path database) {
     return rejectedByQuota(e, database)
-        ? new LogException.Full(doing + ": the quota of the file system is exceeded", e)
+        ? new LogException.Full(doing + ": the file system quota is exceeded", e)
         : translate(e, doing);
   }
 
-  /** Whether the disk failed. Then the content of the file is uncertain. */
+  /**
+   * Returns whether the error is a disk I/O error, after which the contents of the file are
+   * uncertain.
+   */
   static boolean io(SQLException e) {
     return primary(e) == SQLiteErrorCode.SQLITE_IOERR.code;
   }
 
-  /** Whether a sync failed. */
+  /** Returns whether the error is a failed fsync. */
   static boolean sync(SQLException e) {
     return e instanceof SQLiteException error
         && error.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_FSYNC;
@@ -74,9 +81,9 @@ final class SqliteErrors {
   }
 
   /**
-   * Whether a quota made a statement fail. SQLite reports that (EDQUOT) like any other disk error.
-   * Writes a test file in the same directory to find out. A write fails before the end of its commit,
-   * so nothing was committed.
+   * Returns whether a statement failed because of a disk quota. SQLite reports EDQUOT like any
+   * other I/O error, so this method writes a probe file in the same directory to find out. A failed
+   * write happens before its commit completes, so nothing was committed.
    */
   private static boolean rejectedByQuota(SQLException e, Path database) {
     boolean write =
@@ -94,7 +101,8 @@ final class SqliteErrors {
       }
       return false;
     } catch (IOException e) {
-      // "Disk quota exceeded". Most languages use the word quota.
+      // The English message is "Disk quota exceeded", and most translations also use the word
+      // "quota".
       return String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT).contains("quota");
     }
   }

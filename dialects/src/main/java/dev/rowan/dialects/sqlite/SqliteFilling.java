@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A filling in the writer's open transaction. The WAL grows to the size of the data, and is emptied
- * after the commit.
+ * A bulk load that runs in the writer's open transaction. The WAL grows to the size of the data,
+ * and is truncated after the commit.
  */
 final class SqliteFilling implements Filling {
   private final SqliteWriter writer;
@@ -24,15 +24,17 @@ final class SqliteFilling implements Filling {
 
   private final ByteString note;
 
-  /** Receives the new head; null if the writer's transaction can't be committed. */
+  /** Receives the new head, or null if the writer's transaction can't be committed. */
   private final Consumer<@Nullable Head> ended;
 
   private boolean open = true;
 
   /**
-   * @param token token of the head that the filling leads to
-   * @param note stored with that head; empty for none
-   * @param ended receives the new head; null if the filling was closed before
+   * Starts a bulk load on top of {@code base}.
+   *
+   * @param token the token of the resulting head
+   * @param note the note to store with that head, or empty if there is none
+   * @param ended receives the new head, or null if the bulk load was closed before it finished
    */
   SqliteFilling(
       SqliteWriter writer,
@@ -55,7 +57,7 @@ final class SqliteFilling implements Filling {
       writer.insertRows(rows);
       writer.upsertMeta(meta, base.position() + 1);
     } catch (SQLException e) {
-      throw SqliteErrors.translateWrite(e, "filling " + where, where);
+      throw SqliteErrors.translateWrite(e, "bulk loading " + where, where);
     }
   }
 
@@ -73,12 +75,12 @@ final class SqliteFilling implements Filling {
         throw new LogException.Conflict("the head of " + where + " has moved");
       }
     } catch (SQLException e) {
-      throw SqliteErrors.translateWrite(e, "filling " + where, where);
+      throw SqliteErrors.translateWrite(e, "bulk loading " + where, where);
     }
     try {
       writer.commit();
     } catch (SQLException e) {
-      throw new LogException.UnknownOutcome("filling " + where + ": " + e.getMessage(), e);
+      throw new LogException.UnknownOutcome("bulk loading " + where + ": " + e.getMessage(), e);
     }
     Head head = new Head(base.position() + 1, revision, compactRevision, token, base.clusterId());
     open = false;

@@ -4,7 +4,10 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.history.QueriedHistory;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The history in the log's file. It has connections of its own, since its reads take longer. */
+/**
+ * The history, stored in the same file as the log. It uses separate connections, because history
+ * reads take longer than log reads.
+ */
 final class SqliteHistory extends QueriedHistory {
   private final SqliteReaders readers;
   private final SqliteWrites writes;
@@ -31,7 +34,7 @@ final class SqliteHistory extends QueriedHistory {
   @Override
   public int expire(long throughEnd, int rowsMax) throws LogException {
     AtomicInteger expired = new AtomicInteger();
-    writes.write("expiring ", open -> expired.set(open.expire(throughEnd, rowsMax)));
+    writes.write("expiring the history of ", open -> expired.set(open.expire(throughEnd, rowsMax)));
     return expired.get();
   }
 

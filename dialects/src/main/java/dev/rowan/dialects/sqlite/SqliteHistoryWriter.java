@@ -15,15 +15,19 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Writes the history on the writer's connection, without commits. It counts the pages that the
- * history takes, because the store's size is without them. Not thread safe.
+ * Writes the history on the writer's connection, leaving commits to the caller. It tracks the
+ * number of pages that the history occupies, because they don't count towards the store's size. Not
+ * thread safe.
  */
 final class SqliteHistoryWriter {
 
   /** The statements are the same for all files. */
   static final LazyWrites WRITES = new LazyWrites(Sql.sqlite());
 
-  /** Counts the pages of the history's tables and indexes, most of which it reads. */
+  /**
+   * Counts the pages of the history's tables and indexes, which requires reading most of those
+   * pages.
+   */
   private static final String RECOUNT =
       "UPDATE history_state SET pages = (SELECT coalesce(sum(pageno), 0) FROM dbstat"
           + " WHERE aggregate = 1"
@@ -38,12 +42,18 @@ final class SqliteHistoryWriter {
     this.rows = new SqliteRowCopy(connection);
   }
 
-  /** Counts the pages again in a copy, which {@code VACUUM INTO} has packed. */
+  /**
+   * Recounts the history's pages in a copy of the file, because {@code VACUUM INTO} has repacked
+   * them.
+   */
   static void recount(Statement statement) throws SQLException {
     statement.executeUpdate(RECOUNT);
   }
 
-  /** Adds the pages that were taken or freed since so many were in use. */
+  /**
+   * Adjusts the history's page count by the number of pages allocated or freed since {@code
+   * usedBefore} was measured.
+   */
   private static void countPages(Statement statement, long usedBefore) throws SQLException {
     long added = usedPages(statement) - usedBefore;
     statement.executeUpdate("UPDATE history_state SET pages = pages + " + added);
@@ -54,12 +64,12 @@ final class SqliteHistoryWriter {
         - SqliteWriter.pragma(statement, "freelist_count");
   }
 
-  /** Begins to keep rows. */
+  /** Starts retaining pruned rows in the history. */
   void begin(List<ByteString> excluded) throws SQLException {
     Exclusions.begin(connection, Sql.sqlite(), excluded);
   }
 
-  /** Notes that rows are deleted from the log and not kept. */
+  /** Records a gap in the history for rows that are deleted from the log without being retained. */
   void gap(long[] ids) throws SQLException {
     execute(WRITES.get().recordGap(null, ids));
   }
@@ -73,8 +83,8 @@ final class SqliteHistoryWriter {
   }
 
   /**
-   * Copies the first of these rows of the log, which are then to be deleted there. Returns their
-   * number.
+   * Copies a prefix of the given log rows to the history, and returns the number of rows copied.
+   * The caller must then delete those rows from the log.
    */
   int keep(long[] ids, long[] ends) throws SQLException {
     try (Statement statement = connection.createStatement()) {
@@ -88,12 +98,19 @@ final class SqliteHistoryWriter {
     }
   }
 
-  /** Takes the write lock. After a read, SQLite can't wait for it. */
+  /**
+   * Acquires the write lock up front, because SQLite can't wait for that lock once the transaction
+   * has read anything.
+   */
   private static void lock(Statement statement) throws SQLException {
     statement.executeUpdate(WRITES.get().countBytes(0));
   }
 
-  /** Deletes the oldest rows, or times. The pages of times aren't counted when they are stored. */
+  /**
+   * Deletes the oldest history rows or, if no row has expired, the oldest timestamps. Deleting
+   * timestamps doesn't change the page count, because their pages aren't counted when they are
+   * stored.
+   */
   int expire(long throughEnd, int rowsMax) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       lock(statement);
@@ -110,7 +127,7 @@ final class SqliteHistoryWriter {
     return times.count();
   }
 
-  /** Stores the time of a batch, if it has one. */
+  /** Stores the timestamp of a batch, if it has one. */
   void time(Batch batch) throws SQLException {
     if (batch.timeMillis() == 0 || batch.rows().isEmpty()) {
       return;

@@ -24,15 +24,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The revision log in a SQLite file that only this process has open. One connection writes, in WAL
- * mode with a sync for each commit. Others read at the same time.
+ * The revision log in a SQLite file that only this process has open. A single connection writes, in
+ * WAL mode with an fsync for each commit, while other connections read concurrently.
  *
- * <p>After a failed commit the state of the writer's connection is unknown, so it is closed. The
- * next append opens a new one, and reads from the file whether the batch is there.
+ * <p>After a failed commit, the state of the writer's connection is unknown, so the connection is
+ * closed. The next append opens a new one, and checks in the file whether the batch was committed.
  */
 public final class SqliteLog implements RewindableLog {
   /**
-   * Time that one snapshot of {@link #scanUnpruned} lasts. The WAL can be copied between snapshots.
+   * How long {@link #scanUnpruned} keeps one read snapshot open. The WAL can be checkpointed
+   * between snapshots.
    */
   private static final Duration STEP = Duration.ofMillis(250);
 
@@ -45,7 +46,7 @@ public final class SqliteLog implements RewindableLog {
   private final SqliteWrites writes;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** The unfinished defragmentation, if there is one. */
+  /** The defragmentation in progress, or null if there is none. */
   private @Nullable SqliteDefragmentation defragmentation;
 
   private SqliteLog(DatabaseFile file, Checkpointer checkpointer) {
@@ -56,12 +57,13 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Opens the log, and creates the file and its directory if they are missing.
+   * Opens the log, creating the file and its directory if they are missing.
    *
-   * @param fsync whether commits wait for the disk. Without that, a power cut may lose acknowledged
-   *     writes and damage the file
-   * @throws LogException.Unavailable if another process has the file open, or it can't be opened
-   * @throws LogException.Corrupt if the file is damaged or isn't Rowan's; it stays as it is
+   * @param fsync whether commits wait for the disk. If they don't, a power failure may lose
+   *     acknowledged writes and damage the file
+   * @throws LogException.Unavailable if the file can't be opened, or another process has it open
+   * @throws LogException.Corrupt if the file is damaged or isn't a Rowan database; it is left
+   *     unchanged
    */
   public static SqliteLog open(Path path, boolean fsync) throws LogException {
     DatabaseFile.Sync sync = fsync ? DatabaseFile.Sync.COMMITS : DatabaseFile.Sync.NOTHING;
@@ -69,7 +71,9 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * @param clusterId the cluster id of a new store
+   * Opens the log with the given sync mode.
+   *
+   * @param clusterId the cluster id to assign if the store is new
    */
   static SqliteLog open(Path path, DatabaseFile.Sync sync, long clusterId) throws LogException {
     return open(DatabaseFile.claim(path, sync), clusterId);
@@ -140,10 +144,10 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Begins to fill a fresh log.
+   * Starts a bulk load into a new, empty log.
    *
-   * @param token token of the head that the filling leads to
-   * @param note stored with that head; empty for none
+   * @param token the token of the resulting head
+   * @param note the note to store with that head, or empty if there is none
    */
   Filling fill(long token, ByteString note) throws LogException {
     Head fresh = head();
@@ -158,7 +162,9 @@ public final class SqliteLog implements RewindableLog {
     return new SqliteFilling(open, base, file.path(), token, note, this::filled);
   }
 
-  /** Called at the end of a filling, with its head; with null if it was rolled back. */
+  /**
+   * Completes a bulk load. The argument is the resulting head, or null if the load was rolled back.
+   */
   private void filled(@Nullable Head filled) {
     if (filled == null) {
       writes.discard();
@@ -197,7 +203,9 @@ public final class SqliteLog implements RewindableLog {
     scan(Long.MAX_VALUE, STEP, visitor);
   }
 
-  /** Scans the log in snapshots of at most {@code step}. */
+  /**
+   * Scans the log in a series of read snapshots, each of which stays open for at most {@code step}.
+   */
   void scan(long throughId, Duration step, ScanVisitor visitor) throws LogException {
     checkOpen();
     readers.readAlone(
@@ -220,7 +228,7 @@ public final class SqliteLog implements RewindableLog {
       }
       if (before.position() != batch.expectedPosition() || !open.append(batch)) {
         throw new LogException.Conflict(
-            "the head is at position %d, the batch expects %d"
+            "the head is at position %d, but the batch expects position %d"
                 .formatted(before.position(), batch.expectedPosition()));
       }
       writes.committed();
@@ -239,7 +247,7 @@ public final class SqliteLog implements RewindableLog {
     return new Inspected(Primary.OF_FILE, head(), rows);
   }
 
-  /** {@inheritDoc} A file remembers only its head. */
+  /** {@inheritDoc} A SQLite file stores only the token of its current head. */
   @Override
   public @Nullable Long tokenAt(long position, Primary primary) throws LogException {
     Head head = head();
@@ -259,8 +267,8 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Appends batches that follow each other and the head, together with a note, in one transaction.
-   * After an error the log has to be opened again.
+   * Appends consecutive batches, the first of which follows the current head, together with a note
+   * in one transaction. The log must be reopened after an error.
    */
   void append(List<Batch> batches, ByteString note) throws LogException {
     file.checkInPlace();
@@ -269,23 +277,26 @@ public final class SqliteLog implements RewindableLog {
     writes.moved(before.after(batches.getLast()));
   }
 
-  /** Stores a note, which belongs to this file and not to the log. */
+  /** Stores a note, which is local to this file and isn't part of the log. */
   void note(ByteString note) throws LogException {
     writes.write("writing to ", open -> open.note(note));
   }
 
-  /** Returns the newest note; empty if there is none. */
+  /** Returns the latest note, or an empty string if there is none. */
   ByteString note() throws LogException {
     return readers.read(SqliteReader::note);
   }
 
-  /** Waits until every commit is on the disk. */
+  /** Waits until every commit is on disk. */
   void sync() throws LogException {
-    writes.writer(); // with the first connection there is a WAL
+    writes.writer(); // The WAL exists only once a connection has been opened.
     file.sync();
   }
 
-  /** The most bytes that a copy takes: all pages in use, with those of the history. */
+  /**
+   * Returns the maximum size of a copy in bytes, which is the size of all pages in use, including
+   * the history's.
+   */
   long copyBytes() throws LogException {
     checkOpen();
     return readers.read(reader -> reader.size(false)).bytesInUse();
@@ -303,15 +314,16 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Finds out whether a batch was committed before an error. The driver's commit also begins the
-   * next transaction, so it can fail after the batch is durable. If the disk failed, the batch may
-   * be on it nevertheless, and recovery after a crash would bring it back. So the outcome counts as
-   * unknown until the batch is appended again, which overwrites it.
+   * Determines whether a batch was committed despite an error. The driver's commit also starts the
+   * next transaction, so it can fail after the batch is durable. After an I/O error, the batch may
+   * be on disk even though it isn't visible, and crash recovery would restore it. In that case the
+   * outcome is treated as unknown until the batch is appended again, which overwrites the first
+   * attempt.
    */
   private void resolveOutcome(Batch batch, SQLException e) throws LogException {
     String doing = "appending to " + file.path();
     try {
-      writes.writer(); // reads the head again
+      writes.writer(); // Reopening the writer rereads the head.
       if (head().token() == batch.token()) {
         return;
       }
@@ -343,9 +355,9 @@ public final class SqliteLog implements RewindableLog {
   public History keepHistory(List<ByteString> excluded) throws LogException {
     checkOpen();
     if (file.addHistory()) {
-      writes.discard(); // the next connection knows of the tables
+      writes.discard(); // The next connection will see the new tables.
     }
-    writes.write("settling the history of ", open -> open.beginHistory(excluded));
+    writes.write("initializing the history of ", open -> open.beginHistory(excluded));
     return new SqliteHistory(historyReaders, writes);
   }
 
@@ -376,7 +388,7 @@ public final class SqliteLog implements RewindableLog {
     interruption.check();
     SqliteDefragmentation step =
         defragmentation == null ? new SqliteDefragmentation() : defragmentation;
-    defragmentation = null; // if it fails, the next one begins at the beginning
+    defragmentation = null; // If this step fails, the next call starts over.
     boolean more = writes.step("defragmenting ", open -> open.defragment(step));
     defragmentation = more ? step : null;
     return more;
@@ -399,7 +411,10 @@ public final class SqliteLog implements RewindableLog {
     }
   }
 
-  /** Closes this log and opens a copy in its place. The file stays locked in between. */
+  /**
+   * Closes this log, replaces its file with a copy, and opens the new file. The file stays locked
+   * throughout.
+   */
   SqliteLog replaceWith(Path copy, Path name, long clusterId) throws LogException {
     checkOpen();
     interrupt();

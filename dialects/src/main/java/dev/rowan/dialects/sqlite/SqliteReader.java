@@ -28,19 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that only reads, with prepared statements. Not thread safe. After an error it has to
- * be closed.
+ * A read-only connection and its prepared statements. Not thread safe. It must be closed after an
+ * error.
  */
 final class SqliteReader implements AutoCloseable {
   /**
-   * Numbers of ids in a query, in ascending order. There are few, so all statements are prepared
-   * once.
+   * The numbers of ids that a query can look up, in ascending order. The list is short so that
+   * every statement can be prepared up front.
    */
   private static final int[] WIDTHS = {1, 16, 128};
 
   /**
-   * The bucket of the note, which belongs to the file and not to the log. Its position is before
-   * all others.
+   * The meta bucket that stores the note, which is local to the file and isn't part of the log. The
+   * note's position is lower than that of any other meta row.
    */
   static final String NOTE_BUCKET = "note";
 
@@ -48,7 +48,10 @@ final class SqliteReader implements AutoCloseable {
 
   private static final String ROW = "SELECT id, key, create_revision, version, lease, value";
 
-  /** Reads each value of up to 64 KiB to its end. That limits the time of one query. */
+  /**
+   * Reads each value of up to 64 KiB in full. Larger values are skipped to limit the duration of
+   * one query.
+   */
   private static final String READ_AHEAD =
       "SELECT count(*), count(CASE WHEN length(l.value) <= 65536 THEN substr(l.value, -1) END)"
           + " FROM json_each(?) j CROSS JOIN log l ON l.id = j.atom";
@@ -73,7 +76,7 @@ final class SqliteReader implements AutoCloseable {
     reads = new LogReads(connection, Sql.sqlite());
   }
 
-  /** The connection, for reads that all databases share. */
+  /** Returns the connection, for queries that are common to all databases. */
   Connection connection() {
     return connection;
   }
@@ -82,7 +85,7 @@ final class SqliteReader implements AutoCloseable {
     return sql + " WHERE id IN (?" + ", ?".repeat(width - 1) + ")";
   }
 
-  /** Puts the rows with these ids into {@code found}. */
+  /** Looks up the rows with the given ids, stopping once they exceed {@code bytesMax}. */
   FoundRows rows(long[] ids, long bytesMax) throws SQLException {
     FoundRows found = new FoundRows(ids, bytesMax);
     int next = 0;
@@ -90,7 +93,7 @@ final class SqliteReader implements AutoCloseable {
       int width = width(ids.length - next);
       PreparedStatement select = rowsById[Arrays.binarySearch(WIDTHS, width)];
       for (int i = 0; i < width; i++) {
-        // The last id fills the rest of the query.
+        // The remaining parameters are padded with the last id.
         select.setLong(i + 1, ids[Math.min(next + i, ids.length - 1)]);
       }
       try (ResultSet result = select.executeQuery()) {
@@ -101,7 +104,7 @@ final class SqliteReader implements AutoCloseable {
     return found;
   }
 
-  /** Reads the pages of these rows, and returns the number of rows that the log has. */
+  /** Prefetches the pages of the given rows, and returns how many of the rows exist in the log. */
   long readAhead(long[] ids) throws SQLException {
     try (PreparedStatement select = connection.prepareStatement(READ_AHEAD)) {
       select.setString(1, Arrays.toString(ids));
@@ -133,7 +136,7 @@ final class SqliteReader implements AutoCloseable {
 
   private static Head head(ResultSet result) throws SQLException, LogException {
     if (!result.next()) {
-      throw new LogException.Corrupt("the file is damaged: it has no head. Restore a backup", null);
+      throw new LogException.Corrupt("the file is damaged: its head row is missing. Restore a backup", null);
     }
     return new Head(
         result.getLong("position"),
@@ -143,7 +146,7 @@ final class SqliteReader implements AutoCloseable {
         result.getLong("cluster_id"));
   }
 
-  /** Reads everything except values, in one snapshot. */
+  /** Reads everything except the values, in a single read snapshot. */
   Head load(LoadVisitor visitor) throws SQLException, LogException {
     connection.setAutoCommit(false);
     try {
@@ -160,7 +163,7 @@ final class SqliteReader implements AutoCloseable {
     }
   }
 
-  /** Reads one page, in one snapshot. */
+  /** Reads one page of the changes since {@code known}, in a single read snapshot. */
   Changes changesSince(Head known, int rowsMax) throws SQLException, LogException {
     connection.setAutoCommit(false);
     try {
@@ -183,9 +186,10 @@ final class SqliteReader implements AutoCloseable {
   }
 
   /**
-   * Passes everything up to an id to a visitor.
+   * Passes the head, the meta rows and all rows up to {@code throughId} to a visitor.
    *
-   * @param step how long one snapshot lasts. The next one has the same rows unless some were pruned
+   * @param step how long one read snapshot stays open. The next snapshot contains the same rows
+   *     unless some were pruned in between
    */
   void scan(long throughId, Duration step, ScanVisitor visitor) throws SQLException, LogException {
     connection.setAutoCommit(false);
@@ -208,8 +212,8 @@ final class SqliteReader implements AutoCloseable {
   }
 
   /**
-   * Passes rows to a visitor for some time. Returns the last id read, or {@code throughId} at the
-   * end.
+   * Passes rows to a visitor until {@code time} has elapsed. Returns the last id read, or {@code
+   * throughId} if no rows remain.
    */
   private long rows(long afterId, long throughId, Duration time, ScanVisitor visitor)
       throws SQLException, LogException {
@@ -257,9 +261,10 @@ final class SqliteReader implements AutoCloseable {
   }
 
   /**
-   * Measures the file, as it is once the WAL is copied. etcd doesn't count its WAL either.
+   * Returns the size that the file will have once the WAL is checkpointed. etcd doesn't count its
+   * WAL either.
    *
-   * @param withoutHistory whether to leave the history out, whose tables the store has then
+   * @param withoutHistory whether to exclude the history; if true, the history tables must exist
    */
   LogSize size(boolean withoutHistory) throws SQLException {
     try (ResultSet result =
@@ -279,7 +284,7 @@ final class SqliteReader implements AutoCloseable {
   /** Checks the structure of the whole file. Returns {@code ok} or the first problem. */
   String quickCheck() throws SQLException {
     try (ResultSet result = statement.executeQuery("PRAGMA quick_check(1)")) {
-      return result.next() ? result.getString(1) : "no answer";
+      return result.next() ? result.getString(1) : "no result";
     }
   }
 

@@ -12,13 +12,14 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections that read. Any thread; a thread waits while all connections are in use. A
- * connection on which a call failed is closed, and the next call opens a new one.
+ * A pool of read connections. Thread safe; a caller blocks while all connections are in use. If a
+ * call fails, its connection is closed, and the next call opens a new one.
  */
 final class SqliteReaders {
   /**
-   * Number of simultaneous reads, besides scans: one for each reader thread, and one so that events
-   * and pruning don't wait for those. In WAL mode readers block nobody.
+   * The number of concurrent reads, not counting scans: one for each reader thread, plus one so
+   * that watch events and pruning don't wait for those threads. In WAL mode, readers don't block
+   * other connections.
    */
   private static final int CONNECTIONS = CommitLog.READERS_MAX + 1;
 
@@ -26,12 +27,14 @@ final class SqliteReaders {
   private final Interruption interruption;
   private final BlockingQueue<Slot> free = new ArrayBlockingQueue<>(CONNECTIONS);
 
-  /** Holds one connection, which opens at its first use. */
+  /** A pool entry whose connection is opened on first use. */
   private static final class Slot {
     private @Nullable SqliteReader reader;
   }
 
-  /** Each long read holds its read lock, so that closing waits for them. */
+  /**
+   * Every long read holds the read lock, so that {@link #close} waits for all long reads to finish.
+   */
   private final ReadWriteLock alone = new ReentrantReadWriteLock();
 
   private volatile boolean closed;
@@ -65,9 +68,10 @@ final class SqliteReaders {
   }
 
   /**
-   * Makes a long read on a connection of its own, so that the reads of requests go on.
+   * Runs a long read on a dedicated connection, so that it doesn't delay the reads of client
+   * requests.
    *
-   * @param doing what fails if the read does, as in "reading state.db"
+   * @param doing a description of the read for error messages, such as "reading state.db"
    */
   void readAlone(String doing, Read<?> read) throws LogException {
     alone.readLock().lock();
@@ -115,7 +119,7 @@ final class SqliteReaders {
     }
   }
 
-  /** Waits for running reads and closes every connection. Later reads fail. */
+  /** Waits for the reads in progress and closes every connection. Later reads fail. */
   void close() {
     closed = true;
     alone.writeLock().lock();

@@ -8,27 +8,33 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 
 /**
- * Copies rows from the log into the history, without commits. Not thread safe.
+ * Copies rows from the log to the history, leaving commits to the caller. Not thread safe.
  *
- * <p>SQLite takes as long to compile the servers' statements, which hold their numbers, as to run
- * them. These statements are prepared, and take the rows as one JSON object of ids and ends.
+ * <p>The statements used for database servers contain their numbers as literals, and SQLite takes
+ * as long to compile those statements as to run them. This class therefore uses prepared
+ * statements, which accept the rows as a single JSON object that maps ids to end revisions.
  */
 final class SqliteRowCopy {
-  /** The size of a row that is in neither the log nor the history. */
+  /** The size reported for a row that is in neither the log nor the history. */
   private static final long LOST = -1;
 
   private static final String JOINED = " JOIN log l ON l.id = CAST(j.key AS INTEGER)";
   private static final String FITS = "length(l.key) <= " + History.KEY_BYTES_MAX;
   private static final String KEPT = " FROM json_each(?) j CROSS" + JOINED + " WHERE " + FITS;
 
-  /** A member's file may be a copy of the leader's, which has moved a row already. */
+  /**
+   * Selects the size of each row. A row may already be in the history, because a member's file may
+   * be a copy of the leader's file.
+   */
   private static final String SIZES =
       "SELECT CASE WHEN %s THEN length(l.key) + coalesce(length(l.value), 0)".formatted(FITS)
           + " WHEN l.id NOT NULL THEN 0"
           + " WHEN EXISTS (SELECT 1 FROM history WHERE id = CAST(j.key AS INTEGER)) THEN 0"
           + " ELSE %d END FROM json_each(?) j LEFT%s ORDER BY j.rowid".formatted(LOST, JOINED);
 
-  /** OR FAIL needs no journal for the statement. An error ends the transaction anyway. */
+  /**
+   * OR FAIL avoids the need for a statement journal. An error aborts the whole transaction anyway.
+   */
   private static final String ADD_ROWS =
       "INSERT OR FAIL INTO history"
           + " (id, key, create_revision, version, lease, value_bytes, end_revision)"
@@ -48,13 +54,13 @@ final class SqliteRowCopy {
   /**
    * The result of a copy.
    *
-   * @param count the rows that it has dealt with, which are the first ones
-   * @param bytes of the copied keys and values
+   * @param count the number of rows processed, counted from the first
+   * @param bytes the total size of the copied keys and values
    * @param lostEnd as in {@link HistoryWrites.Part}
    */
   record Copied(int count, long bytes, long lostEnd) {}
 
-  /** Prepares the statements, which are closed with the connection. */
+  /** Prepares the statements, which are closed together with the connection. */
   SqliteRowCopy(Connection connection) throws SQLException {
     sizes = connection.prepareStatement(SIZES);
     addRows = connection.prepareStatement(ADD_ROWS);
@@ -62,9 +68,10 @@ final class SqliteRowCopy {
   }
 
   /**
-   * Copies the first rows, until it has {@link HistoryWrites#STEP_BYTES_MAX}.
+   * Copies rows, starting with the first, until their total size reaches {@link
+   * HistoryWrites#STEP_BYTES_MAX}.
    *
-   * @param ends the end of each row; 0 for a row that isn't kept
+   * @param ends the end revision of each row, or 0 for a row that isn't retained
    */
   Copied copy(long[] ids, long[] ends) throws SQLException {
     String all = json(ids, ends, ids.length);
@@ -95,7 +102,10 @@ final class SqliteRowCopy {
     return new Copied(count, bytes, lostEnd);
   }
 
-  /** Writes those of the first rows that are kept, as in <code>{"8388608":4}</code>. */
+  /**
+   * Encodes the retained rows among the first {@code count} as JSON, such as
+   * <code>{"8388608":4}</code>.
+   */
   private static String json(long[] ids, long[] ends, int count) {
     StringBuilder json = new StringBuilder("{");
     for (int i = 0; i < count; i++) {

@@ -23,22 +23,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The only connection that writes, with prepared statements. Not thread safe. After an error it has
- * to be closed.
+ * The single write connection and its prepared statements. Not thread safe. It must be closed after
+ * an error.
  */
 final class SqliteWriter implements AutoCloseable {
-  /** Rows of one INSERT. */
+  /** The number of rows in one multi-row INSERT. */
   private static final int WIDTH = 16;
 
   private static final int ROW_COLUMNS = 6;
 
   /**
-   * Free pages that stay in the file for the next writes, 1 MB. Returning a page and allocating it
-   * again would move another page each time.
+   * The number of free pages (1 MB) that stay in the file for upcoming writes. Releasing a page and
+   * then allocating it again would move another page each time.
    */
   private static final long FREE_PAGES_KEPT = 256;
 
-  /** Free pages that one call of {@link #releaseSpace} returns to the file system. */
+  /**
+   * The maximum number of free pages that one call of {@link #releaseSpace} returns to the file
+   * system.
+   */
   private static final long VACUUM_PAGES_MAX = 256;
 
   private static final Logger LOG = LoggerFactory.getLogger(SqliteWriter.class);
@@ -53,11 +56,13 @@ final class SqliteWriter implements AutoCloseable {
   private final PreparedStatement notePruned;
   private final PreparedStatement forgetMeta;
 
-  /** Null if the store has no tables for it. */
+  /** The writer of the history, or null if the store has no history tables. */
   private final @Nullable SqliteHistoryWriter history;
 
   /**
-   * @param hasHistory whether the store has the history's tables
+   * Prepares the write statements.
+   *
+   * @param hasHistory whether the store has the history tables
    */
   SqliteWriter(Connection connection, boolean hasHistory) throws SQLException {
     this.connection = connection;
@@ -105,7 +110,7 @@ final class SqliteWriter implements AutoCloseable {
     return true;
   }
 
-  /** Appends a batch without a commit. Returns false if the head has moved. */
+  /** Appends a batch without committing. Returns false if the head has moved. */
   private boolean add(Batch batch) throws SQLException {
     long expected = batch.expectedPosition();
     if (!moveHead(batch.revision(), batch.compactRevision(), batch.token(), expected)) {
@@ -122,7 +127,7 @@ final class SqliteWriter implements AutoCloseable {
   /** Appends a batch that skips revisions, in one transaction. */
   void skip(Batch batch) throws SQLException {
     if (!add(batch)) {
-      throw new SQLException("the head has moved by itself");
+      throw new SQLException("the head has moved unexpectedly");
     }
     if (history != null) {
       Sql.sqlite().update(connection, Rendered.SKIP_HISTORY, batch.revision());
@@ -131,7 +136,10 @@ final class SqliteWriter implements AutoCloseable {
     connection.commit();
   }
 
-  /** Keeps the history across missing revisions of unknown times, without a commit. */
+  /**
+   * Continues the history across a range of missing revisions whose timestamps are unknown. Doesn't
+   * commit.
+   */
   void continueHistory(long firstRevision, long prunedRevision) throws SQLException {
     if (history != null) {
       Sql.sqlite().update(connection, Rendered.SKIP_HISTORY, prunedRevision);
@@ -144,7 +152,7 @@ final class SqliteWriter implements AutoCloseable {
     upsertNote(note);
     for (Batch batch : batches) {
       if (!add(batch)) {
-        throw new SQLException("the head has moved by itself");
+        throw new SQLException("the head has moved unexpectedly");
       }
     }
     connection.commit();
@@ -155,13 +163,13 @@ final class SqliteWriter implements AutoCloseable {
     connection.commit();
   }
 
-  /** Stores a note without a commit. */
+  /** Stores a note without committing. */
   void upsertNote(ByteString note) throws SQLException {
     MetaRow row = new MetaRow(SqliteReader.NOTE_BUCKET, ByteString.EMPTY, note);
     upsertMeta(List.of(row), SqliteReader.NOTE_POSITION);
   }
 
-  /** Copies the rest of the WAL into the file, as far as no reader prevents it. */
+  /** Checkpoints the rest of the WAL, as far as active readers allow. */
   void checkpoint() throws SQLException {
     connection.setAutoCommit(true);
     try (Statement statement = connection.createStatement()) {
@@ -171,7 +179,7 @@ final class SqliteWriter implements AutoCloseable {
     }
   }
 
-  /** Moves the head if it is at the expected position, without a commit. */
+  /** Moves the head if it is at the expected position. Doesn't commit. */
   boolean moveHead(long revision, long compactRevision, long token, long expectedPosition)
       throws SQLException {
     moveHead.setLong(1, revision);
@@ -181,7 +189,7 @@ final class SqliteWriter implements AutoCloseable {
     return moveHead.executeUpdate() == 1;
   }
 
-  /** Changes meta state, without a commit. */
+  /** Inserts or updates meta rows without committing. */
   void upsertMeta(List<MetaRow> rows, long position) throws SQLException {
     for (MetaRow row : rows) {
       ByteString blob = row.blob();
@@ -197,7 +205,7 @@ final class SqliteWriter implements AutoCloseable {
     connection.commit();
   }
 
-  /** Inserts rows, without a commit. */
+  /** Inserts rows without committing. */
   void insertRows(List<LogRow> rows) throws SQLException {
     int next = 0;
     for (; next + WIDTH <= rows.size(); next += WIDTH) {
@@ -222,7 +230,7 @@ final class SqliteWriter implements AutoCloseable {
     statement.setBytes(before + 6, row.deleted() ? null : row.value().toByteArray());
   }
 
-  /** Deletes rows and forgets old removals, in one transaction. */
+  /** Deletes the given rows and purges the tombstones of old meta rows, in one transaction. */
   void prune(long[] ids) throws SQLException {
     if (history != null) {
       history.gap(ids);
@@ -230,7 +238,10 @@ final class SqliteWriter implements AutoCloseable {
     delete(ids);
   }
 
-  /** Does the same with the first rows, and keeps them in the history. Returns their number. */
+  /**
+   * Prunes a prefix of the given rows like {@link #prune}, but retains them in the history. Returns
+   * the number of rows processed.
+   */
   int move(long[] ids, long[] ends) throws SQLException {
     int count = history().keep(ids, ends);
     delete(Arrays.copyOf(ids, count));
@@ -244,13 +255,13 @@ final class SqliteWriter implements AutoCloseable {
     return history;
   }
 
-  /** Begins to keep rows in the history. */
+  /** Starts retaining pruned rows in the history. */
   void beginHistory(List<ByteString> excluded) throws SQLException {
     history().begin(excluded);
     connection.commit();
   }
 
-  /** Deletes the oldest rows of the history. Returns their number. */
+  /** Deletes the oldest rows of the history, and returns how many were deleted. */
   int expire(long throughEnd, int rowsMax) throws SQLException {
     int expired = history().expire(throughEnd, rowsMax);
     connection.commit();
@@ -275,14 +286,14 @@ final class SqliteWriter implements AutoCloseable {
     connection.commit();
   }
 
-  /** Notes the newest revision of which a row is missing, without a commit. */
+  /** Records the latest revision from which a row has been pruned. Doesn't commit. */
   void notePruned(long revision) throws SQLException {
     notePruned.setLong(1, revision);
     notePruned.setLong(2, CommitLog.BATCHES_REMEMBERED);
     notePruned.executeUpdate();
   }
 
-  /** Reads the head in a transaction of its own. */
+  /** Reads the head in a separate transaction. */
   Head head() throws SQLException, LogException {
     try (Statement statement = connection.createStatement()) {
       Head head = SqliteReader.head(statement);
@@ -292,20 +303,21 @@ final class SqliteWriter implements AutoCloseable {
   }
 
   /**
-   * Returns free pages to the file system and empties the WAL. Returns whether there is more to do.
+   * Returns free pages to the file system and truncates the WAL. The result is true if there is
+   * more to do.
    */
   boolean releaseSpace() throws SQLException {
     connection.setAutoCommit(true);
     try (Statement statement = connection.createStatement()) {
       if (Checkpointer.Wal.after(statement, "NOOP").remaining() >= Checkpointer.FEW_PAGES) {
-        return true; // a request that comes now would wait for too long
+        return true; // Checkpointing that many pages would stall requests.
       }
       long surplus = pragma(statement, "freelist_count") - FREE_PAGES_KEPT;
       if (surplus > 0) {
         statement.executeUpdate(
             "PRAGMA incremental_vacuum(" + Math.min(surplus, VACUUM_PAGES_MAX) + ")");
       }
-      // Don't wait for readers: the next call tries again.
+      // The checkpoint doesn't wait for readers, because the next call retries it.
       long timeout = pragma(statement, "busy_timeout");
       statement.execute("PRAGMA busy_timeout = 0");
       boolean hindered = pragma(statement, "wal_checkpoint(TRUNCATE)") != 0;
@@ -316,7 +328,7 @@ final class SqliteWriter implements AutoCloseable {
     }
   }
 
-  /** Takes a step of a defragmentation. Returns whether there is more to do. */
+  /** Performs one step of a defragmentation. Returns whether there is more to do. */
   boolean defragment(SqliteDefragmentation defragmentation) throws SQLException {
     connection.setAutoCommit(true);
     boolean more = defragmentation.step(connection, this);

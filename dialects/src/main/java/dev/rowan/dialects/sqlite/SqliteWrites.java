@@ -8,23 +8,26 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens the connection that writes, again after each error, and knows the head that it committed.
- * Only the appending thread uses it, but any thread may read the head.
+ * Manages the write connection, reopening it after each error, and tracks the last committed head.
+ * Only the appending thread uses this class, but any thread may read the head.
  */
 final class SqliteWrites implements AutoCloseable {
   /**
-   * Time after an append for which the WAL stays as it is. Emptying it takes several syncs, and
-   * each commit then waits twice as long for the disk, because it makes the WAL grow.
+   * How long after an append the WAL is left untruncated. Truncating it takes several fsyncs, and
+   * subsequent commits wait twice as long for the disk, because they have to grow the WAL again.
    */
   private static final Duration WAL_STAYS = Duration.ofSeconds(5);
 
-  /** Bytes of a WAL that doesn't stay. Usually it starts over at half as many. */
+  /**
+   * The size at which the WAL is truncated even if there was a recent append. The WAL normally
+   * wraps around at half this size.
+   */
   private static final long WAL_BYTES_MAX = 32L << 20;
 
   private final DatabaseFile file;
   private final Checkpointer checkpointer;
 
-  /** Null after an error, until the next write. */
+  /** The write connection, which is null from an error until the next write. */
   private @Nullable SqliteWriter writer;
 
   private volatile @Nullable Head head;
@@ -32,7 +35,10 @@ final class SqliteWrites implements AutoCloseable {
   /** Whether the WAL may contain pages. */
   private boolean dirty = true;
 
-  /** Whether more than appends happened since the WAL was empty. Somebody may wait for space. */
+  /**
+   * Whether anything other than an append has happened since the WAL was last empty, in which case
+   * a caller may be waiting for space to be freed.
+   */
   private boolean spaceWanted = true;
 
   private long committedNanos;
@@ -53,19 +59,19 @@ final class SqliteWrites implements AutoCloseable {
 
   static void checkPruned(long[] ids) {
     if (ids.length > LogUpkeep.PRUNE_ROWS_MAX) {
-      throw new IllegalArgumentException(ids.length + " rows to prune at once");
+      throw new IllegalArgumentException(ids.length + " rows are too many to prune in one call");
     }
   }
 
-  /** The head that this process committed; null if it is unknown. */
+  /** Returns the head that this process last committed, or null if it is unknown. */
   @Nullable Head head() {
     return head;
   }
 
   /**
-   * Returns the connection, and opens it if necessary.
+   * Returns the write connection, opening it if necessary.
    *
-   * @throws LogException.Corrupt if a sync has failed: the file must not be written any more
+   * @throws LogException.Corrupt if an fsync has failed, after which the file must not be written
    */
   SqliteWriter writer() throws LogException {
     Exception failure = checkpointer.syncFailure();
@@ -74,7 +80,8 @@ final class SqliteWrites implements AutoCloseable {
           file.path()
               + " could not be synced: "
               + failure.getMessage()
-              + ". Check the disk and start Rowan again: the write-ahead log has what is missing",
+              + ". Check the disk and start Rowan again: the write-ahead log contains the "
+                  + "missing data",
           failure);
     }
     SqliteWriter open = writer;
@@ -90,15 +97,15 @@ final class SqliteWrites implements AutoCloseable {
     return open;
   }
 
-  /** Appends the batches of a quorum's member, and commits. */
+  /** Appends the batches of a quorum member, and commits. */
   void append(Write write) throws LogException {
     var _ = commit("appending to ", once(write));
   }
 
   /**
-   * Writes anything else, and commits.
+   * Runs and commits a write that isn't an append.
    *
-   * @param doing what fails if this does, as in "pruning "
+   * @param doing a description of the write for error messages, such as "pruning "
    */
   void write(String doing, Write write) throws LogException {
     var _ = step(doing, once(write));
@@ -111,7 +118,7 @@ final class SqliteWrites implements AutoCloseable {
     };
   }
 
-  /** Writes and commits a step. Returns whether there is more to do. */
+  /** Runs and commits one step of a longer operation. Returns whether there is more to do. */
   boolean step(String doing, Step step) throws LogException {
     spaceWanted = true;
     return commit(doing, step);
@@ -131,12 +138,12 @@ final class SqliteWrites implements AutoCloseable {
     }
   }
 
-  /** Notes the head that a commit moved to. */
+  /** Records the new head after a commit. */
   void moved(Head to) {
     head = to;
   }
 
-  /** Called after each commit. Copies the rest of the WAL if it is few pages. */
+  /** Checkpoints the rest of the WAL if only a few pages remain. Called after each commit. */
   void committed() {
     dirty = true;
     committedNanos = System.nanoTime();
@@ -152,8 +159,8 @@ final class SqliteWrites implements AutoCloseable {
   }
 
   /**
-   * Empties the WAL and returns free pages, in steps of a few milliseconds. Returns whether more is
-   * left.
+   * Truncates the WAL and releases free pages, in steps of a few milliseconds. Returns whether
+   * there is more to do.
    */
   boolean idle() throws LogException {
     if (dirty && !walStays()) {
@@ -189,8 +196,8 @@ final class SqliteWrites implements AutoCloseable {
   /**
    * {@inheritDoc}
    *
-   * <p>After a failed sync it leaves the connection open. Closing the last one would make SQLite
-   * delete the WAL, and only the WAL has all pages.
+   * <p>After a failed fsync, the connection is left open. Closing the last connection would make
+   * SQLite delete the WAL, which is then the only complete copy of the pages.
    */
   @Override
   public void close() {

@@ -45,7 +45,7 @@ final class FileOwnerTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"rowan.db.lock", "rowan.db-journal", "rowan.db-wal", "rowan.db-shm"})
-  void strangersFileOrLinkNextToANewStoreStays(String name) throws Exception {
+  void foreignFileOrLinkNextToNewStoreIsRejectedAndPreserved(String name) throws Exception {
     Path theirs = Files.writeString(folder.resolve(name), "theirs");
     assertRejected(name + " is not Rowan's");
     assertThat(theirs).hasContent("theirs");
@@ -57,7 +57,7 @@ final class FileOwnerTest {
   }
 
   @Test
-  void whatADeletedStoreLeftIsNoObstacle() throws Exception {
+  void openSucceedsDespiteLeftoverFilesOfDeletedStore() throws Exception {
     Path other = folder.resolve("other.db");
     try (RevisionLog _ = SqliteLog.open(other, true)) {
       for (String suffix : List.of(".lock", "-wal", "-shm")) {
@@ -69,7 +69,7 @@ final class FileOwnerTest {
   }
 
   @Test
-  void nothingIsLeftNextToAStrangersDatabase() throws Exception {
+  void rejectingForeignDatabaseLeavesNoFilesBehind() throws Exception {
     execute("PRAGMA journal_mode = WAL; CREATE TABLE log (x)");
 
     assertRejected("another program");
@@ -79,16 +79,19 @@ final class FileOwnerTest {
   }
 
   @Test
-  void folderIsNoDatabase() throws Exception {
+  void directoryIsRejectedAsDatabaseFile() throws Exception {
     Files.createDirectory(file());
 
     assertRejected("is not a regular file");
   }
 
-  /** Reading a file releases the process's locks on it. The kernel lists the locks. */
+  /**
+   * Opening and closing a file just to read it would release the process's locks on it. The test
+   * checks the kernel's list of locks.
+   */
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lists locks in /proc")
-  void checksDoNotReleaseTheLock() throws Exception {
+  void failedSecondOpenDoesNotReleaseFileLock() throws Exception {
     Path locks = Path.of("/proc/locks");
     try (RevisionLog _ = SqliteLog.open(file(), true)) {
       assertThatThrownBy(() -> SqliteLog.open(file(), true)).hasMessageContaining("is in use");
@@ -99,7 +102,7 @@ final class FileOwnerTest {
   }
 
   @Test
-  void strangersTableInTheStoresFileRejectsOnlyTheHistory() throws Exception {
+  void conflictingForeignTableBlocksHistoryButNotOpen() throws Exception {
     SqliteLog.open(file(), true).close();
     execute("CREATE TABLE Moment (x)");
 

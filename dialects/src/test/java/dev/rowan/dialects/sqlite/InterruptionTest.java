@@ -19,10 +19,10 @@ final class InterruptionTest {
 
   private final Interruption interruption = new Interruption();
 
-  /** CFG-4: a server that stops interrupts statements such as VACUUM. */
+  /** CFG-4: shutdown interrupts long-running statements such as VACUUM. */
   @Test
   @Timeout(60)
-  void statementEndsWhileItComputes() throws Exception {
+  void interruptAbortsRunningStatement() throws Exception {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite::memory:");
         Statement statement = connection.createStatement()) {
       CompletableFuture<Void> begun = new CompletableFuture<>();
@@ -46,7 +46,7 @@ final class InterruptionTest {
   }
 
   @Test
-  void onlyWhatIsInterruptedFails() throws LogException {
+  void checkFailsOnlyAfterInterrupt() throws LogException {
     interruption.check();
     interruption.set();
 

@@ -51,7 +51,7 @@ final class KineFileTest {
     }
   }
 
-  /** Runs the statements with which kine starts, and creates one key. */
+  /** Runs the statements that kine executes at startup, and creates one key. */
   private static void startKine(Connection kine) throws SQLException {
     execute(
         kine,
@@ -119,7 +119,7 @@ final class KineFileTest {
   }
 
   @Test
-  void writesThatAreOnlyInTheWalsSurvive() throws Exception {
+  void replacementPreservesUncheckpointedWrites() throws Exception {
     Path live = Files.createDirectory(folder.resolve("live"));
     StoreSummary store;
     try (Connection kine = connect(live.resolve("state.db"));
@@ -143,7 +143,7 @@ final class KineFileTest {
   }
 
   @Test
-  void fileThatAnotherConnectionHasOpenIsNotReplaced() throws Exception {
+  void fileOpenInAnotherConnectionIsNotReplaced() throws Exception {
     writeKine(named);
     StoreSummary store = writeStore(staging);
 
@@ -160,7 +160,7 @@ final class KineFileTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void fileThatAnotherProcessHasOpenWithoutALockIsNotReplaced() throws Exception {
+  void unlockedFileOpenInAnotherProcessIsNotReplaced() throws Exception {
     writeKine(named);
     var _ = writeStore(staging);
     Process holder =
@@ -177,7 +177,7 @@ final class KineFileTest {
   }
 
   @Test
-  void writeOfKineAfterTheCheckPreventsTheReplacement() throws Exception {
+  void kineWriteAfterCheckPreventsReplacement() throws Exception {
     writeKine(named);
     var _ = writeStore(staging);
     KineFile.Check racing =
@@ -212,7 +212,7 @@ final class KineFileTest {
   }
 
   @Test
-  void keptFilesAreNumberedUpwardsAfterOneWasDeleted() throws Exception {
+  void retainedKineFileGetsNextNumberEvenIfLowerOneIsFree() throws Exception {
     writeKine(folder.resolve("state.db.kine.2"));
     writeKine(named);
     var _ = writeStore(staging);
@@ -223,7 +223,7 @@ final class KineFileTest {
   }
 
   @Test
-  void targetOfASymbolicLinkReceivesTheStore() throws Exception {
+  void replacementThroughSymlinkReplacesItsTarget() throws Exception {
     Path real = Files.createDirectory(folder.resolve("volume")).resolve("real.db");
     writeKine(real);
     Files.createSymbolicLink(named, real);
@@ -236,7 +236,7 @@ final class KineFileTest {
   }
 
   @Test
-  void storeBehindARelativeLinkStaysOnItsVolume() throws Exception {
+  void stagedStoreBehindRelativeSymlinkStaysOnItsVolume() throws Exception {
     Path real = Files.createDirectories(folder.resolve("a/volume")).resolve("real.db");
     writeKine(real);
     Files.createSymbolicLink(named, folder.relativize(real));
@@ -250,7 +250,7 @@ final class KineFileTest {
   }
 
   @Test
-  void kineCannotStartOnAStore() throws Exception {
+  void kineCannotStartOnRowanFile() throws Exception {
     var _ = writeStore(named);
 
     assertThatThrownBy(() -> writeKine(named)).hasMessageContaining("views may not be indexed");

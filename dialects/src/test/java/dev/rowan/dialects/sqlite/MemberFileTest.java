@@ -33,7 +33,7 @@ final class MemberFileTest {
   }
 
   @Test
-  void appendedBatchesAreInTheFileOnceAReaderNeedsThem() throws LogException {
+  void bufferedBatchesAreWrittenWhenTheirRevisionIsNeeded() throws LogException {
     try (MemberFile file = MemberFile.open(path, CLUSTER)) {
       Batches batches = new Batches(file.head());
       LogRow first = batches.put("a", "1");
@@ -56,7 +56,10 @@ final class MemberFileTest {
     }
   }
 
-  /** A command such as {@code rowan show --data-dir} would take the lock, and end the member. */
+  /**
+   * Otherwise a command such as {@code rowan show --data-dir} could acquire the lock and make the
+   * member exit.
+   */
   @Test
   void fileStaysLockedWhileACopyReplacesIt() throws Exception {
     try (MemberFile file = MemberFile.open(path, CLUSTER);
@@ -82,7 +85,7 @@ final class MemberFileTest {
   }
 
   @Test
-  void copyReplacesAFileWhoseNameIsALink() throws Exception {
+  void copyReplacesFileOpenedThroughSymlink() throws Exception {
     MemberFile.open(path, CLUSTER).close();
     Path link = Files.createSymbolicLink(path.resolveSibling("link.db"), path);
     Path copy = path.resolveSibling("copy.db");
@@ -98,7 +101,10 @@ final class MemberFileTest {
     }
   }
 
-  /** It would come into the file after its deletion, and stay for good. */
+  /**
+   * Otherwise the buffered row would be written to the file after its deletion, and remain there
+   * permanently.
+   */
   @Test
   void rowThatWasJustAppendedCanBePruned() throws LogException {
     try (MemberFile file = MemberFile.open(path, CLUSTER)) {
@@ -114,9 +120,9 @@ final class MemberFileTest {
     }
   }
 
-  /** Raft's log has the others, from the note on. */
+  /** The lost batches are still in the Raft log, and the note records where to resume. */
   @Test
-  void processThatEndsLosesWholeBatchesWithTheirNote() throws LogException {
+  void exitDiscardsUnwrittenBatchesTogetherWithTheirNote() throws LogException {
     Batches batches;
     try (MemberFile file = MemberFile.open(path, CLUSTER)) {
       batches = new Batches(file.head());

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A log on a file system of 4 MB. Needs root. */
+/** Tests the log on a 4 MB file system. Requires root. */
 @Suite.Ci
 final class SqliteFullDiskTest {
   @AutoClose private final SmallDisk disk = SmallDisk.mount(4);
   private final Path folder = disk.folder();
 
-  /** The first pause may not be enough for it. */
+  /** Calls {@code idle} until the WAL is empty, because a single call may not be enough. */
   private void emptyWal(RevisionLog log) {
     await()
         .until(() -> {
@@ -44,7 +44,7 @@ final class SqliteFullDiskTest {
   }
 
   @Test
-  void fullDiskIsReportedAndOverWhenThereIsSpace() throws Exception {
+  void appendFailsOnFullDiskAndSucceedsOnceSpaceIsFreed() throws Exception {
     rejectsWhatFindsNoRoom(folder, 3 << 20);
   }
 
@@ -67,9 +67,9 @@ final class SqliteFullDiskTest {
     }
   }
 
-  /** Pruning makes room, so a full disk may not keep it from deleting rows. */
+  /** Pruning frees space, so a full disk must not prevent it from deleting rows. */
   @Test
-  void rowsForWhichTheHistoryHasNoRoomArePruned() throws Exception {
+  void rowsArePrunedEvenIfDiskIsTooFullToMoveThemToHistory() throws Exception {
     try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       ByteString value = ByteString.copyFrom(new byte[1 << 20]);
@@ -90,7 +90,7 @@ final class SqliteFullDiskTest {
   }
 
   @Test
-  void rowsThatExpireMakeRoomForWrites() throws Exception {
+  void expiringHistoryRowsFreesSpaceForWrites() throws Exception {
     try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       ByteString value = ByteString.copyFrom(new byte[1 << 18]);
@@ -114,9 +114,9 @@ final class SqliteFullDiskTest {
     }
   }
 
-  /** Runs on Btrfs, whose quotas also bind root. */
+  /** Uses Btrfs, because its quotas also apply to root. */
   @Test
-  void exceededQuotaOfTheFileSystemIsAFullDisk(@TempDir Path other) throws Exception {
+  void exceededFileSystemQuotaIsReportedAsFullDisk(@TempDir Path other) throws Exception {
     Path image = other.resolve("disk");
     try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
       file.setLength(128 << 20);
@@ -124,7 +124,7 @@ final class SqliteFullDiskTest {
     Path mounted = Files.createDirectory(other.resolve("mounted"));
     btrfs("/sbin/mkfs.btrfs", image.toString());
     Exec mount = Exec.run("mount", "-o", "loop", image.toString(), mounted.toString());
-    // Checked after the attempt, which loads the kernel's module.
+    // This is checked after the mount attempt, because mounting loads the kernel module.
     assumeTrue(
         Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "the kernel lacks Btrfs");
     if (mount.failed()) {
@@ -147,7 +147,7 @@ final class SqliteFullDiskTest {
   }
 
   @Test
-  void defragmentingWithoutSpaceIsReportedAndChangesNothing() throws Exception {
+  void defragmentOnFullDiskFailsAndChangesNothing() throws Exception {
     try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       ByteString value = ByteString.copyFrom(new byte[1 << 10]);

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The history in files that are copied, and in those of a quorum's members. */
+/** Tests the history in copied files and in the files of quorum members. */
 final class SqliteHistoryTest {
   private static final long CLUSTER = 7;
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
@@ -39,9 +39,9 @@ final class SqliteHistoryTest {
     }
   }
 
-  /** Version 1 is what older versions of Rowan open. */
+  /** Older versions of Rowan can open only schema version 1. */
   @Test
-  void fileWithoutAHistoryStaysAtItsVersion() throws Exception {
+  void schemaVersionIsUpgradedOnlyWhenHistoryIsEnabled() throws Exception {
     Path file = folder.resolve("rowan.db");
     for (int i = 0; i < 2; i++) {
       try (RevisionLog log = SqliteLog.open(file, false)) {
@@ -60,7 +60,7 @@ final class SqliteHistoryTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void copyOfAnotherMemberTakesTheFilesPlace(boolean keeps, boolean othersKeep) throws Exception {
+  void copyFromAnotherMemberReplacesFileWithOrWithoutHistory(boolean keeps, boolean othersKeep) throws Exception {
     Path copy = folder.resolve("copy.db");
     try (MemberFile other = MemberFile.open(folder.resolve("other.db"), CLUSTER);
         MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
@@ -101,9 +101,12 @@ final class SqliteHistoryTest {
     }
   }
 
-  /** SQLite packs the pages of a copy, so the history takes fewer. */
+  /**
+   * SQLite repacks the pages when it copies a file, so the history occupies fewer pages in the
+   * copy.
+   */
   @Test
-  void sizeOfACopyIsWithoutTheHistoryToo() throws Exception {
+  void sizeOfCopiedFileAlsoExcludesHistory() throws Exception {
     Path copy = folder.resolve("copy.db");
     try (SqliteLog log = SqliteLog.open(folder.resolve("rowan.db"), false)) {
       fillHistory(log);
@@ -120,9 +123,12 @@ final class SqliteHistoryTest {
     }
   }
 
-  /** Times are no part of the history's pages, neither when they come nor when they go. */
+  /**
+   * Timestamps don't count towards the history's pages, either when they are stored or when they
+   * expire.
+   */
   @Test
-  void timesThatExpireMakeTheStoreSmaller() throws Exception {
+  void expiringTimestampsReducesStoreSize() throws Exception {
     Instant noon = Instant.parse("2025-06-01T12:00:00Z");
     try (SqliteLog log = SqliteLog.open(folder.resolve("rowan.db"), false)) {
       History history = log.keepHistory(List.of());
@@ -149,7 +155,7 @@ final class SqliteHistoryTest {
     History history = log.keepHistory(List.of());
     for (int from = 0; from < rows.size(); from += 1_000) {
       long[] ids = rows.subList(from, from + 1_000).stream().mapToLong(LogRow::id).toArray();
-      // Every second row ends earlier, so that pages become half empty.
+      // Every other row gets an earlier end revision, so that expiry leaves the pages half empty.
       history.move(
           ids, Arrays.stream(ids).map(id -> (id >> 22) % 2 == 0 ? 5_000 : 9_000).toArray());
     }

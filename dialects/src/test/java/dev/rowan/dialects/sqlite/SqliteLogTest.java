@@ -53,7 +53,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void onlyItsOwnerMayReadTheFile() throws IOException {
+  void filesAreAccessibleOnlyToTheirOwner() throws IOException {
     for (String name : List.of("state.db", "state.db-wal", "state.db.lock")) {
       assertThat(Files.getPosixFilePermissions(file().resolveSibling(name)))
           .isEqualTo(PosixFilePermissions.fromString("rw-------"));
@@ -62,9 +62,12 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
   }
 
-  /** Kubernetes gives a volume's files to a group, and only their owner could change the mode. */
+  /**
+   * Kubernetes assigns a volume's files to a group, and only a file's owner is allowed to change
+   * its mode.
+   */
   @Test
-  void lockFileThatIsThereKeepsItsMode() throws Exception {
+  void existingLockFileKeepsItsMode() throws Exception {
     Path lock = file().resolveSibling("state.db.lock");
     log.close();
     Files.setPosixFilePermissions(lock, PosixFilePermissions.fromString("rw-rw----"));
@@ -76,7 +79,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void secondOpenIsRejectedByNameAndPid() throws IOException {
+  void secondOpenFailsAndReportsFileNameAndPid() throws IOException {
     Path alias = folder.resolve("alias.db");
     Files.createSymbolicLink(alias, file());
 
@@ -89,11 +92,11 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   /**
-   * Like a restore while Rowan runs. The next start would not find writes that are acknowledged
-   * now.
+   * Simulates a restore while Rowan is running. Any write acknowledged after that would be missing
+   * at the next startup.
    */
   @Test
-  void nothingIsAcknowledgedOnceTheFileIsReplaced() throws Exception {
+  void appendFailsAfterFileIsMovedOrReplaced() throws Exception {
     Path aside = folder.resolve("aside.db");
     Batch batch = batches.next(batches.put("a", "1"));
     Files.move(file(), aside);
@@ -111,7 +114,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void strangersDatabaseIsLeftAsItIs() throws Exception {
+  void foreignDatabaseIsRejectedAndLeftUnchanged() throws Exception {
     Path foreign = folder.resolve("foreign.db");
     execute(foreign, "CREATE TABLE theirs (x)");
     byte[] before = Files.readAllBytes(foreign);
@@ -124,9 +127,9 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
     assertThat(folder.resolve("foreign.db-wal")).doesNotExist();
   }
 
-  /** Another program may keep its journal, or be in the middle of a write. */
+  /** The other program may use a persistent journal, or be in the middle of a write. */
   @Test
-  void strangersDatabaseWithAJournalIsLeftAsItIs() throws Exception {
+  void foreignDatabaseWithJournalIsRejectedAndLeftUnchanged() throws Exception {
     Path foreign = folder.resolve("foreign.db");
     Path journal = folder.resolve("foreign.db-journal");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + foreign);
@@ -149,9 +152,9 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
     assertThat(folder.resolve("foreign.db-wal")).doesNotExist();
   }
 
-  /** Another program may write to an empty file right after Rowan has looked at it. */
+  /** Another program may write to an empty file right after Rowan has checked it. */
   @Test
-  void strangersFirstWriteIsAwaitedAndLeftAsItIs() throws Exception {
+  void openWaitsForAnotherProgramsFirstCommitAndThenFails() throws Exception {
     Path foreign = folder.resolve("foreign.db");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + foreign);
         Statement statement = connection.createStatement();
@@ -174,7 +177,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
         .hasMessageContaining("another program");
   }
 
-  /** A kill or a power cut leaves this of the first transaction. */
+  /** Simulates the files left behind by a kill or a power failure during the first transaction. */
   @Test
   void interruptedCreationIsCompleted() throws Exception {
     Path whole = folder.resolve("whole.db");
@@ -203,9 +206,9 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
     }
   }
 
-  /** Litestream and SQLite's shell do the same. */
+  /** Litestream and the SQLite shell access the file in the same way. */
   @Test
-  void otherProgramsWriteAndCheckpointBetweenBatches() throws Exception {
+  void otherProgramsCanWriteAndCheckpointBetweenBatches() throws Exception {
     fill(10);
     log.idle();
     log.append(batches.next(batches.put("a", "1")));
@@ -236,7 +239,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void copyByVacuumIsServedAsAnyOther() throws Exception {
+  void copyCreatedByVacuumIntoOpensNormally() throws Exception {
     fill(10);
     Path copy = folder.resolve("copy.db");
     execute(file(), "VACUUM INTO '" + copy + "'");
@@ -248,7 +251,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void fileThatIsNoDatabaseIsRejected() throws Exception {
+  void nonDatabaseFileIsRejected() throws Exception {
     Path text = Files.writeString(folder.resolve("text.db"), "x".repeat(5000));
 
     assertThatThrownBy(() -> SqliteLog.open(text, true))
@@ -257,7 +260,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void fileOfANewerRowanIsRejected() throws Exception {
+  void fileWithNewerSchemaVersionIsRejected() throws Exception {
     log.close();
     execute(file(), "PRAGMA user_version = 7");
 
@@ -268,7 +271,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void overwrittenPagesAreNoticed() throws Exception {
+  void overwrittenPagesAreReportedAsCorruption() throws Exception {
     fill(2_000);
     log.close();
     byte[] bytes = Files.readAllBytes(file());
@@ -281,7 +284,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void truncatedFileIsNoticed() throws Exception {
+  void truncatedFileIsReportedAsCorruption() throws Exception {
     fill(2_000);
     log.close();
     byte[] bytes = Files.readAllBytes(file());
@@ -291,7 +294,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void missingRevisionIsNoticed() throws Exception {
+  void missingRevisionIsReportedAsCorruption() throws Exception {
     fill(10);
     log.close();
     execute(file(), "DELETE FROM log WHERE id = " + (5L << 22));
@@ -299,9 +302,9 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
     assertDamaged();
   }
 
-  /** Here each row is a step. */
+  /** With a step duration of zero, each row is read in a separate snapshot. */
   @Test
-  void scanInStepsIsOfTheStateAtItsBeginning() throws Exception {
+  void multiStepScanIgnoresRowsAppendedAfterItStarted() throws Exception {
     List<LogRow> rows = fill(10);
     Head before = log.head();
     Scanned.Collecting collecting =
@@ -320,7 +323,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
   }
 
   @Test
-  void idleGivesSpaceBack() throws Exception {
+  void idleReturnsFreeSpaceToFileSystem() throws Exception {
     List<LogRow> rows = fill(4_000);
     long before = log.size().bytesInUse();
     for (int i = 0; i + 1000 <= 4_000; i += 1000) {
@@ -336,9 +339,12 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
         });
   }
 
-  /** The WAL grows while a reader needs an old state, but not longer. */
+  /**
+   * The WAL grows while a reader needs an old snapshot, and stops growing once the reader has
+   * finished.
+   */
   @Test
-  void walStartsOverWhileWritesNeverPause() throws Exception {
+  void walWrapsAroundUnderContinuousWrites() throws Exception {
     Path wal = file().resolveSibling("state.db-wal");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file());
         Statement statement = connection.createStatement()) {
@@ -354,7 +360,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
         .until(() -> {
           long before = Files.size(wal);
           fill(100);
-          return Files.size(wal) == before; // written at its beginning again
+          return Files.size(wal) == before; // The WAL has wrapped around.
         });
   }
 
@@ -375,7 +381,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
     return rows;
   }
 
-  /** Opening the file or loading it has to notice the damage. */
+  /** Asserts that the damage is detected when the file is opened or loaded. */
   private void assertDamaged() {
     assertThatThrownBy(
             () -> {

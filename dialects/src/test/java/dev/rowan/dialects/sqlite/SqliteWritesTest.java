@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** When the WAL is emptied. */
+/** Tests when the WAL is truncated. */
 final class SqliteWritesTest {
   private SqliteLog log;
   private Batches batches;
@@ -41,7 +41,7 @@ final class SqliteWritesTest {
   }
 
   @Test
-  void walStaysInAShortPauseAndIsEmptiedInALongOne() throws Exception {
+  void walIsTruncatedOnlyAfterLongIdlePeriod() throws Exception {
     put();
     log.idle();
 
@@ -54,16 +54,16 @@ final class SqliteWritesTest {
         });
   }
 
-  /** Tools defragment a store whose size is much more than it uses. */
+  /** Maintenance tools defragment a store whose total size is much larger than its size in use. */
   @Test
-  void sizeLeavesTheWalOut() throws Exception {
+  void sizeExcludesWal() throws Exception {
     put();
 
     assertThat(log.size().bytes()).isEqualTo(log.size().bytesInUse());
   }
 
   @Test
-  void walIsEmptiedInTheFirstPauseAfterPruning() throws Exception {
+  void walIsTruncatedOnFirstIdleCallAfterPruning() throws Exception {
     log.prune(new long[] {put().id()});
     put();
 

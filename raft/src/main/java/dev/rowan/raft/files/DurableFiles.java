@@ -9,17 +9,23 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 
-/** Writes files so that they survive a power failure, whole or not at all. */
+/**
+ * Writes files atomically and durably, so that a power failure never leaves a partially written
+ * file.
+ */
 final class DurableFiles {
   private DurableFiles() {}
 
-  /** Writes a file, or replaces it. */
+  /** Creates or replaces a file, and syncs its directory. */
   static void write(Path file, ByteBuffer content) throws IOException {
     replace(file, content);
     syncFolder(file.toAbsolutePath().resolveSibling("."));
   }
 
-  /** The same without syncing the directory, so a power failure may bring the old file back. */
+  /**
+   * Creates or replaces a file without syncing its directory, so a power failure may restore the
+   * old file.
+   */
   static void replace(Path file, ByteBuffer content) throws IOException {
     Path made = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel channel =
@@ -37,7 +43,7 @@ final class DurableFiles {
     Files.move(made, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** Makes the names in a directory durable. */
+  /** Syncs a directory, which makes the file names in it durable. */
   static void syncFolder(Path folder) throws IOException {
     try (FileChannel channel = FileChannel.open(folder.normalize(), StandardOpenOption.READ)) {
       channel.force(true);

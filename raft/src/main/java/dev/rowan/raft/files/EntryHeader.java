@@ -5,23 +5,24 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes in front of a proposal in the log.
+ * The header that precedes each proposal in the log.
  *
- * <p>Members apply an entry only if its leader wrote it in the term that the header names. So once
- * an entry of a later term is applied, a proposal of an earlier term that was not applied never
- * will be, even if a copy of it still reaches the log. Then it may be proposed again.
+ * <p>Members apply an entry only if its leader wrote it in the term given in the header. Therefore,
+ * once an entry of a later term has been applied, an unapplied proposal of an earlier term will
+ * never be applied, even if a copy of it still reaches the log. It is then safe to propose it
+ * again.
  *
- * @param session random, drawn when a member opens
- * @param sequence number of the proposal within its session, ascending
- * @param term in which the proposal must be appended
+ * @param session a random number that is chosen when a member is opened
+ * @param sequence the ascending number of the proposal within its session
+ * @param term the term in which the proposal must be appended
  */
 public record EntryHeader(long session, long sequence, long term) {
   static final int BYTES = 1 + 3 * Long.BYTES;
 
-  /** Version of the header. A member stops at a version that it doesn't know. */
+  /** The version of the header format. A member stops if it encounters an unknown version. */
   private static final byte VERSION = 1;
 
-  /** The header and the entry, as the log stores them. */
+  /** Returns this header followed by the entry, in the form in which the log stores them. */
   public byte[] before(ByteString entry) {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES + entry.size());
     bytes.put(VERSION).putLong(session).putLong(sequence).putLong(term);
@@ -29,15 +30,15 @@ public record EntryHeader(long session, long sequence, long term) {
     return bytes.array();
   }
 
-  /** Reads the header off the front of a buffer. */
+  /** Reads the header from the start of a buffer, and advances the buffer past it. */
   public static EntryHeader take(ByteBuffer bytes) {
     if (bytes.remaining() < BYTES || bytes.get() != VERSION) {
-      throw new IllegalStateException("the log has an entry of another version of Rowan");
+      throw new IllegalStateException("the log contains an entry written by a different version of Rowan");
     }
     return new EntryHeader(bytes.getLong(), bytes.getLong(), bytes.getLong());
   }
 
-  /** The rest of a buffer, not copied. */
+  /** Returns the remaining bytes of a buffer without copying them. */
   public static ByteString rest(ByteBuffer bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * The state of a member's directory at startup.
  *
  * @param applied the state machine's position
- * @param members the entry with the members at that position; null if the log never had one there
- * @param entryBytesMax size of the log's largest entry
+ * @param members the configuration entry in effect at that position, or null if the log had none up
+ *     to there
+ * @param entryBytesMax the size of the largest entry in the log
  */
 public record FoundLog(LogPosition applied, @Nullable LogEntryProto members, int entryBytesMax) {}

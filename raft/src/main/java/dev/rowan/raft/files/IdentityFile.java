@@ -19,7 +19,7 @@ import java.util.Properties;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The file that records the cluster and the member that own a directory. */
+/** The file that records which cluster and member a directory belongs to. */
 public final class IdentityFile {
   private static final String NAME = "member";
   private static final String CLUSTER = "cluster";
@@ -29,7 +29,7 @@ public final class IdentityFile {
   private static final String RECOVERY = "recovery";
   private static final int HEX = 16;
 
-  /** Bytes at the start of the file that contain {@link #BEGUN}. */
+  /** The number of bytes at the start of the file that are searched for {@link #BEGUN}. */
   private static final int BYTES_MAX = 512;
 
   private final RaftConfig config;
@@ -40,7 +40,10 @@ public final class IdentityFile {
     file = config.folder().resolve(NAME);
   }
 
-  /** Returns null if the directory has no member yet. */
+  /**
+   * Returns the identity stored in a directory, or null if the directory doesn't belong to a member
+   * yet.
+   */
   static @Nullable MemberIdentity read(Path folder) throws RaftException {
     Path file = folder.resolve(NAME);
     if (!Files.exists(file)) {
@@ -52,13 +55,17 @@ public final class IdentityFile {
     } catch (IOException | IllegalArgumentException e) {
       throw new RaftException.WrongFolder(
           file
-              + ": unreadable ids of the cluster and the member: "
+              + ": cannot read the cluster id and member id: "
               + e
-              + ". If the directory is another program's, name another data directory");
+              + ". If the directory belongs to another program, specify a different data "
+                  + "directory");
     }
   }
 
-  /** Reads how a directory's member began. The directory need not exist. */
+  /**
+   * Reads the initial state of the member that a directory belongs to. The directory need not
+   * exist.
+   */
   public static Beginning beginning(Path folder) throws IOException {
     Path file = folder.resolve(NAME);
     Properties known = Files.exists(file) ? properties(file) : new Properties();
@@ -66,7 +73,7 @@ public final class IdentityFile {
         Boolean.parseBoolean(known.getProperty(BEGUN)), known.getProperty(FIRST, ""));
   }
 
-  /** Assigns a directory to a member, durably. Creates the directory if it is missing. */
+  /** Durably assigns a directory to a member, creating the directory if it is missing. */
   public static void write(Path folder, MemberIdentity identity, Beginning beginning)
       throws IOException {
     Path file = folder.resolve(NAME);
@@ -90,7 +97,10 @@ public final class IdentityFile {
     DurableFiles.syncFolder(folder.toAbsolutePath().resolveSibling("."));
   }
 
-  /** Deletes a directory that has nothing but this file. Leaves any other directory as it is. */
+  /**
+   * Deletes a directory if it contains nothing but the identity file, and otherwise leaves it
+   * unchanged.
+   */
   public static void release(Path folder) throws IOException {
     try (Stream<Path> files = Files.list(folder)) {
       if (files.count() != 1) {
@@ -101,7 +111,7 @@ public final class IdentityFile {
     Files.delete(folder);
   }
 
-  /** Whether a directory has a member. */
+  /** Returns whether a directory contains an identity file. */
   public static boolean isIn(Path folder) {
     return Files.exists(folder.resolve(NAME));
   }
@@ -118,7 +128,10 @@ public final class IdentityFile {
     return properties;
   }
 
-  /** Whether a file is this file's temporary copy, left by a crash before the rename. */
+  /**
+   * Returns whether a file is a temporary identity file that a crash left behind before it was
+   * renamed.
+   */
   static boolean isUnfinished(Path file) throws IOException {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
       return false;
@@ -137,14 +150,18 @@ public final class IdentityFile {
     return file;
   }
 
-  /** Checks the owner. Returns whether the log was begun: then it must be there. */
+  /**
+   * Checks that the directory belongs to this member. Returns whether the member has started a log,
+   * in which case the log must exist.
+   */
   boolean check() throws RaftException, IOException {
     Properties known = properties(file);
     String cluster = hex(config.clusterId());
     String member = hex(config.memberId());
     if (!cluster.equals(known.getProperty(CLUSTER)) || !member.equals(known.getProperty(MEMBER))) {
       throw new RaftException.WrongFolder(
-          "%s: it belongs to member %s of cluster %s, not to member %s of cluster %s"
+          ("%s: the directory belongs to member %s of cluster %s, not to member %s of "
+              + "cluster %s")
               .formatted(
                   config.folder(),
                   known.getProperty(MEMBER),
@@ -155,7 +172,7 @@ public final class IdentityFile {
     return Boolean.parseBoolean(known.getProperty(BEGUN));
   }
 
-  /** Replaces the file, durably. */
+  /** Durably replaces the file. */
   void write(boolean begun) throws IOException {
     write(
         config.folder(),

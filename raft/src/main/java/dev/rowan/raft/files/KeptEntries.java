@@ -8,33 +8,38 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * Retains the log's entries that follow a copy of the store, until the copy's receiver has them.
- * Writing, sending and installing a large copy takes long. Without those entries, the receiver
- * would need one copy after another.
+ * Retains the log entries that follow a snapshot until the snapshot's receiver has them. Writing,
+ * sending and installing a large snapshot takes a long time, so without those entries the receiver
+ * would need one snapshot after another.
  *
  * <pre>
- * entry 100   a copy for member 3 is begun         nothing is deleted
- * entry 900   the copy is written, at entry 100    101 and later entries stay
- * entry 950   member 3 has installed it            101 and later entries stay
- * entry 990   member 3 has the entries up to 970   971 and later entries stay
+ * entry 100   a snapshot for member 3 is started       nothing is deleted
+ * entry 900   the snapshot of entry 100 is written     entries from 101 are retained
+ * entry 950   member 3 has installed the snapshot      entries from 101 are retained
+ * entry 990   member 3 has the entries up to 970       entries from 971 are retained
  * </pre>
  *
- * <p>Any thread.
+ * <p>Thread safe.
  */
 final class KeptEntries {
-  /** Longest time without progress, such as the installation of a copy. */
+  /**
+   * How long entries are retained for a receiver that shows no progress, for example while it
+   * installs a snapshot.
+   */
   static final Duration IDLE_MAX = Duration.ofMinutes(10);
 
   private final LongSupplier nanoTime;
 
-  /** By the receiving member. Guarded by this object. */
+  /** The snapshots in progress, keyed by the receiving member's id. Guarded by this object. */
   private final Map<Long, Copy> copies = new HashMap<>();
 
   /**
-   * @param through the last entry that the receiver has, or will have with the copy; -1 while the
-   *     copy is being written
+   * The progress of one snapshot transfer.
+   *
+   * @param through the last entry that the receiver has, or will have once it installs the
+   *     snapshot; -1 while the snapshot is being written
    * @param installed whether the receiver has that entry
-   * @param usedNanos time of the last progress
+   * @param usedNanos the time at which the transfer last made progress
    */
   private record Copy(long through, boolean installed, long usedNanos) {
     boolean isPassedBy(long index) {
@@ -51,32 +56,32 @@ final class KeptEntries {
     this.nanoTime = nanoTime;
   }
 
-  /** Records that a copy is about to be written for a member. */
+  /** Records that a snapshot is about to be written for a member. */
   synchronized void writing(long member) {
     copies.put(member, new Copy(-1, false, nanoTime.getAsLong()));
   }
 
-  /** Records that the copy is written, with all entries up to an index. */
+  /** Records that the snapshot has been written, and covers all entries up to {@code index}. */
   synchronized void written(long member, long index) {
     copies.put(member, new Copy(index, false, nanoTime.getAsLong()));
   }
 
-  /** Records that the copy could not be written. */
+  /** Records that the snapshot could not be written. */
   synchronized void failed(long member) {
     copies.remove(member);
   }
 
-  /** Records that the member has received a piece of its copy. */
+  /** Records that the member has received a chunk of its snapshot. */
   synchronized void sent(long member) {
     copies.computeIfPresent(
         member, (id, copy) -> new Copy(copy.through, copy.installed, nanoTime.getAsLong()));
   }
 
   /**
-   * Returns the last entry that may be deleted.
+   * Returns the index of the last entry that may be deleted.
    *
-   * @param wanted the last entry that isn't needed otherwise
-   * @param others the progress of the other members; empty if this one doesn't lead
+   * @param wanted the last entry that could be deleted if no snapshot were in progress
+   * @param others the progress of the other members, or empty if this member isn't the leader
    */
   synchronized long deletable(long wanted, List<PeerProgress> others) {
     long now = nanoTime.getAsLong();

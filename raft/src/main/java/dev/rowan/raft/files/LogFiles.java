@@ -16,13 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of Ratis' log. Ratis reads and writes them while it runs. This class checks and repairs
- * them first, because Ratis would hang, fail without naming a file, or drop entries silently.
+ * The files of the Ratis log. Ratis reads and writes them while it is running. This class checks
+ * and repairs them beforehand, because on damaged files Ratis would hang, fail without naming the
+ * file, or silently drop entries.
  *
- * @param folder Ratis' directory {@code current}
+ * @param folder Ratis' {@code current} directory
  */
 public record LogFiles(Path folder) {
-  /** Most entries that share an fsync, and that a power failure can therefore tear. */
+  /**
+   * The maximum number of entries that share one fsync, and that a power failure can therefore
+   * leave torn.
+   */
   public static final int ENTRIES_PER_SYNC = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(LogFiles.class);
@@ -42,10 +46,10 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Checks that no file with entries after the state is missing.
+   * Checks that no file is missing whose entries the state machine has yet to apply.
    *
-   * @return the files before a gap that the state has passed. Ratis leaves them if it fails to
-   *     delete one
+   * @return the obsolete files that precede a gap which the state machine has already passed. Ratis
+   *     leaves such files behind if it fails to delete one
    */
   List<SegmentFile> checkNames(LogPosition applied) throws RaftException, IOException {
     List<SegmentFile> files = list();
@@ -60,14 +64,18 @@ public record LogFiles(Path folder) {
       } else if (i == 0 ? file.first() > next : file.first() != next) {
         throw new RaftException.DamagedLog(
             file.path(),
-            "entries from %d on are missing before it, and the state is at %d"
+            ("entries starting at %d are missing before this file, and the state machine "
+                + "is at entry %d")
                 .formatted(next, applied.index()));
       }
     }
     return files.subList(0, needless);
   }
 
-  /** Reads all files, and cuts off a torn end. Changes nothing if a file is damaged. */
+  /**
+   * Reads all files, and truncates a torn write at the end of the log. Nothing is changed if a file
+   * is damaged.
+   */
   List<Segment> read(LogPosition applied) throws RaftException, IOException {
     List<SegmentFile> needless = checkNames(applied);
     List<SegmentFile> all = list();
@@ -86,7 +94,10 @@ public record LogFiles(Path folder) {
     return segments;
   }
 
-  /** Renames the newest file if Ratis had truncated it, and ended before its own rename. */
+  /**
+   * Renames the newest file if Ratis truncated it but the process exited before Ratis could rename
+   * it.
+   */
   private SegmentFile endTruncation(SegmentFile file, LogPosition applied) throws IOException {
     SegmentFile.Content content = file.open() ? null : file.read();
     if (content == null || !file.isTruncated(content, applied)) {
@@ -97,7 +108,10 @@ public record LogFiles(Path folder) {
     return renamed;
   }
 
-  /** Makes the newest file whole and durable. Deletes it and returns false if it has no entry. */
+  /**
+   * Removes any torn write from the newest file and makes the file durable. If it contains no
+   * entries, deletes it and returns false.
+   */
   private static boolean repair(SegmentFile file, LogPosition applied)
       throws RaftException, IOException {
     SegmentFile.Content content = file.read();
@@ -116,17 +130,18 @@ public record LogFiles(Path folder) {
       Files.delete(file.path());
       return false;
     }
-    // Ratis assumes that every entry it reads is durable. But a killed process may have left an
-    // entry in the page cache. After a failed sync, the kernel never writes that entry.
+    // The file is rewritten because Ratis assumes that every entry it reads is durable. A killed
+    // process may have left an entry only in the page cache, and after a failed fsync the kernel
+    // never writes that entry to disk.
     byte[] bytes = Files.readAllBytes(file.path());
     DurableFiles.write(file.path(), ByteBuffer.wrap(bytes, 0, (int) content.bytes()));
     return true;
   }
 
   /**
-   * Checks that damage is a torn write. A sector that the disk lost looks the same as a sector that
-   * a power failure left unwritten. But only the last write can be torn, and this member has
-   * applied none of its entries.
+   * Checks that the damage can be explained by a torn write. A sector that the disk lost looks the
+   * same as one that a power failure left unwritten. However, only the last write can be torn, and
+   * this member can't have applied any entry of that write.
    *
    * @return the number of torn entries
    */
@@ -135,7 +150,7 @@ public record LogFiles(Path folder) {
     long broken = file.first() + content.entries();
     long last = file.lastWholeAfter(content);
     if (applied.index() >= broken) {
-      throw damaged(file, content, ", in entry %d, which was applied".formatted(broken));
+      throw damaged(file, content, ", in entry %d, which was already applied".formatted(broken));
     }
     if (last - broken >= ENTRIES_PER_SYNC) {
       throw damaged(file, content, ", and %d entries follow".formatted(last - broken));
@@ -146,12 +161,13 @@ public record LogFiles(Path folder) {
   private static RaftException.DamagedLog damaged(
       SegmentFile file, SegmentFile.Content content, String more) {
     return new RaftException.DamagedLog(
-        file.path(), "it is damaged at byte " + content.bytes() + more);
+        file.path(), "the file is damaged at byte " + content.bytes() + more);
   }
 
   /**
-   * Deletes the files that a snapshot covers. A gap may follow them. If their last entry differs
-   * from the snapshot's, the later files continue that replaced entry and are deleted too.
+   * Deletes the files that a snapshot covers, which may be followed by a gap. If their last entry
+   * differs from the snapshot's, the later files continue from that superseded entry, so they are
+   * deleted too.
    */
   void deleteThrough(LogPosition position) throws IOException {
     List<SegmentFile> deleted = new ArrayList<>();
@@ -171,7 +187,8 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Deletes the newest file first, because only the preceding file shows that a file was replaced.
+   * Deletes the given files, newest first, because only the preceding file shows that a file has
+   * been superseded.
    */
   void delete(List<SegmentFile> files) throws IOException {
     for (SegmentFile file : files.reversed()) {
@@ -182,7 +199,7 @@ public record LogFiles(Path folder) {
     }
   }
 
-  /** Appends entries in a new file, durably. */
+  /** Durably appends entries in a new file. */
   void append(List<LogEntryProto> entries) throws IOException {
     long first = entries.getFirst().getIndex();
     for (SegmentFile file : list()) {
@@ -195,7 +212,8 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * The last entry before the newest files that together have this many bytes; -1 if there is none.
+   * Returns the index of the last entry before the newest files whose total size reaches {@code
+   * bytes}, or -1 if there is no such entry.
    */
   public long beforeNewest(long bytes) throws IOException {
     long left = bytes;
@@ -209,14 +227,14 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Makes the names of new and renamed files durable. Ratis syncs only their content, so after a
-   * power failure a member could vote twice in a term.
+   * Makes the names of new and renamed files durable. Ratis syncs only their contents, so after a
+   * power failure a member could otherwise vote twice in the same term.
    */
   public void sync() throws IOException {
     DurableFiles.syncFolder(folder);
   }
 
-  /** Saves committed members durably, unless newer ones are saved already. */
+  /** Durably saves a committed configuration, unless a newer one is already saved. */
   public void keepMembers(LogEntryProto members) throws IOException {
     MembersFile.keep(folder, members);
     sync();

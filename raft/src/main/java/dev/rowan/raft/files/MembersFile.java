@@ -8,13 +8,16 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.jspecify.annotations.Nullable;
 
-/** Ratis' file with the newest committed members, whose entry the log may no longer have. */
+/**
+ * The file in which Ratis stores the latest committed configuration, whose entry may already have
+ * been deleted from the log.
+ */
 final class MembersFile {
   static final String NAME = "raft-meta.conf";
 
   private MembersFile() {}
 
-  /** Returns null if there is no such file. */
+  /** Returns the saved configuration entry, or null if the file doesn't exist. */
   static @Nullable LogEntryProto read(Path folder) throws RaftException.DamagedLog, IOException {
     Path file = folder.resolve(NAME);
     if (!Files.exists(file)) {
@@ -22,12 +25,15 @@ final class MembersFile {
     }
     LogEntryProto entry = parsed(file);
     if (entry == null || !entry.hasConfigurationEntry()) {
-      throw new RaftException.DamagedLog(file, "no members are in it");
+      throw new RaftException.DamagedLog(file, "the file contains no member list");
     }
     return entry;
   }
 
-  /** Ratis empties the file if the disk is full. The log still has the entry that it was saving. */
+  /**
+   * Deletes the file if it is empty, which is how Ratis leaves it when the disk is full. The log
+   * still contains the entry that Ratis was saving.
+   */
   static void deleteIfEmpty(Path folder) throws IOException {
     Path file = folder.resolve(NAME);
     if (Files.exists(file) && Files.size(file) == 0) {
@@ -35,14 +41,17 @@ final class MembersFile {
     }
   }
 
-  /** Saves the newest members of a file of the log that is about to be deleted. */
+  /** Saves the latest configuration in a log file that is about to be deleted. */
   static void keep(Path folder, Segment deleted) throws IOException {
     if (!deleted.members().isEmpty()) {
       keep(folder, deleted.members().getLast());
     }
   }
 
-  /** Saves the members of an entry that is about to be deleted, unless the file has newer ones. */
+  /**
+   * Saves a configuration entry that is about to be deleted from the log, unless the file contains
+   * a newer one.
+   */
   static void keep(Path folder, LogEntryProto members) throws IOException {
     LogEntryProto known = parsed(folder.resolve(NAME));
     if (known == null || known.getIndex() < members.getIndex()) {
@@ -50,7 +59,7 @@ final class MembersFile {
     }
   }
 
-  /** Returns null if there is no such file, or an unreadable one. */
+  /** Parses the file, or returns null if it is missing or malformed. */
   private static @Nullable LogEntryProto parsed(Path file) throws IOException {
     try {
       return Files.exists(file) ? LogEntryProto.parseFrom(Files.readAllBytes(file)) : null;
@@ -59,7 +68,7 @@ final class MembersFile {
     }
   }
 
-  /** Replaces the file, durably. */
+  /** Durably replaces the file. */
   static void write(Path folder, LogEntryProto entry) throws IOException {
     DurableFiles.write(folder.resolve(NAME), entry.toByteString().asReadOnlyByteBuffer());
   }

@@ -8,20 +8,23 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds files of Ratis that are missing, or older than the state machine. Each is readable by
- * itself, so Ratis would start: with former members, a second vote, or without entries that it has
- * acknowledged.
+ * Detects Ratis files that are missing or older than the state machine. Each file is valid by
+ * itself, so Ratis would start anyway, and might then use an old configuration, vote twice, or be
+ * missing entries that it has acknowledged.
  *
- * @param folder Ratis' directory {@code current}
- * @param configured the last entry with members that the state has applied; -1 if that isn't known,
- *     as in a state of an older version
+ * @param folder Ratis' {@code current} directory
+ * @param configured the index of the last configuration entry that the state machine has applied,
+ *     or -1 if it is unknown, as in a state written by an older version
  */
 record OutdatedFiles(Path folder, long memberId, LogPosition applied, long configured) {
 
   /**
-   * @param term from the file with the vote
-   * @param last the log's last entry
-   * @param members the newest that the directory has for the state
+   * Throws an exception if a file is missing or outdated.
+   *
+   * @param term the term stored in the vote file
+   * @param last the position of the last entry in the log
+   * @param members the latest configuration entry that the directory has for the state machine's
+   *     position
    */
   void check(long term, LogPosition last, @Nullable LogEntryProto members)
       throws RaftException.DamagedLog {
@@ -31,7 +34,7 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
     if (members == null || members.getIndex() < Math.min(configured, applied.index())) {
       throw new RaftException.DamagedLog(
           folder.resolve(MembersFile.NAME),
-          "it is missing or outdated, so the members at entry %d are unknown"
+          "the file is missing or outdated, so the members at entry %d are unknown"
               .formatted(applied.index()));
     }
     boolean alone =
@@ -43,13 +46,15 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
     if (term < Math.max(last.term(), applied.term())) {
       throw new RaftException.DamagedLog(
           folder.resolve(VoteFile.NAME),
-          "it is outdated: its term %d is older than this member's entries".formatted(term));
+          "the file is outdated: its term %d is older than this member's entries".formatted(term));
     }
-    // A snapshot replaces the log, and its members have the snapshot's index.
+    // A short log is acceptable after a snapshot has replaced it, in which case the configuration
+    // entry has the snapshot's index.
     if (last.index() < applied.index() && members.getIndex() < applied.index()) {
       throw new RaftException.DamagedLog(
           folder,
-          "the newest file of the log is missing or outdated: entry %d was applied, and isn't there"
+          ("the newest log file is missing or outdated: entry %d was applied, but is not "
+              + "in the log")
               .formatted(applied.index()));
     }
   }
