@@ -8,14 +8,15 @@ import dev.rowan.proto.rowanpb.Row;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes batches as entries of the quorum's log, and reads them. */
+/** Converts between batches and the entries of the quorum's Raft log. */
 final class BatchCodec {
   private BatchCodec() {}
 
   /**
-   * Writes a batch as one entry or more.
+   * Encodes a batch as one or more entries.
    *
-   * @param bytesMax most bytes of rows and meta rows in an entry. A larger row gets its own entry
+   * @param bytesMax the maximum total size of the rows and meta rows in an entry. A row that
+   *     exceeds it gets an entry of its own
    */
   static List<dev.rowan.proto.rowanpb.Batch> encode(Batch batch, int bytesMax) {
     List<dev.rowan.proto.rowanpb.Batch.Builder> parts = new ArrayList<>();
@@ -67,7 +68,7 @@ final class BatchCodec {
         .setTimeMs(batch.timeMillis());
   }
 
-  /** Reads a batch from all of its entries. */
+  /** Decodes a batch from the complete list of its entries. */
   static Batch decode(List<dev.rowan.proto.rowanpb.Batch> parts) {
     List<LogRow> rows = new ArrayList<>();
     List<MetaRow> meta = new ArrayList<>();

@@ -6,12 +6,15 @@ import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.OtherStoreException;
 import java.io.IOException;
 
-/** Remembers the tokens of the newest batches, to determine whether a batch was appended. */
+/** Remembers the tokens of the most recent batches, to determine whether a batch was appended. */
 final class BatchOutcomes {
-  /** Number of remembered tokens. Fewer batches are applied while one proposal is open. */
+  /**
+   * The number of tokens to remember. It exceeds the number of batches that are applied while a
+   * proposal is pending.
+   */
   private static final int TOKENS = 1 << 16;
 
-  /** By position. */
+  /** A ring buffer of tokens, indexed by position. */
   private final long[] tokens = new long[TOKENS];
 
   /** The first position whose token is remembered. */
@@ -22,7 +25,7 @@ final class BatchOutcomes {
   enum Outcome {
     APPENDED,
     REFUSED,
-    /** The batch is too old to be known. */
+    /** The batch is so old that its outcome is unknown. */
     FORGOTTEN
   }
 
@@ -31,7 +34,7 @@ final class BatchOutcomes {
     rememberedFrom = head.position() + 1;
   }
 
-  /** Records that a batch has moved the head. */
+  /** Records the new head after a batch was appended. */
   void appended(Head now) {
     head = now;
     tokens[(int) (now.position() % TOKENS)] = now.token();
@@ -43,7 +46,7 @@ final class BatchOutcomes {
     rememberedFrom = now.position() + 1;
   }
 
-  /** The outcome of a batch whose entry was applied. */
+  /** Returns the outcome of a batch whose entry has been applied. */
   Outcome of(Batch batch) {
     long position = batch.expectedPosition() + 1;
     if (position > head.position()) {
@@ -59,18 +62,19 @@ final class BatchOutcomes {
   }
 
   /**
-   * Compares this member with the proposer of an entry. The proposer got its head from earlier
-   * entries, which this member has applied too. If this member never had that head, its store
-   * differs from the others'.
+   * Checks that this member's store is consistent with that of the entry's proposer. The proposer's
+   * head resulted from earlier entries, which this member has also applied. So if this member never
+   * had that head, its store has diverged from those of the other members.
    */
   void checkSame(LogPosition at, long position, long token) throws IOException {
     if (position > head.position() || (position == head.position() && token != head.token())) {
       boolean restored = position == Head.FILLED_POSITION && position == head.position();
       throw new OtherStoreException(
           restored
-              ? "it was restored from another file than the leader's, or with other flags. Restore every member from"
-                  + " a copy of the same snapshot or directory"
-              : "entry %d is for position %d (token %x), and here is position %d (token %x)"
+              ? "it was restored from a different file than the leader's, or with different"
+                  + " flags. Restore every member from a copy of the same snapshot or directory"
+              : ("entry %d expects position %d (token %x), but this member is at position %d"
+                  + " (token %x)")
                   .formatted(at.index(), position, token, head.position(), head.token()));
     }
   }

@@ -7,10 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles a batch that spans several entries, one batch at a time. The first entry of another
- * batch drops the collected entries. Every append drops them too, because their batch expected the
- * previous head. So no append falls between the entries of a successful batch, and a member that
- * stops in between replays them all. Used by the applier thread.
+ * Reassembles a batch that spans several entries, one batch at a time. The collected entries are
+ * discarded when the first entry of another batch arrives. They are also discarded on every append,
+ * because their batch expected the previous head. As a result, no append falls between the entries
+ * of a successful batch, and a member that stops partway through replays all of them. Used by the
+ * applier thread.
  */
 final class BatchParts {
   private final List<dev.rowan.proto.rowanpb.Batch> parts = new ArrayList<>();
@@ -19,8 +20,9 @@ final class BatchParts {
   /**
    * Adds an entry.
    *
-   * @param applied position of the entry before it
-   * @return the batch once it is whole; null if entries are missing, or if it was dropped
+   * @param applied the position of the preceding entry
+   * @return the batch if it is complete; null if entries are still missing or the batch was
+   *     discarded
    */
   @Nullable Batch add(dev.rowan.proto.rowanpb.Batch entry, LogPosition applied) {
     if (entry.getParts() == 0) {
@@ -42,12 +44,15 @@ final class BatchParts {
     return whole;
   }
 
-  /** Drops the collected entries, because something was appended. */
+  /** Discards the collected entries. Called after every append. */
   void clear() {
     parts.clear();
   }
 
-  /** Where the log may continue after a stop: before the first collected entry. */
+  /**
+   * Returns the position from which replay must resume after a restart. While a batch is
+   * incomplete, that is the position before its first entry.
+   */
   LogPosition settled(LogPosition applied) {
     return parts.isEmpty() ? applied : before;
   }

@@ -14,12 +14,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a member joins its quorum. A member with data follows its data. Otherwise its flags
- * and the responses of running members decide. Blocks on those responses.
+ * Decides how a member joins its quorum. A member that has data resumes from that data. Otherwise
+ * the decision depends on its flags and on the responses of the running members. Blocks while
+ * waiting for those responses.
  *
- * <p>A member that lost its data must not come back under the same id, because it could vote twice
- * in a term. So a member with an empty directory is rejected if the others know that it has run
- * before. That check works only while another member runs.
+ * <p>A member that has lost its data must not rejoin under the same id, because it could vote twice
+ * in one term. A member with an empty directory is therefore rejected if the other members know
+ * that it has run before. That check only works while another member is running.
  */
 public final class Bootstrap {
   private final QuorumConfig config;
@@ -36,14 +37,14 @@ public final class Bootstrap {
   @FunctionalInterface
   public interface Asking {
     /**
-     * Queries once.
+     * Queries the member once.
      *
-     * @return null if there is no answer
+     * @return null if the member doesn't respond
      * @throws StartException if the process must stop
      */
     @Nullable Answer ask(PeerAddress address) throws StartException, InterruptedException;
 
-    /** Queries one address after the other, and returns the first answer. */
+    /** Queries the addresses in order, and returns the first response. */
     default @Nullable Answer askAny(List<PeerAddress> addresses)
         throws StartException, InterruptedException {
       for (PeerAddress address : addresses) {
@@ -56,9 +57,9 @@ public final class Bootstrap {
     }
 
     /**
-     * Waits a moment before all members are queried again.
+     * Pauses briefly before all members are queried again.
      *
-     * @return false, without waiting, if the members have had enough time to answer
+     * @return false, without pausing, if the members have had enough time to respond
      * @throws StartException if the process must stop
      */
     default boolean again() throws StartException, InterruptedException {
@@ -66,14 +67,14 @@ public final class Bootstrap {
     }
   }
 
-  /** A member's answer about its cluster. */
+  /** A member's response, which describes its cluster. */
   public record Answer(long clusterId, Members members) {}
 
   /**
-   * Decides how to open the member.
+   * Returns the Raft configuration with which to open the member.
    *
-   * @param tls from {@link QuorumConfig#openTls}
-   * @throws StartException if the member can't join; the message says what to do
+   * @param tls the result of {@link QuorumConfig#openTls}
+   * @throws StartException if the member can't join; the message explains the remedy
    */
   public static RaftConfig raft(QuorumConfig config, @Nullable PeerTls tls, Asking asking)
       throws StartException, InterruptedException {
@@ -88,22 +89,23 @@ public final class Bootstrap {
       case JOIN -> bootstrap.join();
       case FORCE_NEW ->
           throw new StartException(
-              "--force-new-cluster: " + config.folder() + " holds no member's log to go on with");
+              "--force-new-cluster: " + config.folder() + " contains no member log to continue from");
     };
   }
 
   /**
-   * Rejects --force-new-cluster if the others removed this member, or if another member still runs.
-   * The flag would remove that member, although its data may be newer.
+   * Rejects --force-new-cluster if this member was removed from the cluster, or if another member
+   * is still running. The flag would remove the running member, although its data may be newer.
    *
-   * @param stored this member's list of members
-   * @throws StartException naming the member that runs
+   * @param stored the member list that this member has stored
+   * @throws StartException if the flag is rejected; the message names the member concerned
    */
   static void checkLast(RaftConfig raft, Members stored, Asking asking)
       throws StartException, InterruptedException {
     if (stored.getRemovedList().contains(raft.memberId())) {
       throw new StartException(
-          "--force-new-cluster: the other members removed member %x, which cannot go on as the last"
+          ("--force-new-cluster: member %x was removed from the cluster, so it cannot "
+              + "continue as the only member")
               .formatted(raft.memberId()));
     }
     boolean listed =
@@ -120,10 +122,11 @@ public final class Bootstrap {
         Answer answer = member.getId() != raft.memberId() ? asking.ask(url.dialled()) : null;
         if (answer != null && answer.clusterId() == raft.clusterId()) {
           throw new StartException(
-              "--force-new-cluster: member %s (%x) of the cluster still runs at %s; stop it if it is"
+              ("--force-new-cluster: member %s (%x) of the cluster is still running at %s;"
+                  + " stop it if it is")
                       .formatted(member.getName(), member.getId(), url)
-                  + " to be given up, or leave the flag out: it is for one start, when the others are"
-                  + " lost for good");
+                  + " to be abandoned, or omit the flag: it is meant for a single startup "
+                      + "after the other members are permanently lost");
         }
       }
     }
@@ -133,9 +136,11 @@ public final class Bootstrap {
     Answer answer = ask();
     if (answer != null && answer.clusterId() != config.newClusterId()) {
       throw new StartException(
-          "--initial-cluster-state=new: members of --initial-cluster run already, in cluster %x, and"
+          ("--initial-cluster-state=new: members of --initial-cluster are already running "
+              + "in cluster %x, but")
                   .formatted(answer.clusterId())
-              + " these flags begin cluster %x; existing joins one"
+              + (" these flags would create cluster %x; use --initial-cluster-state=existing"
+                  + " to join a running cluster")
                   .formatted(config.newClusterId()));
     }
     if (answer != null) {
@@ -147,21 +152,22 @@ public final class Bootstrap {
   private RaftConfig join() throws StartException, InterruptedException {
     if (config.others().isEmpty()) {
       throw new StartException(
-          "--initial-cluster-state=existing: --initial-cluster lists nobody but " + config.name());
+          "--initial-cluster-state=existing: --initial-cluster lists no member other than"
+              + " " + config.name());
     }
     Answer answer = agreeing();
     dev.rowan.proto.rowanpb.Member self = find(answer, config.self());
     if (self == null) {
       throw new IllegalStateException(
-          "the answer agrees with --initial-cluster, but lacks this member");
+          "the response matches --initial-cluster, but doesn't list this member");
     }
     checkNotStarted(answer, self.getId(), config.folder());
     return config.joining(answer.clusterId(), self.getId(), tls);
   }
 
   /**
-   * Returns the first answer that agrees with --initial-cluster. A follower may not have applied
-   * the addition of this member yet, but another member has.
+   * Returns the first response that matches --initial-cluster. A follower may not yet have applied
+   * the addition of this member, but some other member will have.
    */
   private Answer agreeing() throws StartException, InterruptedException {
     StartException rejection = null;
@@ -184,7 +190,8 @@ public final class Bootstrap {
   }
 
   private @Nullable StartException disagreement(Answer answer) {
-    // Members without a name, or with the same one, are one member in the flag.
+    // Compare the URLs first, because members with no name or with the same name appear as a single
+    // member in the flag.
     Set<PeerUrl> given = new HashSet<>();
     config.members().forEach(member -> given.addAll(member.peerUrls()));
     Set<PeerUrl> known = new HashSet<>();
@@ -206,7 +213,10 @@ public final class Bootstrap {
     return null;
   }
 
-  /** Returns the first answer. All running members eventually have the same list. */
+  /**
+   * Returns the first response from another member. One response is enough, because all running
+   * members eventually have the same list.
+   */
   private @Nullable Answer ask() throws StartException, InterruptedException {
     for (Member other : config.others()) {
       Answer answer = asking.askAny(other.addresses());
@@ -227,7 +237,10 @@ public final class Bootstrap {
     return null;
   }
 
-  /** A member that has run has client URLs. Its name may be known before. */
+  /**
+   * Rejects a member that has run before or was removed. A member that has run is recognized by its
+   * client URLs, because its name may be known before it first starts.
+   */
   static void checkNotStarted(Answer answer, long id, Path folder) throws StartException {
     for (dev.rowan.proto.rowanpb.Member member : answer.members().getMembersList()) {
       if (member.getId() == id && member.getClientUrlsCount() > 0) {
@@ -239,7 +252,8 @@ public final class Bootstrap {
     }
     if (answer.members().getRemovedList().contains(id)) {
       throw new StartException(
-          "member %x was removed from the cluster, and can be added again only as another"
+          ("member %x was removed from the cluster, and can only be added again as a new "
+              + "member")
               .formatted(id));
     }
   }

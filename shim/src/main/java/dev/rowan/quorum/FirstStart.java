@@ -13,17 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prepares the first start of a member that has data already, but no log. Afterwards its directory has
- * its identity and the first members, and {@link Bootstrap} continues with these.
+ * Prepares the first startup of a member that already has data but no Raft log. Afterwards the
+ * member's directory contains its identity and the initial member list, which {@link Bootstrap}
+ * then uses.
  *
  * <pre>
- * restored as a member        the directory has both
- * the same, without a directory  the flags give both, if they lead to the file's cluster id
- * a single server's store     it becomes a cluster of one, and keeps its cluster id
+ * restored as a member     the directory already contains both
+ * the same, no directory   the flags supply both, if they yield the file's cluster id
+ * a single server's store  it becomes a one-member cluster and keeps its cluster id
  * </pre>
  *
- * <p>One write of the directory's file makes a single server a member. After a crash, the next start
- * finds either a single server's store or a member. Used by one thread.
+ * <p>A single file write in the directory converts a single server into a member, so after a crash
+ * the next startup finds either a single server's store or a member. Used by one thread.
  */
 final class FirstStart {
   private static final Logger LOG = LoggerFactory.getLogger(FirstStart.class);
@@ -32,11 +33,13 @@ final class FirstStart {
   private final Path file;
   private final Bootstrap.Asking asking;
 
-  /** Whether this start has converted a single server into a member. */
+  /** Whether this startup has converted a single server into a member. */
   private boolean grown;
 
   /**
-   * @param file of the member's data; need not exist
+   * Creates an instance for one startup.
+   *
+   * @param file the member's data file, which need not exist
    */
   FirstStart(QuorumConfig config, Path file, Bootstrap.Asking asking) {
     this.config = config;
@@ -45,7 +48,8 @@ final class FirstStart {
   }
 
   /**
-   * Changes nothing if the member has no data, or has begun a log.
+   * Prepares the member's directory. Does nothing if the member has no data or already has a Raft
+   * log.
    *
    * @throws StartException if the data must not be used with these flags
    */
@@ -58,7 +62,8 @@ final class FirstStart {
     if (identity == null || folder.begun() || folder.first().isEmpty()) {
       return;
     }
-    // One restored directory may be copied to each member.
+    // The same restored directory may have been copied to every member, so the flags determine the
+    // identity.
     if (identity.memberId() != config.self().id()
         && identity.clusterId() == config.newClusterId()
         && folder.first(config.self().id()) != null) {
@@ -72,14 +77,16 @@ final class FirstStart {
     }
   }
 
-  /** Converts the member back into a single server, unless this start has used the store. */
+  /**
+   * Converts the member back into a single server, unless the store has been used since startup.
+   */
   void undo() {
     try {
       if (grown) {
         MemberFolder.read(config.folder()).release();
       }
     } catch (IOException | StartException e) {
-      LOG.warn("the data directory stays that of a member", e);
+      LOG.warn("cannot convert the member's data directory back to that of a single server", e);
     }
   }
 
@@ -92,17 +99,19 @@ final class FirstStart {
     if (found.follower()) {
       throw new StartException(
           file
-              + " follows another store, and a quorum cannot. Start it with --follow and without"
-              + " --initial-cluster, run rowan switch, and grow it into a quorum afterwards");
+              + " is a mirror of another store, and a quorum cannot be a mirror. Start it "
+                  + "with --follow and without --initial-cluster, run rowan switch, and grow it"
+                  + " into a quorum afterwards");
     }
     if (!found.seeded()) {
       return grow(folder, found.head());
     }
     if (found.head().clusterId() != config.newClusterId()) {
       throw new StartException(
-          ("%s was restored for a member of cluster %016x, and these flags begin cluster %016x."
-                  + " Start it once with the --initial-cluster and --initial-cluster-token of the"
-                  + " restore, or delete the data directory and restore again")
+          ("%s was restored for a member of cluster %016x, but these flags would create "
+              + "cluster %016x. Start it once with the --initial-cluster and "
+              + "--initial-cluster-token of the restore, or delete the data directory and "
+              + "restore again")
               .formatted(file, found.head().clusterId(), config.newClusterId()));
     }
     return folder.give(config.beginner(), config.members());
@@ -115,45 +124,51 @@ final class FirstStart {
       LOG.atWarn()
           .addKeyValue("ignored", config.others().stream().map(Member::name).toList())
           .log(
-              "this store begins as a cluster of one, and the other members of --initial-cluster"
-                  + " are ignored. Add them with etcdctl member add, or restore each member with"
-                  + " --initial-cluster");
+              "this store starts as a one-member cluster, and the other members of "
+                  + "--initial-cluster are ignored. Add them with etcdctl member add, or "
+                  + "restore each member with --initial-cluster");
     }
     LOG.atInfo()
         .addKeyValue("revision", head.revision())
-        .log("a single server's store becomes the first member of a quorum");
+        .log("converting a single server's store into the first member of a quorum");
     grown = true;
     return folder.give(
         new MemberIdentity(head.clusterId(), config.self().id()), List.of(config.self()));
   }
 
   /**
-   * Other members that begin with the same flags would form a second cluster, without this data. So
-   * they are ignored only where etcd ignores them: after a restore, and with --force-new-cluster.
+   * Checks that the other members of --initial-cluster may be ignored. If they started with the
+   * same flags, they would form a second cluster without this data. They are therefore ignored only
+   * where etcd ignores them: after a restore, and with --force-new-cluster.
    */
   private void checkMayIgnoreOthers(Head head) throws StartException, InterruptedException {
     String advice =
-        (". To grow it into a quorum, list only %s in --initial-cluster, and add the others with"
-                + " etcdctl member add. To begin or join a quorum without this data, name another"
-                + " data directory")
+        (". To grow it into a quorum, list only %s in --initial-cluster, and add the "
+            + "others with etcdctl member add. To create or join a quorum without this data, "
+            + "use another data directory")
             .formatted(config.name());
     boolean restored = SeededMember.isJustFilled(head) && head.revision() > 1;
     if (!restored && config.start() != Start.FORCE_NEW) {
       throw new StartException(
           file
-              + " has a single server's store, and --initial-cluster lists other members"
+              + " contains a single server's store, but --initial-cluster lists other "
+                  + "members"
               + advice);
     }
     for (Member other : config.others()) {
       if (asking.askAny(other.addresses()) != null) {
         throw new StartException(
-            "%s has a single server's store, and member %s runs already with another one%s"
+            ("%s contains a single server's store, but member %s is already running with a"
+                + " different store%s")
                 .formatted(file, other.name(), advice));
       }
     }
   }
 
-  /** A member that has run in this cluster must not come back without its log and its vote. */
+  /**
+   * Checks with the other members that this member hasn't run in the cluster before, because it
+   * must not rejoin without its log and its vote.
+   */
   private void checkOthers(MemberIdentity identity, List<Member> first)
       throws StartException, InterruptedException {
     for (Member other : first) {
@@ -166,12 +181,14 @@ final class FirstStart {
         LOG.atWarn()
             .addKeyValue("member", other.name())
             .addKeyValue("clusterId", Long.toHexString(answer.clusterId()))
-            .log("a member runs in another cluster; restore it with the same flags as this one");
+            .log("another member is running in a different cluster; restore it with the same "
+                + "flags as this member");
         continue;
       }
       if (config.start() == Start.FORCE_NEW) {
         throw new StartException(
-            "--force-new-cluster: member %s of the cluster still runs; stop it, or leave the flag out"
+            ("--force-new-cluster: member %s of the cluster is still running; stop it, or "
+                + "omit the flag")
                 .formatted(other.name()));
       }
       Bootstrap.checkNotStarted(answer, identity.memberId(), config.folder());

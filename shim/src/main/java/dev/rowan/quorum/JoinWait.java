@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits at startup until there is a leader and this member has applied every write that was
- * acknowledged before. Ends early if the member was removed, cannot continue, or must stop. Used by
+ * Waits at startup until there is a leader and this member has applied all previously acknowledged
+ * writes. The wait is aborted if the member was removed, has failed, or is asked to stop. Used by
  * one thread.
  */
 final class JoinWait {
@@ -26,6 +26,8 @@ final class JoinWait {
   private final Bootstrap.Asking asking;
 
   /**
+   * Creates the startup wait for one member.
+   *
    * @param asking queries another member for the member list
    */
   JoinWait(QuorumLog log, RaftConfig raft, Bootstrap.Asking asking) {
@@ -34,15 +36,15 @@ final class JoinWait {
     this.asking = asking;
   }
 
-  /** The message of a removed member. The first half is etcd's. */
+  /** Returns the message that a removed member reports. The first half is the same as in etcd. */
   static String removed(Path folder) {
     return "the member has been permanently removed from the cluster; its data directory "
         + folder.toAbsolutePath().getParent()
-        + " is of no more use and must be deleted before a member is added in its place";
+        + " is no longer usable and must be deleted before a replacement member is added";
   }
 
   /**
-   * Waits.
+   * Blocks until this member has caught up with the leader.
    *
    * @param stopAsked completed when the process must stop
    * @throws StartException if the member can't join
@@ -82,9 +84,10 @@ final class JoinWait {
   }
 
   /**
-   * Checks with the other members whether they removed this one, if Raft's newest set of members
-   * lacks it. Raft runs its own check only while that set includes this member. Call it after a
-   * wait, because the others may need this member's vote to elect a leader.
+   * Asks the other members whether this member was removed, if it is missing from Raft's latest
+   * configuration. Raft runs its own check only while that configuration includes this member. Call
+   * this only after waiting for a leader, because the other members may need this member's vote to
+   * elect one.
    */
   private void checkNotRemoved() throws StartException, InterruptedException {
     long self = raft.memberId();

@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
-  /** Longest wait for the other leader, in election timeouts. An election takes up to two. */
+  /**
+   * The maximum time to wait for the new leader, in election timeouts. An election takes up to two
+   * timeouts.
+   */
   private static final int ELECTIONS_MAX = 3;
 
   private final RaftMember raft;
@@ -30,8 +33,12 @@ final class LeadershipTransfer {
   private final Supplier<CompletableFuture<Void>> settled;
 
   /**
-   * @param election the election timeout. A target must have answered within it
-   * @param settled completed once the requests that other members forwarded here are answered
+   * Prepares a leadership transfer.
+   *
+   * @param election the election timeout. Only members that have responded within this time are
+   *     candidates
+   * @param settled supplies a future that completes once all requests that other members forwarded
+   *     to this one have a response
    */
   LeadershipTransfer(
       RaftMember raft, Duration election, Supplier<CompletableFuture<Void>> settled) {
@@ -41,7 +48,10 @@ final class LeadershipTransfer {
     atMost = election.multipliedBy(ELECTIONS_MAX);
   }
 
-  /** Does nothing if this member doesn't lead, or if no other voter is connected. */
+  /**
+   * Transfers leadership. Does nothing if this member isn't the leader, or if no other voter is
+   * connected.
+   */
   void make() throws InterruptedException {
     List<Long> targets = raft.status().leader() ? targets() : List.of();
     if (!targets.isEmpty()) {
@@ -62,7 +72,7 @@ final class LeadershipTransfer {
         LOG.atInfo()
             .addKeyValue("to", Long.toHexString(target))
             .addKeyValue("term", raft.status().term())
-            .log("handed leadership over");
+            .log("transferred leadership");
         return;
       } catch (TimeoutException e) {
         LOG.atWarn()
@@ -72,23 +82,26 @@ final class LeadershipTransfer {
         LOG.atWarn()
             .addKeyValue("to", Long.toHexString(target))
             .addKeyValue("error", String.valueOf(e.getCause()))
-            .log("leadership could not be handed over");
+            .log("failed to transfer leadership");
       }
     }
   }
 
-  /** This member forwards its open requests to the new leader, and waits for the answers. */
+  /**
+   * Waits until the pending requests, which this member forwards to the new leader, have a
+   * response.
+   */
   private void awaitSettled() throws InterruptedException {
     try {
       settled.get().get(atMost.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("error", e.toString())
-          .log("some requests of other members were not answered before the stop");
+          .log("some requests forwarded by other members got no response before shutdown");
     }
   }
 
-  /** The connected voters, those with the longest log first. */
+  /** Returns the connected voters, sorted so that the one with the longest log comes first. */
   private List<Long> targets() {
     Set<Long> voters = raft.voters();
     return raft.progress().stream()

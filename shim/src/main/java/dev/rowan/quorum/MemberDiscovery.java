@@ -20,17 +20,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queries a cluster's members over the network for the member list. Gives up when the process must
- * stop. Used by one thread, which blocks.
+ * Fetches the member list from a cluster's members over the network. Gives up when the process is
+ * asked to stop. Used by one thread, and blocks that thread.
  */
 final class MemberDiscovery implements Bootstrap.Asking {
   private static final Logger LOG = LoggerFactory.getLogger(MemberDiscovery.class);
 
   /**
-   * Timeout for an answer after a member has accepted the connection. etcd's value. A busy member
-   * may take seconds. Without its answer, a member that lost its log would start again and could
-   * vote twice. Members that start together don't wait this long: a member either refuses the
-   * connection or replies at once that it is starting.
+   * How long to wait for a response after a member has accepted the connection. etcd uses the same
+   * value. A busy member may take seconds to respond, and without its response a member that has
+   * lost its log would start and could vote twice. Members that start at the same time don't wait
+   * this long, because each one either refuses the connection or immediately replies that it is
+   * starting.
    */
   static final Duration ANSWER_MAX = Duration.ofSeconds(10);
 
@@ -43,6 +44,8 @@ final class MemberDiscovery implements Bootstrap.Asking {
   private final long startNanos = System.nanoTime();
 
   /**
+   * Creates a client for querying the other members.
+   *
    * @param tls null if this member has no certificate
    * @param stopAsked completed when the process must stop
    */
@@ -58,7 +61,8 @@ final class MemberDiscovery implements Bootstrap.Asking {
       if (unasked.add(address)) {
         LOG.atWarn()
             .addKeyValue("address", address.place())
-            .log("another member needs TLS; set --peer-cert-file and --peer-key-file to reach it");
+            .log("another member requires TLS; set --peer-cert-file and --peer-key-file to "
+                + "reach it");
       }
       return null;
     }
@@ -74,7 +78,7 @@ final class MemberDiscovery implements Bootstrap.Asking {
       LOG.atDebug()
           .addKeyValue("address", address.place())
           .addKeyValue("reason", e.getMessage())
-          .log("no member answers at this address");
+          .log("no member responded at this address");
       return null;
     }
   }

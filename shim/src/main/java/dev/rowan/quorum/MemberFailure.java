@@ -4,15 +4,15 @@ import dev.rowan.raft.OtherStoreException;
 import java.nio.file.Path;
 
 /**
- * The reason why a member cannot continue: its disk or its data. The member acknowledged nothing
- * that it could not write, and the others continue without it. The message is one line for the
- * operator.
+ * A problem with a member's disk or data that prevents the member from continuing. The member
+ * hasn't acknowledged anything that it failed to write, and the other members continue without it.
+ * The message is a single line for the operator.
  */
 public final class MemberFailure extends Exception {
   /**
-   * Describes a failure.
+   * Creates a failure with advice for the operator.
    *
-   * @param folder of the member's log
+   * @param folder the directory of the member's log
    */
   MemberFailure(Path folder, Throwable cause) {
     super(message(folder, cause), cause);
@@ -26,14 +26,16 @@ public final class MemberFailure extends Exception {
     Path data = folder.toAbsolutePath().getParent();
     if (root instanceof OtherStoreException) {
       return root.getMessage()
-          + ". A restart doesn't help. Keep the data directory %s, and save its store with rowan export."
+          + (". A restart will not help. Keep the data directory %s, and save its store with"
+              + " rowan export.")
               .formatted(data)
-          + " If the others have the right store, replace this member. If not, stop them and"
-          + " continue here with --force-new-cluster";
+          + " If the other members have the correct store, replace this member. Otherwise, "
+              + "stop them and start this member with --force-new-cluster";
     }
     String reason = root.getMessage();
     return "the member cannot go on with its data directory %s, where %d bytes are free: %s. Once the"
             .formatted(data, folder.toFile().getUsableSpace(), reason == null ? root : reason)
-        + " cause is gone, start it again: it gets the missing data from the others";
+        + " cause is fixed, restart the member: it will fetch the missing data from the "
+            + "other members";
   }
 }

@@ -15,11 +15,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member's identity as stored in its log directory. It overrides the flags.
+ * The member's identity as stored in its log directory. The stored identity takes precedence over
+ * the flags.
  *
- * @param identity null if the directory has no member yet
- * @param begun whether the member has begun a log. False for a restored member until it starts
- * @param first the members with which the cluster begins; they count until the log has members.
+ * @param identity null if the directory doesn't belong to a member yet
+ * @param begun whether the member has created its Raft log. False for a restored member until it
+ *     starts
+ * @param first the cluster's initial members, which apply until the log contains a member list.
  *     Empty if this member joined later, or if an earlier version of Rowan wrote the directory
  */
 public record MemberFolder(
@@ -29,7 +31,7 @@ public record MemberFolder(
     first = List.copyOf(first);
   }
 
-  /** Whether a directory belongs to a member. It need not exist. */
+  /** Returns whether a directory belongs to a member. The directory need not exist. */
   public static boolean hasMember(Path path) {
     return RaftMembers.hasMember(path);
   }
@@ -37,7 +39,7 @@ public record MemberFolder(
   /**
    * Reads a directory, which need not exist.
    *
-   * @throws StartException if it is unreadable, or another program's
+   * @throws StartException if the directory is unreadable or belongs to another program
    */
   static MemberFolder read(Path path) throws StartException {
     try {
@@ -50,27 +52,33 @@ public record MemberFolder(
     } catch (RaftException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     } catch (IOException | IllegalArgumentException e) {
-      throw new StartException(path + ": the first members are unreadable: " + e, e);
+      throw new StartException(path + ": cannot read the initial member list: " + e, e);
     }
   }
 
-  /** Stores an identity and the first members, durably. Returns the updated directory. */
+  /**
+   * Durably stores an identity and the initial members, and returns the updated state of the
+   * directory.
+   */
   MemberFolder give(MemberIdentity to, List<Member> members) throws IOException {
     RaftMembers.give(path, to, new Beginning(begun, text(members)));
     return new MemberFolder(path, to, begun, members);
   }
 
-  /** Undoes {@link #give}, unless the member has written anything else. */
+  /** Undoes {@link #give}, unless the member has written anything since. */
   void release() throws IOException {
     RaftMembers.release(path);
   }
 
-  /** One of the first members; null if none has the id. */
+  /** Returns the initial member with the given id, or null if there is none. */
   @Nullable Member first(long id) {
     return first.stream().filter(member -> member.id() == id).findFirst().orElse(null);
   }
 
-  /** A line for each member: {@code id,name,URL,...}. Neither names nor URLs have commas. */
+  /**
+   * Formats the members one per line, as {@code id,name,URL,...}. Names and URLs never contain
+   * commas.
+   */
   private static String text(List<Member> members) {
     return members.stream()
         .map(member ->

@@ -8,15 +8,17 @@ import dev.rowan.raft.PeerTls;
 import io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
-/** Gives Raft a member's TLS contexts. Safe for any thread. */
+/** Supplies a member's TLS contexts to Raft. Thread-safe. */
 final class MemberTls implements PeerTls {
   private final PeerTlsConfig config;
   private final boolean listens;
   private @Nullable PeerContexts opened;
 
   /**
-   * @param listens whether the member listens with TLS. If not, it reads its files only when it
-   *     dials a member with TLS, so that it starts without them
+   * Creates the TLS contexts of a member.
+   *
+   * @param listens whether the member listens with TLS. If it doesn't, the files are read only when
+   *     it first dials a member that uses TLS, so that it can start without them
    */
   MemberTls(PeerTlsConfig config, boolean listens) throws StartException {
     this.config = config;
@@ -45,7 +47,10 @@ final class MemberTls implements PeerTls {
     return opened().client();
   }
 
-  /** A handshake has opened the files. */
+  /**
+   * Reports a failed handshake. The files are already loaded at this point, because the handshake
+   * needed them.
+   */
   @Override
   public void failed(String host, Throwable cause) {
     opened().failed(host, cause);

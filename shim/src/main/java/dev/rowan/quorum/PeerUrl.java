@@ -14,13 +14,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A URL at which other members reach a member: {@code http://host:port} or {@code unix://path}, and
- * https or unixs for TLS.
+ * A URL at which a member can be reached by its peers: {@code http://host:port} or {@code
+ * unix://path}, or the https and unixs equivalents for TLS.
  *
  * @param host a name, an IPv4 address, or an IPv6 address in brackets. For a unix socket, the host
- *     that a certificate must name
+ *     that a certificate must be valid for
  * @param port -1 for a unix socket
- * @param text the URL as etcd writes it and hashes it into ids
+ * @param text the URL in the form that etcd prints and hashes to derive ids
  */
 public record PeerUrl(boolean secure, String host, int port, String text) {
   private static final Pattern FORM =
@@ -31,8 +31,8 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
   /**
    * Parses a URL.
    *
-   * @throws IllegalArgumentException unless it is exactly a scheme with a host and a port, or with
-   *     a socket's path
+   * @throws IllegalArgumentException unless the URL consists of just a scheme and either a host and
+   *     port or a socket path
    */
   public static PeerUrl parse(String text) {
     PeerUrl url = exact(text.strip());
@@ -40,8 +40,8 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
       throw new IllegalArgumentException(
           "\""
               + text
-              + "\" is not http:// or https:// with a host and a port, and nothing else,"
-              + " nor unix:// or unixs:// with a path");
+              + "\" must be http:// or https:// followed by only a host and a port, or "
+                  + "unix:// or unixs:// followed by a path");
     }
     return url;
   }
@@ -63,9 +63,10 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
   }
 
   /**
-   * Reads a URL of the member list, which may have more parts or be no URL at all (CL-5).
+   * Parses a URL from the member list, which may have extra components or not be a valid URL at all
+   * (CL-5).
    *
-   * @return null if it can't be dialled
+   * @return null if the URL can't be dialled
    */
   public static @Nullable PeerUrl listed(String text) {
     String stripped = text.strip();
@@ -78,7 +79,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
     return url == null || url.port == 0 ? null : url;
   }
 
-  /** The URLs of a listed member that can be dialled. */
+  /** Parses a member's URLs from the member list, skipping those that can't be dialled. */
   static List<PeerUrl> listed(List<String> texts) {
     return texts.stream()
         .<PeerUrl>mapMulti((text, urls) -> {
@@ -90,7 +91,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
         .toList();
   }
 
-  /** The place to connect to: {@code host:port}, or {@code unix://path}. */
+  /** Returns the address to connect to: {@code host:port} or {@code unix://path}. */
   public String address() {
     return port < 0 ? String.valueOf(PeerUrls.address(text)) : host + ":" + port;
   }
@@ -99,7 +100,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
     return new PeerAddress(address(), secure);
   }
 
-  /** Blocks on a DNS lookup. */
+  /** Returns the listener configuration for this URL. Blocks on a DNS lookup. */
   RaftConfig.Listener listener() {
     return new RaftConfig.Listener(
         port < 0
@@ -109,8 +110,8 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
   }
 
   /**
-   * Whether another URL leads to the same port. As in etcd, hosts that are written differently are
-   * looked up.
+   * Returns whether another URL refers to the same endpoint. As in etcd, hosts that are spelled
+   * differently are resolved and compared by address.
    */
   public boolean isSamePlace(PeerUrl other) {
     if (secure != other.secure || port != other.port) {

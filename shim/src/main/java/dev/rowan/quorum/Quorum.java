@@ -39,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This process as a member of a quorum: the shared log, the list of members, and the commands that
- * are forwarded to the leader. Opened and closed by one thread.
+ * This process's participation in a quorum. Ties together the shared log, the member list, and the
+ * forwarding of commands to the leader. Opened and closed by one thread.
  */
 public final class Quorum {
   private static final Logger LOG = LoggerFactory.getLogger(Quorum.class);
@@ -78,13 +78,14 @@ public final class Quorum {
   }
 
   /**
-   * Joins the quorum. Waits until there is a leader and this member has applied every write that
-   * was acknowledged before.
+   * Joins the quorum, and waits until there is a leader and this member has applied all previously
+   * acknowledged writes.
    *
-   * @param file of this member's data
+   * @param file this member's data file
    * @param stopAsked completed when the process must stop
-   * @throws StartException if this process can't be a member; the message says why
-   * @throws LogException.Corrupt if the file is {@linkplain #damaged damaged}, or another program's
+   * @throws StartException if this process can't be a member; the message explains why
+   * @throws LogException.Corrupt if the file is {@linkplain #damaged damaged} or belongs to another
+   *     program
    */
   public static Quorum open(QuorumConfig config, Path file, CompletableFuture<Void> stopAsked)
       throws StartException, LogException {
@@ -116,8 +117,8 @@ public final class Quorum {
           e.getMessage()
               + ". The file and the directory "
               + config.folder()
-              + " must be of the same member. To begin without their data, name another data"
-              + " directory",
+              + " must belong to the same member. To start without their data, use another "
+                  + "data directory",
           e);
     } catch (RaftException.AddressUnusable e) {
       firstStart.undo();
@@ -132,7 +133,10 @@ public final class Quorum {
     }
   }
 
-  /** Stores the first members, so that the next start needs no flags, even without a leader. */
+  /**
+   * Stores the initial members, so that the next startup needs no flags even if no leader was ever
+   * elected.
+   */
   private static void storeFirstMembers(QuorumConfig config, RaftConfig raft)
       throws StartException, IOException {
     MemberFolder folder = MemberFolder.read(config.folder());
@@ -141,24 +145,25 @@ public final class Quorum {
     }
   }
 
-  /** Reports that a member's data is damaged. */
+  /** Returns the startup error for a member whose data is damaged. */
   public static StartException damaged(QuorumConfig config, Exception cause) {
-    // Without a member's directory, the file may be another program's, and so may the directory.
+    // If there is no member directory, the file and the data directory may belong to another
+    // program, so don't advise deleting them.
     String advice = Files.exists(config.folder()) ? replacement(config) : "";
     return new StartException(cause.getMessage() + advice, cause);
   }
 
-  /** Advice for a member whose data is damaged. */
+  /** Returns the advice on how to replace a member whose data is damaged. */
   private static String replacement(QuorumConfig config) {
-    return ". If the other members serve, remove this one from the cluster, delete its data"
-        + " directory %s, and add it again: it gets all data from them"
+    return (". If the other members are healthy, remove this one from the cluster, delete its "
+        + "data directory %s, and add it again: it will fetch all data from them")
             .formatted(config.folder().toAbsolutePath().getParent());
   }
 
   /**
-   * The initial members, for a cluster that has none yet. With --force-new-cluster, that is this
-   * member alone. Otherwise they come from the directory, or from --initial-cluster if that flag
-   * includes this member.
+   * Returns the members to use while the cluster has no member list yet. With --force-new-cluster,
+   * this member is the only one. Otherwise they come from the directory, or from --initial-cluster
+   * if that flag includes this member.
    */
   private static List<Member> first(QuorumConfig config, RaftConfig raft, MemberFolder folder) {
     QuorumConfig.Member stored = folder.first(raft.memberId());
@@ -182,17 +187,17 @@ public final class Quorum {
         .build();
   }
 
-  /** The shared log. Closing it ends this member's part in the quorum until the next start. */
+  /** Returns the shared log. Closing the log takes this member offline until it is restarted. */
   public QuorumLog log() {
     return log;
   }
 
   /**
-   * Registers the handlers for a stop that this member decides itself. One of them runs once, on a
-   * thread that must not block.
+   * Registers handlers for the cases in which this member stops of its own accord. At most one
+   * handler runs, once, on a thread that must not block.
    *
-   * @param removed runs if the others removed this member. The server must stop
-   * @param failed gets a {@link MemberFailure} if this member can't continue
+   * @param removed runs if this member was removed from the cluster. The server must then stop
+   * @param failed receives a {@link MemberFailure} if this member can't continue
    */
   public void whenEnded(Runnable removed, Consumer<Throwable> failed) {
     var _ =
@@ -214,9 +219,9 @@ public final class Quorum {
   }
 
   /**
-   * Transfers leadership if this member leads, so that its stop causes no election. Then waits
-   * until the requests that other members forwarded here are answered. Each wait takes at most
-   * three election timeouts.
+   * Transfers leadership if this member is the leader, so that its shutdown doesn't cause an
+   * election. Then waits until all requests that other members forwarded to it have a response.
+   * Each wait takes at most three election timeouts.
    */
   public void handOver() throws InterruptedException {
     new LeadershipTransfer(log.member(), raft.timing().election(), relay::settled).make();
@@ -225,8 +230,9 @@ public final class Quorum {
   /**
    * Creates the member list and its services. Called once.
    *
-   * @param clientUrls where clients reach this member; may change, so it is called periodically
-   * @param timer a thread that never waits
+   * @param clientUrls supplies this member's client URLs; polled periodically because they may
+   *     change
+   * @param timer an executor whose thread never blocks
    */
   QuorumMembers members(
       Supplier<List<String>> clientUrls, Duration requestTimeout, ScheduledExecutorService timer) {
@@ -250,7 +256,9 @@ public final class Quorum {
     return members;
   }
 
-  /** A member that is started without --name keeps its name. */
+  /**
+   * Returns this member's name. A member that is started without --name keeps its existing name.
+   */
   private String name() {
     return membership.view().members().stream()
         .filter(member -> member.getId() == raft.memberId() && config.name().equals(DEFAULT_NAME))
@@ -260,7 +268,7 @@ public final class Quorum {
         .orElse(config.name());
   }
 
-  /** Starts to forward commands to the leader, and to accept them from other members. */
+  /** Starts forwarding commands to the leader and accepting them from other members. */
   void serve(CommandQueue sequencer, Identity identity, Duration requestTimeout) {
     log.member().stepDownWhile(sequencer::isStalled);
     relay.serve(sequencer, identity, carrier(PeerExchange.Kind.COMMANDS), requestTimeout);
@@ -277,7 +285,8 @@ public final class Quorum {
   }
 
   /**
-   * Passes the list's peer URLs and removed ids to Raft's connections, now and after each change.
+   * Passes the peer URLs and removed ids from the member list to Raft's transport, immediately and
+   * after each change.
    */
   private static void followAddresses(Membership membership, RaftConfig raft) {
     membership.whenChanged(() -> listAddresses(membership, raft));
@@ -292,7 +301,8 @@ public final class Quorum {
           member.getId(),
           PeerUrl.listed(member.getPeerUrlsList()).stream().map(PeerUrl::dialled).toList());
     }
-    // A joining member replays old lists first. Its flags are newer than those lists.
+    // A joining member first replays old member lists that don't include it. Ignore those, because
+    // its flags are more recent.
     if (!addresses.containsKey(raft.memberId())) {
       return;
     }
@@ -303,7 +313,7 @@ public final class Quorum {
     raft.directory().list(addresses);
   }
 
-  /** Reads the list of members that a stopped member has once all of its log is applied. */
+  /** Returns the member list that a stopped member would have after applying its entire log. */
   private static Members lastMembers(Path file, RaftConfig raft)
       throws LogException, RaftException, IOException {
     Note note = QuorumLog.noteIn(file, raft.clusterId());

@@ -15,7 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A quorum as the cluster of a store. Each member has a copy of its own, and the leader appends.
+ * The {@link Cluster} of a store that is replicated by a quorum. Each member has its own copy of
+ * the store, and only the leader appends.
  */
 public final class QuorumCluster implements Cluster {
   private final Quorum quorum;
@@ -25,9 +26,10 @@ public final class QuorumCluster implements Cluster {
   private @Nullable Identity identity;
 
   /**
-   * Describes this member.
+   * Creates the cluster for this member's store.
    *
-   * @param clientUrls where clients reach this member; may change, so it is called periodically
+   * @param clientUrls supplies this member's client URLs; polled periodically because they may
+   *     change
    */
   public QuorumCluster(Quorum quorum, Supplier<List<String>> clientUrls, Duration requestTimeout) {
     this.quorum = quorum;
@@ -35,12 +37,12 @@ public final class QuorumCluster implements Cluster {
     this.requestTimeout = requestTimeout;
   }
 
-  /** The members, once the store is loaded. */
+  /** Returns the members. Available only after the store is loaded. */
   public QuorumMembers members() {
     return Objects.requireNonNull(members);
   }
 
-  /** Does nothing: {@link Quorum#open} has joined. */
+  /** Does nothing, because {@link Quorum#open} has already joined the quorum. */
   @Override
   public void join(RevisionLog log) {}
 
@@ -58,7 +60,7 @@ public final class QuorumCluster implements Cluster {
     members().start(threads::every);
   }
 
-  /** Does nothing: a member that stops stays a member. */
+  /** Does nothing, because a stopped member is still part of the cluster. */
   @Override
   public void leave() {}
 

@@ -16,19 +16,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The validated flags of a quorum's member. They are the same as etcd's. Immutable.
+ * The validated flags of a quorum member, which are the same as etcd's. Immutable.
  *
  * <p>To start the member, call {@link #openTls} and then {@link Bootstrap#raft}.
  *
- * @param name of this member, which is one of {@code members}
- * @param members the members of --initial-cluster, by their ids. Only this member, if it has data
- *     and that flag is missing or contradicts the others
- * @param listen where this member listens for the others
- * @param folder of this member's log, next to the file of its data
- * @param timing from --heartbeat-interval and --election-timeout
- * @param limits of the log
- * @param strictReconfig whether changes of members that would cost the majority are rejected
- * @param learnersMax most learners at a time
+ * @param name the name of this member, which is one of {@code members}
+ * @param members the members of --initial-cluster, ordered by id. Contains only this member if it
+ *     has data and that flag is missing or contradicts the other flags
+ * @param listen the URLs on which this member listens for its peers
+ * @param folder the directory of this member's log, next to its data file
+ * @param timing derived from --heartbeat-interval and --election-timeout
+ * @param limits the limits of the Raft log
+ * @param strictReconfig whether to reject membership changes that would cause a loss of quorum
+ * @param learnersMax the maximum number of learners
  * @param tls null if this member has no certificate
  */
 public record QuorumConfig(
@@ -44,31 +44,31 @@ public record QuorumConfig(
     @Nullable PeerTlsConfig tls) {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumConfig.class);
 
-  /** Name of the log's directory in the data directory. */
+  /** The name of the log directory within the data directory. */
   public static final String FOLDER = "raft";
 
   /** How the member joins its quorum, if it has no data yet. */
   public enum Start {
-    /** It begins a quorum with {@code members}. */
+    /** The member creates a new quorum that consists of {@code members}. */
     NEW,
-    /** It was added to a quorum, whose members know its id. */
+    /** The member was added to an existing quorum, whose members know its id. */
     JOIN,
-    /** It continues alone with its data. */
+    /** The member continues with its existing data as a one-member cluster. */
     FORCE_NEW
   }
 
   /**
-   * A member of --initial-cluster.
+   * A member listed in --initial-cluster.
    *
-   * @param id in a new quorum. A member that was added later has another id
-   * @param peerUrls in their order
+   * @param id the member's id in a new quorum. A member that was added later has a different id
+   * @param peerUrls the member's peer URLs, in order
    */
   public record Member(long id, String name, List<PeerUrl> peerUrls) {
     public Member {
       peerUrls = List.copyOf(peerUrls);
     }
 
-    /** The address for Raft's own set of members. */
+    /** Returns the address to use in Raft's own configuration. */
     public String address() {
       return peerUrls.getFirst().address();
     }
@@ -87,17 +87,17 @@ public record QuorumConfig(
     listen = List.copyOf(listen);
   }
 
-  /** This member's entry in --initial-cluster. */
+  /** Returns this member's entry in --initial-cluster. */
   public Member self() {
     return members.stream().filter(member -> member.name().equals(name)).findFirst().orElseThrow();
   }
 
-  /** The other members. A member that joins may query each of them for the list of members. */
+  /** Returns the other members. A joining member may query any of them for the member list. */
   public List<Member> others() {
     return members.stream().filter(member -> !member.name().equals(name)).toList();
   }
 
-  /** The id of a new quorum of {@code members}. */
+  /** Returns the cluster id that a new quorum of {@code members} would have. */
   public long newClusterId() {
     return MemberIds.cluster(members.stream().map(Member::id).toList());
   }
@@ -106,7 +106,7 @@ public record QuorumConfig(
    * Reads the TLS files for connections between members, or generates them for --peer-auto-tls.
    *
    * @return null if this member has no certificate
-   * @throws StartException naming the unusable file and the reason
+   * @throws StartException if a file cannot be used; the message names the file and the reason
    */
   public @Nullable PeerTls openTls() throws StartException {
     if (tls == null) {
@@ -118,9 +118,9 @@ public record QuorumConfig(
   }
 
   /**
-   * Opens a member that has data.
+   * Returns the Raft configuration for a member that already has data.
    *
-   * @throws StartException if the flags are those of another member of its cluster
+   * @throws StartException if the flags describe a different member of its cluster
    */
   RaftConfig resuming(MemberIdentity known, MemberFolder stored, @Nullable PeerTls peerTls)
       throws StartException {
@@ -129,16 +129,19 @@ public record QuorumConfig(
         .addKeyValue("memberId", Long.toHexString(known.memberId()))
         .addKeyValue("clusterId", Long.toHexString(known.clusterId()))
         .log(
-            "the member continues with its data; --initial-cluster, --initial-cluster-state,"
-                + " --initial-cluster-token and --initial-advertise-peer-urls are ignored");
+            "the member resumes from its existing data; --initial-cluster, "
+                + "--initial-cluster-state, --initial-cluster-token and "
+                + "--initial-advertise-peer-urls are ignored");
     Member first = stored.first(known.memberId());
     boolean restored = !stored.begun() && first != null;
     if (start == Start.FORCE_NEW && !restored) {
       LOG.atWarn()
           .addKeyValue("memberId", Long.toHexString(known.memberId()))
           .log(
-              "the member continues alone. Remove --force-new-cluster before its next start, and add the others again without their old data");
-      // The leader moves the member to its address in the list of members.
+              "the member continues as a one-member cluster. Remove --force-new-cluster "
+                  + "before restarting it, and add the other members again without their old "
+                  + "data");
+      // Once elected, the leader updates this address to the one in the member list.
       Peer alone =
           new Peer(known.memberId(), (first == null ? self() : first).address(), Peer.Role.VOTER);
       return config(known, List.of(alone), RaftConfig.Start.FORCE_NEW, peerTls);
@@ -152,30 +155,37 @@ public record QuorumConfig(
         : config(known, List.of(), RaftConfig.Start.JOIN, peerTls);
   }
 
-  /** Two processes with one id could vote twice in a term. */
+  /**
+   * Rejects data that belongs to another member, because two processes with the same id could vote
+   * twice in one term.
+   */
   private void checkOwn(MemberIdentity known) throws StartException {
     for (Member other : others()) {
       if (other.id() == known.memberId()) {
         throw new StartException(
-            "--data-dir: %s holds the data of member %s (%016x), not of %s (--name); each member"
+            ("--data-dir: %s contains the data of member %s (%016x), not of %s (--name); "
+                + "each member")
                     .formatted(folder.getParent(), other.name(), other.id(), name)
                 + " needs a directory of its own");
       }
     }
   }
 
-  /** Opens a first member of a new cluster. */
+  /** Returns the Raft configuration for an initial member of a new cluster. */
   RaftConfig beginning(@Nullable PeerTls peerTls) {
     List<Peer> peers = members.stream().map(Member::peer).toList();
     return config(beginner(), peers, RaftConfig.Start.NEW, peerTls);
   }
 
-  /** The ids of this member in a new quorum of {@code members}. */
+  /** Returns the ids that this member would have in a new quorum of {@code members}. */
   MemberIdentity beginner() {
     return new MemberIdentity(newClusterId(), self().id());
   }
 
-  /** Opens a member that joins a cluster, with the ids that the cluster gave it. */
+  /**
+   * Returns the Raft configuration for a member that joins a cluster, using the ids that the
+   * cluster assigned.
+   */
   RaftConfig joining(long clusterId, long memberId, @Nullable PeerTls peerTls) {
     return config(
         new MemberIdentity(clusterId, memberId), List.of(), RaftConfig.Start.JOIN, peerTls);

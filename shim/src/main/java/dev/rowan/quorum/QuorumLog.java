@@ -42,20 +42,24 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A revision log that the members of a quorum share. Each member has a whole copy in a SQLite file.
+ * A revision log that is shared by the members of a quorum. Each member has a full copy in a SQLite
+ * file.
  *
  * <pre>
- * append   on the leader: proposes the batch as one entry, or several. When a majority has it on
- *          disk, every member applies it in the same order: the batch is appended if the head is
- *          where the batch expects it, and rejected if not. On another member: unavailable
- * head     asks for Raft's read index, and reads this member's file once it is that far
- * rows     reads this member's file
+ * append   On the leader, proposes the batch as one or more entries. Once a majority has them on
+ *          disk, every member applies them in the same order: the batch is appended if the head
+ *          is the one that it expects, and rejected otherwise. Unavailable on other members.
+ * head     Obtains Raft's read index, and reads this member's file once that index is applied.
+ * rows     Reads this member's file.
  * </pre>
  *
- * <p>Pruning and defragmenting concern this member's file alone.
+ * <p>Pruning and defragmentation affect only this member's file.
  */
 public final class QuorumLog implements SharedLog {
-  /** Entries of one batch in flight at a time. Far below Raft's limit of waiting proposals. */
+  /**
+   * The maximum number of entries of one batch that are in flight at a time. This is far below
+   * Raft's limit on pending proposals.
+   */
   private static final int PARTS_AHEAD = 4;
 
   private final MemberFile file;
@@ -66,7 +70,10 @@ public final class QuorumLog implements SharedLog {
   private final int partBytesMax;
   private final long memberId;
 
-  /** The last position that {@link #awaitAppend} returned. Used by the one thread that waits. */
+  /**
+   * The last position that {@link #awaitAppend} returned. Accessed only by the single thread that
+   * calls that method.
+   */
   private long notifiedPosition;
 
   private volatile boolean closed;
@@ -83,10 +90,10 @@ public final class QuorumLog implements SharedLog {
   }
 
   /**
-   * Opens this member's file and joins the quorum. Returns before a leader is known.
+   * Opens this member's file and joins the quorum. Doesn't wait for a leader to be known.
    *
-   * @param path of the file, which is created with its directory if it is missing
-   * @param membership stored with the log
+   * @param path the data file, which is created along with its directory if it is missing
+   * @param membership the member list, which is stored with the log
    */
   public static QuorumLog open(
       Path path,
@@ -106,17 +113,16 @@ public final class QuorumLog implements SharedLog {
     }
   }
 
-  /** This member's id. */
   public long memberId() {
     return memberId;
   }
 
-  /** This member of the Raft cluster. */
+  /** Returns the local Raft member. */
   public RaftMember member() {
     return member;
   }
 
-  /** Applies the log's entries to the file. */
+  /** Returns the state machine that applies the log's entries to the file. */
   QuorumMachine machine() {
     return machine;
   }
@@ -129,7 +135,10 @@ public final class QuorumLog implements SharedLog {
     }
   }
 
-  /** How often this member replaced its file with another member's since it was opened. */
+  /**
+   * Returns how many times this member has replaced its file with another member's since the log
+   * was opened.
+   */
   public long installs() {
     return machine.installs();
   }
@@ -193,20 +202,23 @@ public final class QuorumLog implements SharedLog {
     }
     switch (machine.outcome(batch)) {
       case APPENDED -> {}
-      // The batch may be in the state that this member has just received.
+      // The batch may be included in the snapshot that this member has just received.
       case FORGOTTEN ->
-          throw new LogException.UnknownOutcome("appending: forgotten", forgotten(batch));
+          throw new LogException.UnknownOutcome("appending: the outcome is no longer known", forgotten(batch));
       case REFUSED -> throw rejected(batch);
     }
   }
 
-  /** The head moved, or another large batch came between the entries of this one. */
+  /**
+   * Returns the error for a rejected batch. Either the head has moved, or another large batch was
+   * interleaved with this batch's entries.
+   */
   private LogException rejected(Batch batch) {
     Head now = machine.head();
     return now.position() > batch.expectedPosition()
         ? conflict(batch, now)
         : new LogException.Unavailable(
-            "appending: another batch came between", new IllegalStateException("refused"));
+            "appending: another batch was interleaved with this one", new IllegalStateException("refused"));
   }
 
   private static LogException.Conflict conflict(Batch batch, Head now) {
@@ -216,7 +228,7 @@ public final class QuorumLog implements SharedLog {
 
   private static LogException.Pruned forgotten(Batch batch) {
     return new LogException.Pruned(
-        "the outcome of a batch for position " + batch.expectedPosition() + " is forgotten");
+        "the outcome of a batch for position " + batch.expectedPosition() + " is no longer known");
   }
 
   private <T> T await(CompletableFuture<T> asked, String doing) throws LogException {
@@ -225,7 +237,7 @@ public final class QuorumLog implements SharedLog {
     } catch (InterruptedException e) {
       throw interrupted(doing, e);
     } catch (TimeoutException e) {
-      throw new LogException.UnknownOutcome(doing + ": no answer", e);
+      throw new LogException.UnknownOutcome(doing + ": no response", e);
     } catch (ExecutionException e) {
       throw translated(doing, e.getCause());
     }
@@ -241,7 +253,7 @@ public final class QuorumLog implements SharedLog {
     };
   }
 
-  /** The sequencer is interrupted only to stop. */
+  /** Returns the error for an interrupted wait. The sequencer is interrupted only at shutdown. */
   private static LogException interrupted(String doing, InterruptedException e) {
     Thread.currentThread().interrupt();
     return new LogException.UnknownOutcome(doing + ": interrupted", e);
@@ -264,7 +276,7 @@ public final class QuorumLog implements SharedLog {
 
   @Override
   public Filling fillAfter(Head base) {
-    throw new UnsupportedOperationException("members of a quorum are filled before they start");
+    throw new UnsupportedOperationException("the members of a quorum can only be bulk loaded before they start");
   }
 
   @Override
@@ -331,18 +343,19 @@ public final class QuorumLog implements SharedLog {
     return file.log().history() == null ? null : new MemberHistory(file, machine::move);
   }
 
-  /** A quorum always owns its store. */
+  /** Refuses to mark the store as a mirror, because a quorum always owns its store. */
   @Override
   public void markFollower(boolean follows) {
     if (follows) {
-      throw new IllegalStateException("a quorum cannot follow");
+      throw new IllegalStateException("a quorum cannot be a mirror");
     }
   }
 
   @Override
   public boolean idle() throws LogException {
     file.idle();
-    // Raft writes the file without the sequencer.
+    // Always ask to be called again, because Raft writes to the file without involving the
+    // sequencer.
     return true;
   }
 

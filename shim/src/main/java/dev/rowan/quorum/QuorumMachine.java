@@ -29,10 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the entries of the quorum's log to this member's file. A batch is appended if the head is
- * where the batch expects it. Every member reaches the same decision, so their files stay equal.
+ * Applies the entries of the quorum's log to this member's file. A batch is appended only if the
+ * current head is the one that the batch expects. Every member reaches the same decision, so their
+ * files stay identical.
  *
- * <p>Raft's applier thread delivers the entries; any thread may wait for one.
+ * <p>Raft's applier thread delivers the entries. Any thread may wait for an entry to be applied.
  */
 final class QuorumMachine implements RaftStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumMachine.class);
@@ -46,8 +47,8 @@ final class QuorumMachine implements RaftStateMachine {
   private final Condition others = lock.newCondition();
 
   /**
-   * Token of the batch that this member proposes. This member's sequencer isn't notified of that
-   * batch.
+   * The token of the batch that this member is proposing. The local sequencer isn't notified of its
+   * own batch.
    */
   private volatile long ownToken;
 
@@ -60,7 +61,7 @@ final class QuorumMachine implements RaftStateMachine {
   /** Written by the applier under the lock; other threads read it under the lock. */
   private LogPosition applied = LogPosition.NONE;
 
-  /** The position in the newest note of the file. Used by the applier. */
+  /** The log position recorded in the file's latest note. Used by the applier. */
   private LogPosition stored = LogPosition.NONE;
 
   /** See {@link #configuredIndex}. Used by the applier. */
@@ -125,7 +126,7 @@ final class QuorumMachine implements RaftStateMachine {
     try {
       long other = Note.parseFrom(MemberFile.noteOf(copy)).getBirth();
       if (birth != 0 && other != 0 && other != birth) {
-        throw new OtherStoreException("they have begun another store with the same flags");
+        throw new OtherStoreException("the other members created a different store with the same flags");
       }
     } catch (LogException e) {
       throw new IOException(e.getMessage(), e);
@@ -149,12 +150,15 @@ final class QuorumMachine implements RaftStateMachine {
       case MEMBER_CHANGE -> change(position, entry.getMemberChange());
       case KIND_NOT_SET ->
           throw new IOException(
-              "entry " + position.index() + " of the log is of a newer version of Rowan");
+              "entry " + position.index() + " of the log was written by a newer version of Rowan");
     }
     advanceTo(position);
   }
 
-  /** If a batch comes twice, the first copy moves the head, and the second one is rejected. */
+  /**
+   * Appends a batch to the file. If a batch is delivered twice, the first delivery advances the
+   * head, so the second is rejected.
+   */
   private void append(LogPosition position, Batch batch) throws IOException {
     if (file.append(batch, note(position))) {
       stored = position;
@@ -176,7 +180,10 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** Drops the collected entries of a batch, so that the stored position can pass them. */
+  /**
+   * Applies a membership change. Discards any partially collected batch, so that the stored
+   * position can advance past its entries.
+   */
   private void change(LogPosition position, MemberChange change) throws IOException {
     parts.clear();
     try {
@@ -283,7 +290,7 @@ final class QuorumMachine implements RaftStateMachine {
       Note note = Note.parseFrom(file.note());
       LogPosition found = position(note);
       if (!found.equals(position)) {
-        throw new IOException("the state is at " + found + ", not at " + position);
+        throw new IOException("the received snapshot is at " + found + ", not at " + position);
       }
       load(note);
       stored = found;
@@ -297,12 +304,12 @@ final class QuorumMachine implements RaftStateMachine {
     advanceTo(position);
   }
 
-  /** Whether this member is replacing its file with another member's. */
+  /** Returns whether this member is currently replacing its file with another member's. */
   boolean installing() {
     return installing;
   }
 
-  /** Sets the observer of the file's commit durations, which runs on the applier thread. */
+  /** Sets the observer of the file's commit durations. The observer runs on the applier thread. */
   void setCommitObserver(LongConsumer nanos) {
     commitObserver = nanos;
   }
@@ -323,19 +330,23 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** Writes the applied entries, so that the next start has less to do, and closes the file. */
+  /**
+   * Writes the applied entries to the file, so that the next startup has less to replay, and closes
+   * the file.
+   */
   void close() {
     try {
       file.write();
     } catch (LogException e) {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("the last writes aren't in this member's file yet; Raft's log has them");
+          .log("could not flush the latest writes to this member's file; they are still in "
+              + "Raft's log");
     }
     file.close();
   }
 
-  /** How often this member replaced its file with another member's. */
+  /** Returns how many times this member has replaced its file with another member's. */
   long installs() {
     lock.lock();
     try {
@@ -345,12 +356,12 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** The members as this member has applied them. */
+  /** Returns the member list as of the last entry that this member applied. */
   MemberList members() {
     return membership.view();
   }
 
-  /** The newest head of this member's file. */
+  /** Returns the current head of this member's file. */
   Head head() {
     lock.lock();
     try {
@@ -360,13 +371,13 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** Deletes rows of this member's file. */
+  /** Deletes rows from this member's file. */
   void prune(long[] ids) throws LogException {
     file.prune(ids);
     pruned(ids);
   }
 
-  /** Moves rows of this member's file into its history. */
+  /** Moves rows from this member's file into its history. */
   int move(long[] ids, long[] ends) throws LogException {
     int moved = file.move(ids, ends);
     pruned(ids);
@@ -382,21 +393,24 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** The changes since a head; null if they must be read from the file. */
+  /**
+   * Returns the changes since the given head, or null if they aren't cached and must be read from
+   * the file.
+   */
   @Nullable Changes recentSince(Head known, int rowsMax) {
     lock.lock();
     try {
       if (known.equals(head)) {
         return new Changes(head, List.of(), List.of(), false);
       }
-      // A head at the same position with another token belongs to another store.
+      // A head with the same position but a different token belongs to another store.
       return known.position() == head.position() ? null : recent.since(known, head, rowsMax);
     } finally {
       lock.unlock();
     }
   }
 
-  /** The outcome of a batch whose entry was applied. */
+  /** Returns the outcome of a batch whose entry has been applied. */
   BatchOutcomes.Outcome outcome(Batch batch) {
     lock.lock();
     try {
@@ -406,7 +420,7 @@ final class QuorumMachine implements RaftStateMachine {
     }
   }
 
-  /** Waits until an index is applied here. Returns false if that takes too long. */
+  /** Waits until this member has applied the given index. Returns false if the wait times out. */
   boolean awaitApplied(long index, Duration atMost) throws InterruptedException {
     long left = atMost.toNanos();
     lock.lockInterruptibly();
@@ -426,9 +440,9 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   /**
-   * Waits until another member's batch has moved the head past a position.
+   * Waits until another member's batch has advanced the head past the given position.
    *
-   * @return the head's position; the same position as before if there was none in time
+   * @return the position of the head; unchanged if no such batch arrived in time
    */
   long awaitOthers(long position, Duration atMost) throws InterruptedException {
     long left = atMost.toNanos();

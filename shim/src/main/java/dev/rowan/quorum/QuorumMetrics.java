@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Metrics of a quorum's member, under etcd's names (H-7, H-8). An etcd counter whose name doesn't
- * end in "_total" is a gauge here.
+ * The metrics of a quorum member, under the names that etcd uses (H-7, H-8). An etcd counter whose
+ * name doesn't end in "_total" is exported as a gauge.
  */
 final class QuorumMetrics implements RaftMeasures.Observer {
   private static final String TO = "To";
@@ -94,7 +94,8 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   private void elections() {
     counter(
         "rowan_early_elections_total",
-        "Elections stood for because the leader's process was found gone.",
+        "Elections that this member started early because it detected that the leader's "
+            + "process had exited.",
         measures::earlyElections);
   }
 

@@ -15,11 +15,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the newest batches. This member's sequencer reads them here instead of from the file.
- * Not thread-safe.
+ * A cache of the most recent batches, which saves this member's sequencer from reading them from
+ * the file. Not thread-safe.
  */
 final class RecentBatches {
-  /** Most bytes of keys and values. The newest batch alone may have more. */
+  /**
+   * The maximum total size of the cached keys and values. The most recent batch is retained even if
+   * it is larger.
+   */
   private static final long BYTES_MAX = 2L << 20;
 
   private static final int COUNT_MAX = 1_000;
@@ -46,7 +49,10 @@ final class RecentBatches {
     return bytes;
   }
 
-  /** Forgets rows that were pruned up to a revision. The file reports them as pruned. */
+  /**
+   * Evicts the batches that start at or before a pruned revision, so that reads go to the file,
+   * which reports their rows as pruned.
+   */
   void pruned(long revision) {
     while (!batches.isEmpty() && firstRevision(batches.getFirst()) <= revision) {
       bytes -= bytes(batches.removeFirst());
@@ -63,10 +69,11 @@ final class RecentBatches {
   }
 
   /**
-   * The changes since a head.
+   * Returns the changes since the given head.
    *
-   * @param now the head after the newest batch
-   * @return null if the batches don't reach back that far, or have more rows than wanted
+   * @param now the head after the most recent batch
+   * @return null if the cache doesn't reach back that far, or if there are more than {@code
+   *     rowsMax} rows
    */
   @Nullable Changes since(Head known, Head now, int rowsMax) {
     Deque<Batch> following = after(known);
@@ -82,7 +89,10 @@ final class RecentBatches {
     return new Changes(now, rows, List.copyOf(meta.values()), false);
   }
 
-  /** The batches after a head, usually the newest one alone. Empty if the first one is missing. */
+  /**
+   * Returns the batches that follow the given head, which is usually just the most recent batch.
+   * Returns none if the first of them isn't cached.
+   */
   private Deque<Batch> after(Head known) {
     Deque<Batch> following = new ArrayDeque<>();
     for (Batch batch : batches.reversed()) {

@@ -5,7 +5,7 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.rowanpb.Meta;
 import dev.rowan.proto.rowanpb.Row;
 
-/** Converts rows to the messages of a quorum's log and of a backup's segments, and back. */
+/** Converts rows to and from the messages used in a quorum's log and in backup segments. */
 public final class RowCodec {
   private RowCodec() {}
 

@@ -17,15 +17,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a new quorum that gets its first state before it runs, from a restore. Each member
- * gets the same state on its own machine.
+ * A member of a new quorum whose initial state is restored before it first runs. Every member is
+ * restored to the same state, each on its own host.
  *
- * <p>The state counts as the result of the log's first entry, in the term before the first
- * election. So the log begins after it, and a member that is added later gets a copy of the store.
+ * <p>That state is treated as the result of the log's first entry, in the term before the first
+ * election. The log therefore starts after that entry, so a member that is added later receives a
+ * copy of the store.
  *
- * @param file of the member's data
- * @param folder of the member's log, which gets the member's identity and the first members
- * @param members of the new quorum
+ * @param file the member's data file
+ * @param folder the directory of the member's log, where the member's identity and the initial
+ *     members are stored
+ * @param members the members of the new quorum
  */
 public record SeededMember(Path file, Path folder, long memberId, List<Member> members) {
   private static final ByteString SEEDED =
@@ -43,14 +45,18 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
   }
 
   /**
-   * A store that no member has run with.
+   * A store that hasn't been used by a member yet.
    *
-   * @param seeded whether it was restored for a member; otherwise it is a single server's
-   * @param follower whether it follows another store
+   * @param seeded whether the store was restored for a member; otherwise it belongs to a single
+   *     server
+   * @param follower whether the store is a mirror of another store
    */
   record Found(Head head, boolean seeded, boolean follower) {}
 
-  /** Returns null if the file is missing or fresh, or if a member has run with it. */
+  /**
+   * Inspects a data file. Returns null if the file is missing or empty, or if a member has already
+   * used it.
+   */
   static @Nullable Found find(Path file) throws LogException {
     if (file.toFile().length() == 0) {
       return null;
@@ -64,12 +70,15 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
     }
   }
 
-  /** Whether a store has had one batch only, as after a restore. */
+  /** Returns whether a store contains exactly one batch, as it does right after a restore. */
   public static boolean isJustFilled(Head head) {
     return head.position() == Head.FILLED_POSITION;
   }
 
-  /** Makes a single server's store the first state of its member. Changes no other file. */
+  /**
+   * Marks a single server's store as the initial state of a member. Leaves any other file
+   * unchanged.
+   */
   static void adopt(MemberFile file) throws LogException {
     if (!file.head().isFresh() && file.note().isEmpty()) {
       file.note(SEEDED);
@@ -77,10 +86,11 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
   }
 
   /**
-   * Begins to fill the file. Makes the file if it is missing, and closes it with the filling.
+   * Starts a bulk load of the file, creating the file if it is missing. Closing the bulk load
+   * closes the file.
    *
-   * @param token identifies the state: equal for equal states only
-   * @throws LogException.Conflict if the file has data
+   * @param token identifies the state; different states must have different tokens
+   * @throws LogException.Conflict if the file already contains data
    */
   public Filling fill(long token) throws LogException {
     MemberFile opened = MemberFile.open(file, clusterId());
@@ -102,7 +112,10 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
     }
   }
 
-  /** Syncs the file at the end, because its commits don't wait for the disk. */
+  /**
+   * A bulk load that syncs the file when it finishes, because commits to a member's file don't wait
+   * for the disk.
+   */
   private record Seeding(SeededMember member, MemberFile opened, Filling filling)
       implements Filling {
     @Override

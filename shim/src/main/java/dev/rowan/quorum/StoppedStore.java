@@ -20,14 +20,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that a command reads. The file of a quorum's member may lack the last entries of its log.
- * Then they are applied to a temporary copy of the file, and the member's own files stay as they
- * are. All of the log counts, as with --force-new-cluster. Used by one thread.
+ * A store that is opened for reading by a command. If the store belongs to a quorum member, its
+ * file may be missing the last entries of the Raft log. Those entries are then applied to a
+ * temporary copy of the file, and the member's own files are left unchanged. The entire log is
+ * applied, as with --force-new-cluster. Used by one thread.
  */
 public final class StoppedStore implements AutoCloseable {
   private final RevisionLog own;
 
-  /** Holds the copy; null while there is none. */
+  /** The temporary directory that contains the copy; null until a copy is needed. */
   private @Nullable Path scratch;
 
   private @Nullable MemberFile copy;
@@ -37,15 +38,18 @@ public final class StoppedStore implements AutoCloseable {
     this.own = own;
   }
 
-  /** Opens a store to read an earlier moment, which needs no entries of a member's log. */
+  /**
+   * Opens a store to read its state at an earlier point in time, which doesn't require a member's
+   * Raft log.
+   */
   public static StoppedStore openPast(Endpoint endpoint) throws LogException {
     return new StoppedStore(endpoint.openPast());
   }
 
   /**
-   * Opens a store with everything that its directory has.
+   * Opens a store at its latest state, including any entries that are only in a member's Raft log.
    *
-   * @param spool directory for the copy
+   * @param spool the directory for the temporary copy
    */
   public static StoppedStore open(Endpoint endpoint, Path spool) throws LogException {
     if (!(endpoint instanceof Endpoint.Sqlite(Path file)) || !isMember(endpoint)) {
@@ -64,12 +68,12 @@ public final class StoppedStore implements AutoCloseable {
       throw new LogException.Unavailable(
           "applying the member's log to a copy of %s: %s".formatted(file, e.getMessage()), e);
     }
-    // The directory belongs to another file in the same directory.
+    // The Raft log belongs to a different file in the same data directory.
     store.close();
     return new StoppedStore(endpoint.openExisting());
   }
 
-  /** Whether an endpoint is a file in the directory of a quorum's member. */
+  /** Returns whether an endpoint is a file in the data directory of a quorum member. */
   public static boolean isMember(Endpoint endpoint) {
     return endpoint instanceof Endpoint.Sqlite(Path file) && MemberFolder.hasMember(folder(file));
   }
@@ -106,7 +110,7 @@ public final class StoppedStore implements AutoCloseable {
     return note.hasApplied() ? QuorumMachine.position(note) : LogPosition.NONE;
   }
 
-  /** Makes the copy when the first entry needs it. */
+  /** Returns the state machine, creating the copy of the file on first use. */
   private QuorumMachine machine(MemberFile member, Path spool) throws IOException {
     if (machine == null) {
       try {
@@ -134,7 +138,7 @@ public final class StoppedStore implements AutoCloseable {
     return scratch;
   }
 
-  /** The log, for reading. It is closed with this object. */
+  /** Returns the log for reading. Closing this object closes the log. */
   public RevisionLog log() {
     return copy == null ? own : copy.log();
   }

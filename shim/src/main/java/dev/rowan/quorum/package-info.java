@@ -1,4 +1,7 @@
-/** The revision log of a quorum: Raft orders its batches, and each member has a copy in a file. */
+/**
+ * The revision log of a quorum. Raft orders the batches, and each member stores a copy of the log
+ * in a file.
+ */
 @NullMarked
 package dev.rowan.quorum;
 

@@ -13,7 +13,7 @@ import dev.rowan.raft.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Batches as entries of the shared log. */
+/** Fuzzes the encoding of batches as Raft log entries. */
 class BatchCodecFuzzTest extends FuzzContract {
   private static final int KEY_BYTES_MAX = 20;
 

@@ -32,16 +32,16 @@ class BootstrapTest {
 
   @TempDir Path directory;
 
-  /** Who answers where. */
+  /** The response of each running member, by address. */
   private Map<String, Answer> running = Map.of();
 
-  /** Who answers where when all are asked again, and again. */
+  /** The values that {@code running} takes in each later round of queries. */
   private final Deque<Map<String, Answer>> later = new ArrayDeque<>();
 
   private final List<String> asked = new ArrayList<>();
 
   @Test
-  void aMemberJoinsBesideUnnamedOnesAndAsksAtEachUrlWithItsScheme() throws Exception {
+  void joinQueriesEachUrlOfUnnamedMembersWithItsOwnScheme() throws Exception {
     Member unnamed =
         new Member(7, "", List.of(C.peerUrls().getFirst(), PeerUrl.parse("https://d:3")));
     Member d = new Member(8, "d", List.of(PeerUrl.parse("https://d:3")));
@@ -58,7 +58,7 @@ class BootstrapTest {
   }
 
   @Test
-  void aNewClusterBeginsWithItsMembers() throws Exception {
+  void newClusterStartsWithMembersFromInitialCluster() throws Exception {
     RaftConfig raft = bootstrap(Start.NEW, A, B);
 
     assertThat(raft.start()).isEqualTo(RaftConfig.Start.NEW);
@@ -73,7 +73,7 @@ class BootstrapTest {
   }
 
   @Test
-  void anotherProgramsFolderIsNotTaken() throws Exception {
+  void directoryOfAnotherProgramIsRejected() throws Exception {
     Files.createDirectories(folder().resolve("snapshots/2-16-1"));
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
@@ -82,16 +82,16 @@ class BootstrapTest {
   }
 
   @Test
-  void aNewClustersMembersMayRunBeforeTheLastOne() throws Exception {
+  void initialMemberCanStartAfterOthersAreRunning() throws Exception {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
     running = Map.of("b:3", new Answer(clusterId, members(started(B), added(3, A))));
 
     assertThat(bootstrap(Start.NEW, A, B).start()).isEqualTo(RaftConfig.Start.NEW);
   }
 
-  /** As etcd: it may have voted, and doesn't know. */
+  /** The member may have cast a vote that it doesn't remember. etcd rejects it too. */
   @Test
-  void aMemberThatLostItsDataDoesNotBeginAgain() {
+  void memberThatLostItsDataCannotBootstrapAgain() {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
     running = Map.of("b:3", new Answer(clusterId, members(started(B), started(A))));
 
@@ -104,7 +104,7 @@ class BootstrapTest {
   }
 
   @Test
-  void aMemberThatWasRemovedDoesNotBeginAgain() {
+  void removedMemberCannotBootstrapAgain() {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
     Members removed = members(started(B)).toBuilder().addRemoved(3).build();
     running = Map.of("b:3", new Answer(clusterId, removed));
@@ -115,7 +115,7 @@ class BootstrapTest {
   }
 
   @Test
-  void aNewClusterDoesNotBeginBesideOneThatRuns() {
+  void newClusterIsRefusedWhenPeerRunsInAnotherCluster() {
     running = Map.of("b:3", new Answer(0x77, members(started(B))));
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
@@ -127,7 +127,7 @@ class BootstrapTest {
   }
 
   @Test
-  void aFirstMemberThatStartsAgainStillNamesTheOthers() throws Exception {
+  void restartedInitialMemberKeepsItsPeersWithoutQueryingThem() throws Exception {
     folderOf(MemberIds.cluster(List.of(3L, -2L)), 3);
 
     RaftConfig raft = bootstrap(Start.NEW, A, B);
@@ -137,9 +137,9 @@ class BootstrapTest {
     assertThat(asked).isEmpty();
   }
 
-  /** As in etcd: once there is data, flags don't say who the members are. */
+  /** As in etcd, the flags don't determine the membership once the member has data. */
   @Test
-  void whatTheFolderHoldsCountsMoreThanFlags() throws Exception {
+  void storedIdentityTakesPrecedenceOverFlags() throws Exception {
     folderOf(77, -88);
 
     for (Start start : List.of(Start.NEW, Start.JOIN)) {
@@ -154,7 +154,7 @@ class BootstrapTest {
   }
 
   @Test
-  void aMemberThatBeganAloneMayLaterListTheOthers() throws Exception {
+  void founderKeepsItsIdsWhenInitialClusterLaterListsMoreMembers() throws Exception {
     long clusterId = MemberIds.cluster(List.of(3L));
     folderOf(clusterId, 3);
 
@@ -166,7 +166,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoJoinsFindsItsIdByItsUrls() throws Exception {
+  void joiningMemberFindsItsIdByPeerUrls() throws Exception {
     running = Map.of("c:3", new Answer(77, members(started(C), added(-5, A), started(B))));
 
     RaftConfig raft = bootstrap(Start.JOIN, A, B, C);
@@ -178,9 +178,9 @@ class BootstrapTest {
     assertThat(raft.peers()).isEmpty();
   }
 
-  /** The others may be busy, or starting themselves. */
+  /** The other members may be busy or still starting. */
   @Test
-  void whoJoinsAsksUntilSomebodyAnswers() throws Exception {
+  void joiningMemberRetriesUntilPeerResponds() throws Exception {
     later.add(Map.of());
     later.add(Map.of("b:3", new Answer(77, members(started(B), added(-5, A)))));
 
@@ -189,7 +189,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoJoinsAsksTheNextOneIfAFollowerHasNotAppliedThatItWasAdded() throws Exception {
+  void joiningMemberQueriesNextPeerIfMemberListIsStale() throws Exception {
     running =
         Map.of(
             "b:3", new Answer(77, members(started(B), started(C))),
@@ -199,7 +199,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoJoinsListsAllMembersAndNobodyElse() {
+  void joinFailsWhenInitialClusterDiffersFromMemberList() {
     running = Map.of("b:3", new Answer(77, members(started(B), started(C), added(-5, A))));
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A, B))
         .isInstanceOf(StartException.class)
@@ -216,7 +216,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoHasRunDoesNotJoinAgainWithoutItsData() {
+  void memberThatLostItsDataCannotRejoin() {
     running = Map.of("b:3", new Answer(77, members(started(B), started(A))));
 
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A, B))
@@ -225,7 +225,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoJoinsNeedsSomebodyToAsk() {
+  void joinFailsWithoutReachablePeer() {
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A))
         .isInstanceOf(StartException.class)
         .hasMessage("--initial-cluster-state=existing: --initial-cluster lists nobody but a");
@@ -237,7 +237,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoIsLeftGoesOnAlone() throws Exception {
+  void forceNewClusterMakesMemberTheOnlyVoter() throws Exception {
     folderOf(77, -88);
 
     RaftConfig raft = bootstrap(Start.FORCE_NEW, A, B);
@@ -248,15 +248,15 @@ class BootstrapTest {
   }
 
   @Test
-  void nothingIsForcedWhereNothingIs() {
+  void forceNewClusterWithoutDataFails() {
     assertThatThrownBy(() -> bootstrap(Start.FORCE_NEW, A, B))
         .isInstanceOf(StartException.class)
         .hasMessage("--force-new-cluster: " + folder() + " holds no member's log to go on with");
   }
 
-  /** It would end them, and what they hold may be newer. */
+  /** The flag would remove the running members, whose data may be newer. */
   @Test
-  void whoIsNotLeftAloneDoesNotGoOnAlone() throws Exception {
+  void forceNewClusterIsRefusedWhileAnotherMemberIsRunning() throws Exception {
     folderOf(77, A.id());
     RaftConfig raft = bootstrap(Start.FORCE_NEW, A, B);
     Members stored = members(started(A), started(B));
@@ -271,7 +271,7 @@ class BootstrapTest {
   }
 
   @Test
-  void whoWasRemovedDoesNotGoOnAlone() throws Exception {
+  void forceNewClusterIsRefusedForRemovedMember() throws Exception {
     folderOf(77, A.id());
     RaftConfig raft = bootstrap(Start.FORCE_NEW, A, B);
     Members stored = members(started(B)).toBuilder().addRemoved(A.id()).build();
@@ -284,7 +284,7 @@ class BootstrapTest {
   }
 
   @Test
-  void twoMembersDoNotShareADirectory() throws Exception {
+  void dataDirectoryOfAnotherMemberIsRejected() throws Exception {
     folderOf(77, -2);
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
@@ -297,7 +297,7 @@ class BootstrapTest {
   }
 
   @Test
-  void aFolderThatDoesNotSayWhoseItIsIsNamed() throws Exception {
+  void malformedIdentityFileFailsStartupAndIsNamedInError() throws Exception {
     Files.createDirectories(folder());
     Files.writeString(folder().resolve("member"), "cluster=xyz\n");
 
@@ -317,7 +317,10 @@ class BootstrapTest {
         .build();
   }
 
-  /** As it is listed until it runs; its URLs in another order. */
+  /**
+   * Returns the list entry of a member that was added but hasn't started yet. Its URLs are in
+   * reverse order.
+   */
   private static dev.rowan.proto.rowanpb.Member added(long id, Member member) {
     return dev.rowan.proto.rowanpb.Member.newBuilder()
         .setId(id)

@@ -33,7 +33,7 @@ class FirstStartTest {
 
   @TempDir Path directory;
 
-  /** What every other member answers. */
+  /** The response that all other members return, or null if they don't respond. */
   private Bootstrap.@Nullable Answer answer;
 
   @ParameterizedTest
@@ -47,7 +47,7 @@ class FirstStartTest {
         TWO + " --initial-cluster-token=t --name=b --initial-advertise-peer-urls=http://a:1",
         ONE
       })
-  void aRestoredMemberKnowsItselfAndItsPeers(String flags) throws Exception {
+  void restoredMemberKeepsItsIdentityAndPeersRegardlessOfFlags(String flags) throws Exception {
     SeededMember restored = restore(TWO + " --initial-cluster-token=t");
 
     RaftConfig raft = start(flags);
@@ -59,7 +59,7 @@ class FirstStartTest {
   }
 
   @Test
-  void aRestoredMemberMayContinueAlone() throws Exception {
+  void restoredMemberCanForceNewOneMemberCluster() throws Exception {
     SeededMember restored = restore(TWO);
 
     assertThat(start("--force-new-cluster").peers())
@@ -69,7 +69,7 @@ class FirstStartTest {
   }
 
   @Test
-  void aCopyOfARestoredDirectoryServesAnotherMember() throws Exception {
+  void copyOfRestoredDirectoryCanBeUsedByAnotherMember() throws Exception {
     SeededMember restored = restore(TWO);
 
     assertThat(start(TWO + " --name=b").memberId())
@@ -77,9 +77,9 @@ class FirstStartTest {
         .isNotEqualTo(restored.memberId());
   }
 
-  /** It may have voted, and doesn't know. */
+  /** The member may have cast a vote that it doesn't remember. */
   @Test
-  void aMemberThatHasRunIsNotRestoredIntoItsRunningCluster() throws Exception {
+  void restoredMemberCannotRejoinItsRunningCluster() throws Exception {
     SeededMember restored = restore(TWO);
     Member.Builder self = Member.newBuilder().setId(restored.memberId()).addClientUrls("u");
     answer =
@@ -88,9 +88,9 @@ class FirstStartTest {
     assertThatThrownBy(() -> start("--name=a")).hasMessageContaining("already been bootstrapped");
   }
 
-  /** Earlier versions restored the file alone. */
+  /** Earlier versions of Rowan restored only the data file. */
   @Test
-  void aRestoredFileWithoutAFolderNeedsTheFlagsOfItsRestoreOnce() throws Exception {
+  void restoredFileWithoutRaftDirectoryNeedsRestoreFlagsOnFirstStart() throws Exception {
     SeededMember restored = restore(TWO);
     Files.delete(restored.folder().resolve("member"));
     Files.delete(restored.folder());
@@ -103,7 +103,7 @@ class FirstStartTest {
   @ParameterizedTest
   @ValueSource(
       strings = {ONE, ONE + " --initial-cluster-state=existing", TWO + " --force-new-cluster"})
-  void aSingleServerBecomesAClusterOfOne(String flags) throws Exception {
+  void singleServerIsConvertedToOneMemberCluster(String flags) throws Exception {
     Head head = single(true);
 
     RaftConfig raft = start(flags);
@@ -115,7 +115,7 @@ class FirstStartTest {
   }
 
   @Test
-  void aSingleServerDoesNotBeginWithOthers() throws Exception {
+  void singleServerIsRejectedWhenInitialClusterListsOtherMembers() throws Exception {
     single(true);
 
     assertThatThrownBy(() -> start(TWO))
@@ -124,9 +124,9 @@ class FirstStartTest {
     assertThat(directory.resolve("raft")).doesNotExist();
   }
 
-  /** As in etcd, but not next to a running member. */
+  /** etcd does the same, but Rowan refuses if another member is already running. */
   @Test
-  void aStoreThatWasRestoredWithoutMembersBeginsAlone() throws Exception {
+  void storeRestoredWithoutMembersStartsAsOneMemberCluster() throws Exception {
     single(false);
 
     answer = new Bootstrap.Answer(1, Members.getDefaultInstance());

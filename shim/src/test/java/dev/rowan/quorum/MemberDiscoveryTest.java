@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class MemberDiscoveryTest {
-  /** Longer than a busy member may take, and far less than it is given. */
+  /** A generous response time for a busy member, which is still far below the discovery timeout. */
   private static final long BUSY_MILLIS = 1500;
 
   private final CompletableFuture<Void> stopAsked = new CompletableFuture<>();
   private final MemberDiscovery discovery = new MemberDiscovery(null, stopAsked);
 
   @Test
-  void whoAcceptsTheConnectionIsWaitedForUntilTheProcessIsToStop() throws Exception {
+  void discoveryWaitsForBusyMemberUntilAskedToStop() throws Exception {
     try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       Future<Bootstrap.@Nullable Answer> asked =
@@ -45,7 +45,7 @@ class MemberDiscoveryTest {
   }
 
   @Test
-  void whereNobodyListensIsNoAnswerAndAllMayBeAskedAgain() throws Exception {
+  void refusedConnectionYieldsNoResponseAndAllowsRetry() throws Exception {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A member with lost or outdated files recovers or refuses to start, and never serves alone. */
+/**
+ * Checks that a member with missing or outdated files either recovers or refuses to start, and
+ * never serves requests on its own.
+ */
 @Suite.Ci
 final class MemberFilesTest {
 
@@ -50,10 +53,12 @@ final class MemberFilesTest {
     }
   }
 
-  /** The older copy is from the time when the first member was alone, in the same term. */
+  /**
+   * The outdated files date from when the first member was the only member, within the same term.
+   */
   @TestFactory
   @Suite.Quorum
-  Stream<DynamicTest> eachFileIsDeletedEmptiedOrOld() throws Exception {
+  Stream<DynamicTest> memberWithMissingEmptyOrStaleFileRecoversOrRefusesToStart() throws Exception {
     SimulatedMember first = create();
     start(Start.NEW, members);
     write(3);
@@ -109,7 +114,7 @@ final class MemberFilesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"raft-meta", "log_inprogress_"})
-  void voterThatWouldForgetItsPromisesRefuses(String prefix) throws Exception {
+  void voterWithOutdatedVoteOrLogRefusesToStart(String prefix) throws Exception {
     for (int i = 0; i < 3; i++) {
       create();
     }
@@ -138,7 +143,7 @@ final class MemberFilesTest {
   }
 
   @Test
-  void survivorKeepsItsStoreWhenTheOthersBeginAnother() throws Exception {
+  void survivorKeepsItsDataWhenOtherMembersCreateNewStore() throws Exception {
     for (int i = 0; i < 3; i++) {
       create();
     }
@@ -188,7 +193,7 @@ final class MemberFilesTest {
     }
   }
 
-  /** Returns the newest revision. */
+  /** Writes {@code count} times, and returns the revision of the last write. */
   private long write(int count) {
     PutRequest put = SmallStore.request("key", "v".repeat(300)).build();
     var newest = new AtomicLong();

@@ -36,15 +36,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Members of a quorum in this process, on loopback, each with its list and its Cluster service. */
+/**
+ * An in-process quorum on the loopback interface. Each member has its own member list and Cluster
+ * service.
+ */
 public final class MemberGroup implements AutoCloseable {
   public static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration HEARTBEAT = Duration.ofMillis(50);
 
   /**
-   * A member that answered within this time counts as connected, so a busy machine may pause for as
-   * long. Without a leader, an addition is rejected after three times as long; that must be before
-   * {@link #REQUEST_TIMEOUT}.
+   * The election timeout. A member counts as connected if it has responded within this time, so the
+   * tests tolerate pauses of this length on a busy machine. Without a leader, adding a member is
+   * rejected after three election timeouts, which must be less than {@link #REQUEST_TIMEOUT}.
    */
   private static final Duration ELECTION = Duration.ofMillis(1500);
 
@@ -58,7 +61,7 @@ public final class MemberGroup implements AutoCloseable {
   private final Map<Long, InetSocketAddress> listens = new TreeMap<>();
   private final Map<Long, Running> running = new TreeMap<>();
 
-  /** A member that runs. */
+  /** A running member. */
   public record Running(
       RaftMember raft,
       Membership membership,
@@ -88,7 +91,10 @@ public final class MemberGroup implements AutoCloseable {
     timing = new RaftConfig.Timing(HEARTBEAT, election, Duration.ofSeconds(20));
   }
 
-  /** Begins a cluster of so many members, with ids from 1, and waits until all told their names. */
+  /**
+   * Starts a cluster of the given size, with ids starting at 1, and waits until all members have
+   * published their names.
+   */
   public static MemberGroup of(int members, Path folder) throws Exception {
     return of(members, folder, true);
   }
@@ -98,8 +104,9 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   /**
-   * One with an election timeout of 10 s: the target of a transfer has its votes before the old
-   * leader stands again, even on a slow disk. The first election doesn't wait for it.
+   * Starts a cluster with an election timeout of 10 s, so that the target of a leadership transfer
+   * collects its votes before the old leader campaigns again, even on a slow disk. The first
+   * election doesn't wait for this timeout.
    */
   public static MemberGroup ofLongElections(int members, Path folder) throws Exception {
     return new MemberGroup(folder, true, Duration.ofSeconds(10)).begin(members);
@@ -128,12 +135,12 @@ public final class MemberGroup implements AutoCloseable {
                         .hasSize(members)));
   }
 
-  /** A peer URL at which nobody listens. */
+  /** Returns a peer URL on which nothing is listening. */
   public static String nowhere() {
     return place(Ports.freeAddress());
   }
 
-  /** Where a member that isn't there yet is going to be. */
+  /** Returns the peer URL for an address, such as that of a member that hasn't started yet. */
   public static String place(InetSocketAddress address) {
     return "http://" + address.getAddress().getHostAddress() + ":" + address.getPort();
   }
@@ -244,7 +251,7 @@ public final class MemberGroup implements AutoCloseable {
     return url(id).substring("http://".length());
   }
 
-  /** It listens elsewhere when it is opened again. */
+  /** Changes the address on which a member listens the next time it is opened. */
   public void moved(long id, InetSocketAddress listen) {
     listens.put(id, listen);
   }
@@ -260,7 +267,9 @@ public final class MemberGroup implements AutoCloseable {
     }
   }
 
-  /** Waits until all that run know the same leader, which runs. */
+  /**
+   * Waits until all running members agree on a leader that is itself running, and returns its id.
+   */
   public long awaitLeader() {
     await()
         .atMost(PATIENCE)
@@ -280,7 +289,10 @@ public final class MemberGroup implements AutoCloseable {
     return running.keySet().stream().filter(id -> id != leader).findFirst().orElseThrow();
   }
 
-  /** Waits until Raft's set has a member, in a role, as that member sees it too. */
+  /**
+   * Waits until a member has the given role in the Raft configuration of every running member,
+   * including its own.
+   */
   public void awaitRole(long id, Peer.Role role) {
     await()
         .atMost(PATIENCE)
@@ -291,7 +303,7 @@ public final class MemberGroup implements AutoCloseable {
                         .anyMatch(peer -> peer.id() == id && peer.role() == role)));
   }
 
-  /** Waits until the member that leads counts one that was closed as not connected. */
+  /** Waits until the leader considers a stopped member disconnected. */
   public void awaitMissed(long id) {
     await()
         .atMost(PATIENCE)

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** A state that is the list of members alone; of entries of another kind it takes no notice. */
+/** A state machine whose only state is the member list. It ignores all other kinds of entries. */
 final class MemberMachine implements RaftStateMachine {
   private final Membership membership;
   private LogPosition position = LogPosition.NONE;
@@ -46,7 +46,7 @@ final class MemberMachine implements RaftStateMachine {
     position = next;
   }
 
-  /** Nothing is durable: a member that is opened again applies all of the log again. */
+  /** Persists nothing, so a reopened member replays its entire log. */
   @Override
   public synchronized LogPosition persist() {
     return LogPosition.NONE;

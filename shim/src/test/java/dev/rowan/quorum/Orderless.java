@@ -17,13 +17,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** Members of a quorum that have a leader and call each other, but put nothing in order. */
+/**
+ * A no-op state machine, for tests whose members elect a leader and call each other but replicate
+ * no data.
+ */
 public final class Orderless implements RaftStateMachine {
   private static final long CLUSTER = 77;
 
   /**
-   * The target of a transfer has its votes before the old leader stands again, even on a slow disk.
-   * The first election doesn't wait for it.
+   * The election timeout is long enough for the target of a leadership transfer to collect its
+   * votes before the old leader campaigns again, even on a slow disk. The first election doesn't
+   * wait for this timeout.
    */
   public static final Duration ELECTION = Duration.ofSeconds(10);
 
@@ -34,14 +38,14 @@ public final class Orderless implements RaftStateMachine {
 
   private Orderless() {}
 
-  /** Those with these ids, on loopback. */
+  /** Returns voters with the given ids, on free loopback ports. */
   public static List<Peer> peers(long... ids) {
     return LongStream.of(ids)
         .mapToObj(id -> new Peer(id, "127.0.0.1:" + Ports.free(), Peer.Role.VOTER))
         .toList();
   }
 
-  /** Opens one of them. */
+  /** Opens the member of {@code peers} that has the given id. */
   public static RaftMember open(long id, List<Peer> peers, CommandRelay relay, Path folder)
       throws Exception {
     String address =

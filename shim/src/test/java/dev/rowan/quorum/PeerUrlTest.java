@@ -21,7 +21,7 @@ class PeerUrlTest {
     "unix:peer.sock, unix://peer.sock, unix:peer.sock",
     "http://0.0.0.0:0, 0.0.0.0:0, http://0.0.0.0:0"
   })
-  void aUrlIsSchemeHostAndPort(String text, String address, String url) {
+  void validUrlIsParsedIntoAddressAndNormalForm(String text, String address, String url) {
     PeerUrl parsed = PeerUrl.parse(text);
 
     assertThat(parsed.address()).isEqualTo(address);
@@ -38,13 +38,13 @@ class PeerUrlTest {
     "http://h:0, null",
     "nonsense, null"
   })
-  void aListedUrlCountsIfItCanBeDialled(String text, String url) {
+  void memberListUrlIsAcceptedOnlyIfItCanBeDialled(String text, String url) {
     assertThat(String.valueOf(PeerUrl.listed(text))).isEqualTo(url);
   }
 
   @ParameterizedTest
   @CsvSource({"unixs://127.0.0.1:21001, 127.0.0.1", "unixs:///run/peer.sock, localhost"})
-  void aSocketHasAHostForCertificates(String text, String host) {
+  void unixSocketUrlProvidesHostForCertificateCheck(String text, String host) {
     assertThat(PeerUrl.parse(text).host()).isEqualTo(host);
     assertThat(PeerUrl.parse(text).secure()).isTrue();
   }
@@ -74,7 +74,7 @@ class PeerUrlTest {
         "unix:",
         "ftp://h:1"
       })
-  void whatIsMoreOrLessIsRejected(String text) {
+  void urlWithMissingOrExtraComponentsIsRejected(String text) {
     assertThatThrownBy(() -> PeerUrl.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith(

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client of a {@link SimulatedQuorum}. It checks each response against the acknowledged writes
- * and renewals. A call without a response returns false.
+ * and lease renewals. Its methods return false if a call gets no response.
  */
 final class QuorumClient {
   private static final Duration CALL_MAX = Duration.ofSeconds(1);
@@ -52,16 +52,19 @@ final class QuorumClient {
   /** The revision of each acknowledged key. No key is written twice. */
   private final Map<String, Long> acknowledged = new HashMap<>();
 
-  /** The newest revision that each member has shown. */
+  /** The highest revision that each member has returned in a response. */
   private final Map<SimulatedMember, Long> shown = new HashMap<>();
 
   private long newestRevision = 1;
   private int writes;
 
-  /** The lease of the key {@link #LOCK}; 0 for none. */
+  /** The lease of the key {@link #LOCK}, or 0 if there is none. */
   private long lease;
 
-  /** The earliest end of that lease, counted from before its last acknowledged renewal. */
+  /**
+   * The earliest time at which the lock's lease may expire, measured from just before its last
+   * acknowledged renewal.
+   */
   private Deadline leaseEnd = Clock.SYSTEM.after(Duration.ZERO);
 
   Set<String> acknowledged() {
@@ -99,7 +102,10 @@ final class QuorumClient {
     return response != null;
   }
 
-  /** Writes to a member that was given up, whose responses promise nothing. */
+  /**
+   * Writes to an abandoned member without checking the response, because such a member provides no
+   * guarantees.
+   */
   boolean writeUnchecked(@Nullable SimulatedMember member) {
     return put(member, "stray" + writes++, 0) != null;
   }
@@ -129,7 +135,10 @@ final class QuorumClient {
     return keys;
   }
 
-  /** A learner rejects linearizable reads, so the test asks its store to catch up first. */
+  /**
+   * Reads all keys. A learner rejects linearizable reads, so on a learner this waits for the store
+   * to catch up and then does a serializable read.
+   */
   private static @Nullable RangeResponse range(@Nullable SimulatedMember member) {
     LocalServer serving = member == null ? null : member.serving();
     if (serving == null || !serving.store().leadership().place().learner()) {
@@ -148,7 +157,10 @@ final class QuorumClient {
         : null;
   }
 
-  /** Renews the lock's lease if a third of its time has passed, or takes the lock again. */
+  /**
+   * Renews the lock's lease once a third of its TTL has passed, or acquires the lock again if the
+   * lease has expired.
+   */
   void holdLock(@Nullable SimulatedMember member) {
     Deadline end = Clock.SYSTEM.after(LEASE_TTL);
     if (lease == 0) {
@@ -174,7 +186,10 @@ final class QuorumClient {
     return Futures.getUnchecked(response);
   }
 
-  /** Writes a key whose lease nobody renews, so that the store deletes it by itself. */
+  /**
+   * Writes a key with a lease that is never renewed, so that the store deletes the key when the
+   * lease expires.
+   */
   boolean writeEvent(@Nullable SimulatedMember member) {
     return putLeased(member, EVENT, Duration.ofSeconds(1)) != 0;
   }
@@ -184,7 +199,7 @@ final class QuorumClient {
     return keys != null && !keys.containsKey(EVENT);
   }
 
-  /** Returns the new lease; 0 without a response. */
+  /** Writes a key with a new lease. Returns the lease id, or 0 if a call got no response. */
   private static long putLeased(@Nullable SimulatedMember member, String key, Duration ttl) {
     var request = LeaseGrantRequest.newBuilder().setTTL(ttl.toSeconds()).build();
     LeaseGrantResponse granted =
@@ -192,7 +207,10 @@ final class QuorumClient {
     return granted != null && put(member, key, granted.getID()) != null ? granted.getID() : 0;
   }
 
-  /** Gives up what the survivor of a forced recovery has never shown. */
+  /**
+   * Forgets the writes beyond the highest revision that the survivor has returned, because a forced
+   * recovery may lose them.
+   */
   void continueWith(SimulatedMember survivor) {
     newestRevision = shown.getOrDefault(survivor, 1L);
     acknowledged.values().removeIf(revision -> revision > newestRevision);

@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A quorum of one member. */
+/** Runs the revision log contract against a one-member quorum. */
 @Suite.Ci
 final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
   private static final long CLUSTER = 0x77;
@@ -62,9 +62,11 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
         null);
   }
 
-  /** It goes in several entries, of which not all may wait at once. */
+  /**
+   * The batch is split into several entries, which together exceed the limit on pending proposals.
+   */
   @Test
-  void batchThatIsLargerThanWhatMayWaitIsAppended() throws Exception {
+  void batchLargerThanPendingProposalLimitIsAppended() throws Exception {
     log.close();
     RaftConfig.Limits small = new RaftConfig.Limits(1 << 16, 100, 1 << 18, 1_000, 100, 1 << 20);
     log =
@@ -86,7 +88,7 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
   }
 
   @Test
-  void batchThatIsOvertakenChangesNothing() throws LogException {
+  void batchForOutdatedHeadConflictsAndChangesNothing() throws LogException {
     Head before = log.head();
     log.append(batches.next(batches.put("a", "1")));
     Batch late = new Batches(before).next(new Batches(before).put("b", "1"));

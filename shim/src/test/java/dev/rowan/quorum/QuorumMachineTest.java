@@ -20,7 +20,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a member does with entries that its store should have come to by itself. */
+/** Checks how a member handles snapshots, and entries that don't match the state of its store. */
 final class QuorumMachineTest {
   private static final long CLUSTER = 7;
 
@@ -43,7 +43,7 @@ final class QuorumMachineTest {
   }
 
   @Test
-  void storeThatIsNotTheOthersEndsTheMember() throws Exception {
+  void applyFailsWhenStoreHasDivergedFromOtherMembers() throws Exception {
     try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       machine.apply(new LogPosition(1, 0), entry(next(machine.head())));
@@ -63,7 +63,7 @@ final class QuorumMachineTest {
   }
 
   @Test
-  void damagedStateOfAnotherMemberIsNotTakenOver() throws Exception {
+  void corruptSnapshotIsNotInstalled() throws Exception {
     Path received = Files.writeString(folder.resolve("received-1-7"), "no state of anybody's");
     try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
@@ -80,9 +80,9 @@ final class QuorumMachineTest {
     }
   }
 
-  /** Reads of the old file end; those that ask where the log is now find the new one. */
+  /** Reads of the old file fail, and callers that fetch the current log get the new file. */
   @Test
-  void stateOfAnotherMemberTakesThePlaceOfThisOnes() throws Exception {
+  void installedSnapshotReplacesLocalState() throws Exception {
     Path copy = folder.resolve("received-1-1");
     try (MemberFile other = MemberFile.open(folder.resolve("other.db"), CLUSTER);
         MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
@@ -103,9 +103,9 @@ final class QuorumMachineTest {
     }
   }
 
-  /** The disk has to have room for it. */
+  /** The estimate must include the history, because the disk needs room for the whole snapshot. */
   @Test
-  void sizeOfACopyHasTheHistory() throws Exception {
+  void snapshotSizeEstimateIncludesHistory() throws Exception {
     Path copy = folder.resolve("copy.db");
     try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
@@ -123,7 +123,7 @@ final class QuorumMachineTest {
   }
 
   @Test
-  void batchThatWasOvertakenIsPassedOver() throws Exception {
+  void batchForOutdatedHeadIsSkipped() throws Exception {
     try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       Head before = machine.head();

@@ -20,24 +20,25 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Drawn histories keep the promises of {@link SimulatedQuorum}. */
+/** Checks that random scenarios uphold the guarantees listed in {@link SimulatedQuorum}. */
 @Suite.Ci
 @Suite.Seeds
 final class QuorumSimulationTest {
 
   private static final int HISTORIES = Integer.getInteger("rowan.quorum.histories", 8) / 2;
 
-  /** Histories mostly wait, so several run at a time. */
+  /** Several scenarios run concurrently because they spend most of their time waiting. */
   private static final int AT_A_TIME = Integer.getInteger("rowan.quorum.parallel", 4);
 
   @TempDir Path folder;
 
-  /** Half of the histories run on disks that fill, which only root can mount. */
+  /** Half of the scenarios run on small disks that can fill up. Only root can mount such disks. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void noHistoryBreaksAPromise(boolean fillsDisks) throws InterruptedException {
-    // While one thread initializes the logging, the others would get a substitute.
+  void randomScenariosViolateNoGuarantee(boolean fillsDisks) throws InterruptedException {
+    // Initialize logging up front, because other threads would get a substitute logger while one
+    // thread initializes it.
     new Runbooks().close();
     if (fillsDisks) {
       SmallDisk.mount(1).close();

@@ -14,13 +14,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** Reads the log lines in which members without a leader name the runbook, as an operator would. */
+/**
+ * Collects the log lines in which leaderless members refer to the runbook, so that tests can act on
+ * them as an operator would.
+ */
 final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 
   private final Logger logger = (Logger) LoggerFactory.getLogger("dev.rowan.raft");
   private final Map<Long, Report> reports = new ConcurrentHashMap<>();
 
-  /** What a member without a leader has logged. */
+  /** The state that a leaderless member has logged. */
   record Report(long memberId, LogPosition last, Set<Long> otherVoters) {
     boolean agreesWith(Set<Long> voters) {
       return otherVoters.equals(Sets.difference(voters, Set.of(memberId)));
@@ -51,7 +54,7 @@ final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseabl
     }
   }
 
-  /** Null if the member has logged no such line. */
+  /** Returns the member's latest report, or null if it hasn't logged one. */
   @Nullable Report report(long memberId) {
     return reports.get(memberId);
   }

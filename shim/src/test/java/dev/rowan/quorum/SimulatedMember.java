@@ -23,13 +23,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A machine with a {@link LocalServer}, which the other members reach through a proxy. */
+/** A simulated host that runs a {@link LocalServer}. The other members reach it through a proxy. */
 final class SimulatedMember implements AutoCloseable {
 
   private static final RaftConfig.Timing TIMING =
       new RaftConfig.Timing(Duration.ofMillis(30), Duration.ofMillis(200), Duration.ofMillis(800));
 
-  /** A member that misses ten writes needs a snapshot. */
+  /** These limits are so small that a member that misses ten writes needs a snapshot. */
   private static final RaftConfig.Limits LIMITS =
       new RaftConfig.Limits(1 << 16, 100, 1 << 20, 4, 1, 1 << 10);
 
@@ -39,7 +39,10 @@ final class SimulatedMember implements AutoCloseable {
   private final List<String> flags;
   private final InetSocketAddress listen = Ports.freeAddress();
 
-  /** As far as the history knows it. An added member gets another one. */
+  /**
+   * The member id, as far as the scenario knows it. A member gets a new id when it is added to the
+   * cluster.
+   */
   volatile long id;
 
   private @Nullable Thread process;
@@ -49,7 +52,9 @@ final class SimulatedMember implements AutoCloseable {
   private volatile boolean joined;
 
   /**
-   * @param flags those that all members have
+   * Creates a member without starting it.
+   *
+   * @param flags the flags that all members share
    */
   SimulatedMember(String name, Path parent, List<String> flags) throws IOException {
     this.name = name;
@@ -62,7 +67,7 @@ final class SimulatedMember implements AutoCloseable {
     return MemberGroup.place(proxy.address());
   }
 
-  /** Starts the member unless it runs, and returns at once. */
+  /** Starts the member in the background, unless it is already running. */
   void start(QuorumConfig.Start how, List<SimulatedMember> cluster) {
     if (runs()) {
       return;
@@ -108,7 +113,8 @@ final class SimulatedMember implements AutoCloseable {
   }
 
   /**
-   * Ratis keeps its lock if it hangs while closing. A real process loses the lock when it exits.
+   * Deletes the lock file, which Ratis keeps locked if it hangs while closing. A real process would
+   * release the lock on exit.
    */
   private void deleteLock() throws IOException {
     Path log = folder.resolve("raft/log");
@@ -128,7 +134,7 @@ final class SimulatedMember implements AutoCloseable {
     }
   }
 
-  /** Ends the member without a hand-over. */
+  /** Stops the member without transferring leadership. */
   void crash() {
     stop.complete(null);
     if (process != null) {
@@ -140,12 +146,14 @@ final class SimulatedMember implements AutoCloseable {
     return process != null && process.isAlive();
   }
 
-  /** Whether the member has ever served. */
+  /** Returns whether the member has ever served requests. */
   boolean joined() {
     return joined;
   }
 
-  /** Null unless the member has found a leader since its start. */
+  /**
+   * Returns the running server, or null if the member hasn't found a leader since it was started.
+   */
   @Nullable LocalServer serving() {
     return serving;
   }
@@ -160,12 +168,12 @@ final class SimulatedMember implements AutoCloseable {
     return log != null && log.member().status().leader();
   }
 
-  /** Why the member ended by itself; null if it didn't. */
+  /** Returns the failure that stopped the member, or null if it didn't stop on its own. */
   @Nullable Throwable failure() {
     return failure;
   }
 
-  /** The member's state, for the report of a broken promise. */
+  /** Describes the member's state, for reporting a violated guarantee. */
   String state() {
     LocalServer now = serving;
     if (now == null) {

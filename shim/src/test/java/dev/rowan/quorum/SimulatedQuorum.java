@@ -50,20 +50,23 @@ import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One drawn history of whole members, with an operator, a supervisor and a {@link QuorumClient}.
- * Half of the histories have a backup. These promises are checked:
+ * One random scenario for a quorum of complete servers, with a simulated operator, a process
+ * supervisor and a {@link QuorumClient}. Half of the scenarios run with a backup. A scenario checks
+ * these guarantees:
  *
  * <ol>
- *   <li>Every read has every acknowledged write. Only a forced recovery may lose writes, and only
- *       those that its survivor never showed.
- *   <li>A lease expires, but not before its time.
- *   <li>No member exits by itself, unless it was removed or its disk was full.
- *   <li>A healthy majority takes writes, also while another member's disk is stalled or full. The
- *       only exceptions are those of docs/compatibility.md, and their runbook loses nothing.
- *   <li>The archive gets every acknowledged write.
+ * <li>Every read sees every acknowledged write. Only a forced recovery may lose writes, and only
+ *     those that the surviving member never exposed to a client.
+ * <li>A lease expires, but never early.
+ * <li>No member exits on its own, unless it was removed or its disk was full.
+ * <li>A healthy majority accepts writes, even while another member's disk is stalled or full. The
+ *     only exceptions are listed in docs/compatibility.md, and following their runbook loses no
+ *     data.
+ * <li>Every acknowledged write reaches the archive.
  * </ol>
  *
- * <p>The seed draws the steps. Threads and sockets are real, so a seed may take another course.
+ * <p>The seed determines the steps. Threads and sockets are real, so two runs with the same seed
+ * may still differ.
  */
 final class SimulatedQuorum {
 
@@ -72,7 +75,7 @@ final class SimulatedQuorum {
   private static final int DISK_MEGABYTES = 512;
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
-  /** Errors that prove that a change of the members was not made. */
+  /** The errors that prove that a membership change was not applied. */
   private static final Set<String> REFUSALS =
       Stream.of(
               EtcdError.UNHEALTHY,
@@ -91,19 +94,25 @@ final class SimulatedQuorum {
   /** Every member that ever existed. */
   private final List<SimulatedMember> all = new ArrayList<>();
 
-  /** The members' own disks; null if they have none that could be filled. */
+  /** Each member's own disk; null if this scenario doesn't fill disks. */
   private final @Nullable Map<SimulatedMember, SmallDisk> disks;
 
-  /** The members as the operator knows them. True for a voter. */
+  /** The members as the operator knows them. The value is true for a voter. */
   private Map<SimulatedMember, Boolean> members = new LinkedHashMap<>();
 
-  /** The members if the last change was made. Differs while its outcome is unknown. */
+  /**
+   * The members, assuming that the last change was applied. Differs from {@code members} while the
+   * outcome of that change is unknown.
+   */
   private Map<SimulatedMember, Boolean> perhaps = members;
 
-  /** Members that a forced recovery gave up. Their answers promise nothing. */
+  /** The members that a forced recovery abandoned. Their responses provide no guarantees. */
   private final Set<SimulatedMember> lost = new HashSet<>();
 
-  /** Null without a backup, or once lost members have run: they may have taken the archive. */
+  /**
+   * The archive's directory. Null if there is no backup, or once an abandoned member has run,
+   * because that member may have claimed the archive.
+   */
   private @Nullable Path archive;
 
   private int runbooks;
@@ -114,7 +123,8 @@ final class SimulatedQuorum {
     disks = fillsDisks ? new HashMap<>() : null;
     flags.add("--initial-cluster-token=history-" + seed);
     flags.add("--max-learners=2");
-    // Without the check, a voter can miss a change, and only the runbook helps.
+    // Without this check, a voter can miss a membership change, and recovery then requires the
+    // runbook.
     flags.add("--strict-reconfig-check=" + (random.nextInt(4) != 0));
     if (random.nextBoolean()) {
       archive = Files.createDirectories(folder.resolve("archive"));
@@ -122,7 +132,7 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Runs a history, and returns how often it needed the runbook. */
+  /** Runs one scenario, and returns how many times it needed the runbook. */
   static int run(long seed, Path folder, boolean fillsDisks) throws Exception {
     SimulatedQuorum quorum = new SimulatedQuorum(seed, folder, fillsDisks);
     try {
@@ -195,12 +205,15 @@ final class SimulatedQuorum {
     return Stream.concat(members.keySet().stream(), perhaps.keySet().stream()).distinct().toList();
   }
 
-  /** The value of a member's --initial-cluster. */
+  /** Returns the members to list in a member's --initial-cluster. */
   private List<SimulatedMember> cluster(SimulatedMember self) {
     return Stream.concat(members.keySet().stream(), Stream.of(self)).distinct().toList();
   }
 
-  /** Always takes one draw, so that later draws depend on the seed alone. */
+  /**
+   * Picks a random matching member, or null if there is none. Always consumes one random number, so
+   * that later choices depend only on the seed.
+   */
   private @Nullable SimulatedMember any(
       Collection<SimulatedMember> among, Predicate<SimulatedMember> wanted) {
     List<SimulatedMember> found = among.stream().filter(wanted).toList();
@@ -233,7 +246,10 @@ final class SimulatedQuorum {
     start(member);
   }
 
-  /** The disk of one voter, mostly the leader's, stalls or fills. The others must go on. */
+  /**
+   * Stalls or fills the disk of one voter, usually the leader, and checks that the other members
+   * keep accepting writes.
+   */
   private void failDisk() throws Exception {
     boolean ofLeader = random.nextInt(3) > 0;
     boolean fills = random.nextBoolean();
@@ -254,7 +270,8 @@ final class SimulatedQuorum {
       steps.add("stall " + part + " of " + victim);
       client.write(victim);
       try (var _ = new StalledDisk(log, part)) {
-        // During a pause after a write, the sequencer's upkeep is the first to wait for the disk.
+        // Pause after the write, so that the sequencer's idle maintenance is the first operation to
+        // block on the disk.
         var _ = soon(Duration.ofMillis(300), () -> false);
         writeDespiteDisk(healthy, () -> {});
       }
@@ -268,7 +285,7 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Whether all members have the same voters as the operator's list. */
+  /** Returns whether every member's set of voters matches the operator's list. */
   private boolean allVote() {
     return members.keySet().stream()
         .map(SimulatedMember::log)
@@ -288,7 +305,7 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Cuts a member off, in one direction or in both. */
+  /** Partitions a member from the others, in one direction or in both. */
   private void cut(@Nullable SimulatedMember member) throws IOException {
     boolean both = random.nextBoolean();
     if (member != null) {
@@ -372,7 +389,7 @@ final class SimulatedQuorum {
         !learner);
     if (members.containsKey(added)) {
       start(added);
-      // Raft adds it as a learner in two entries, and promotes it in two more.
+      // Raft takes two entries to add the member as a learner, and two more to promote it.
       disturbAfter(leader(known()), random.nextInt(8), () -> false);
     }
   }
@@ -395,7 +412,9 @@ final class SimulatedQuorum {
   }
 
   /**
-   * @param votes whether the member votes after the change; null if it is no member then
+   * Requests a membership change, and may inject a fault while the change is in progress.
+   *
+   * @param votes whether the member is a voter after the change; null if the change removes it
    */
   private void change(
       String step,
@@ -427,7 +446,10 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Crashes or cuts off a member once a leader's log has grown, if that happens soon. */
+  /**
+   * Crashes or partitions a random member once the leader's log has grown by {@code entries},
+   * provided that this happens within a second.
+   */
   private void disturbAfter(@Nullable SimulatedMember leader, int entries, Callable<Boolean> over)
       throws Exception {
     SimulatedMember victim = any(known(), member -> true);
@@ -448,7 +470,10 @@ final class SimulatedQuorum {
     }
   }
 
-  /** A voter misses changes of the members, and returns when the leader has gone. */
+  /**
+   * Keeps a voter down during several membership changes, and restarts it after the leader has
+   * crashed.
+   */
   private void replaceWhileOneIsDown() throws Exception {
     SimulatedMember absent = any(known(), member -> member.runs() && !member.leads());
     crash(absent);
@@ -470,7 +495,10 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Gives up all members but one, which may have missed writes and elections. */
+  /**
+   * Forces a recovery that abandons all members but one. The survivor may have missed writes and
+   * elections.
+   */
   private void recover() throws Exception {
     SimulatedMember survivor =
         any(members.keySet(), member -> member.joined() && perhaps.containsKey(member));
@@ -487,7 +515,7 @@ final class SimulatedQuorum {
     writes();
   }
 
-  /** Returns false if the member refuses to continue alone. */
+  /** Restarts the survivor with --force-new-cluster. Returns false if it refuses to start. */
   private boolean force(SimulatedMember survivor) throws Exception {
     for (SimulatedMember member : all) {
       crash(member);
@@ -502,13 +530,16 @@ final class SimulatedQuorum {
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
     perhaps = members;
-    // The flag that lets the survivor continue the archive lasts only for this start.
+    // Wait for the archive before any restart, because the flag that lets the survivor continue the
+    // archive applies only to this run.
     until("the survivor takes a write", () -> client.write(survivor));
     awaitArchive();
     return true;
   }
 
-  /** The lost members boot with their old data, and write if they elect a leader. */
+  /**
+   * Restarts the abandoned members with their old data, and writes to them if they elect a leader.
+   */
   private void lostMembersReturn() throws Exception {
     List<SimulatedMember> returning = all.stream().filter(lost::contains).toList();
     SimulatedMember survivor = any(known(), SimulatedMember::runs);
@@ -524,7 +555,7 @@ final class SimulatedQuorum {
     start(survivor);
   }
 
-  /** The members that run, and as few others as make a majority. */
+  /** Returns the running members, plus just enough stopped members to form a majority. */
   private List<SimulatedMember> majority() {
     List<SimulatedMember> down = new ArrayList<>(known());
     List<SimulatedMember> up =
@@ -546,7 +577,10 @@ final class SimulatedQuorum {
     return running > Collections.frequency(list.values(), true) / 2;
   }
 
-  /** Mends all links and starts these members. They must serve, if need be by the runbook. */
+  /**
+   * Heals all partitions, starts the given members and checks that they serve requests, following
+   * the runbook if necessary.
+   */
   private void settle(Collection<SimulatedMember> up) throws Exception {
     steps.add("settle " + up);
     all.forEach(member -> member.proxy.join());
@@ -582,8 +616,8 @@ final class SimulatedQuorum {
   }
 
   /**
-   * Whether all members have logged the runbook, for the documented reason: one of them has missed
-   * a change of the voters, or that change is incomplete.
+   * Returns whether all members have logged the runbook message for the documented reason: one of
+   * them has missed a change to the set of voters, or that change is incomplete.
    */
   private boolean needsRunbook(Runbooks logged, Collection<SimulatedMember> up) {
     List<Runbooks.Report> reports =
@@ -606,7 +640,10 @@ final class SimulatedQuorum {
         .collect(Collectors.toSet());
   }
 
-  /** Continues with the member that has the newest entry, or with the next if that refuses. */
+  /**
+   * Forces a new cluster from the member with the latest log entry. If that member refuses, tries
+   * the next one.
+   */
   private void followRunbook(Runbooks logged, Collection<SimulatedMember> up) throws Exception {
     steps.add("runbook");
     runbooks++;
@@ -628,7 +665,10 @@ final class SimulatedQuorum {
     throw new AssertionError("no member continues");
   }
 
-  /** Finds out whether the last change was made. Returns false if no leader answers. */
+  /**
+   * Asks the leader whether the last membership change was applied. Returns false if no leader
+   * responds.
+   */
   private boolean learnMembers() {
     SimulatedMember leader = leader(known());
     QuorumLog log = leader == null ? null : leader.log();

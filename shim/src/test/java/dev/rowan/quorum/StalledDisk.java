@@ -27,7 +27,10 @@ final class StalledDisk implements RaftMeasures.Observer, AutoCloseable {
     }
   }
 
-  /** Each change of the file takes its monitor, as it does while it waits for the disk. */
+  /**
+   * Holds the file's monitor until the stall is released. Every change to the file needs that
+   * monitor, so it blocks as it would on a stalled disk.
+   */
   private void hold(MemberFile file, CompletableFuture<Void> held) {
     synchronized (file) {
       held.complete(null);

@@ -21,16 +21,17 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads that read and write every connection and run everything that does not block, named
- * {@code loop-1-…}. There is one for two processors. The others are for the sequencer and the
- * database.
+ * The threads, named {@code loop-1-…}, that do the I/O of all connections and run all non-blocking
+ * work. There is one thread for every two processors, which leaves the remaining processors to the
+ * sequencer and the database.
  *
- * <p>A thread of its own, {@code accept-…}, accepts connections. Netty accepts few in each turn of
- * a loop, and a busy loop takes milliseconds for a turn, so new clients would wait in line.
+ * <p>A dedicated thread, {@code accept-…}, accepts connections. Netty accepts only a few
+ * connections in each iteration of a loop, and an iteration of a busy loop takes milliseconds, so
+ * new clients would otherwise queue up.
  *
  * @param acceptor accepts connections
  * @param group serves connections
- * @param epoll whether the threads use epoll, and not NIO
+ * @param epoll whether the threads use epoll instead of NIO
  * @param reusePort whether other processes may listen on the same ports
  */
 public record EventLoops(
@@ -43,7 +44,9 @@ public record EventLoops(
     return open(false);
   }
 
-  /** Creates event loops, whose ports other processes may share if {@code reusePort} is set. */
+  /**
+   * Creates event loops. If {@code reusePort} is set, other processes may listen on the same ports.
+   */
   public static EventLoops open(boolean reusePort) {
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     var factory = new DefaultThreadFactory("loop", true);
@@ -54,7 +57,8 @@ public record EventLoops(
   }
 
   /**
-   * The event loop of the calling thread. On any other thread, an executor that runs tasks at once.
+   * Returns the event loop of the calling thread. If the caller isn't on an event loop, returns an
+   * executor that runs tasks directly.
    */
   public Executor current() {
     for (EventExecutor loop : group) {
@@ -65,7 +69,7 @@ public record EventLoops(
     return Runnable::run;
   }
 
-  /** The address to which a socket from {@link #newServer} binds. */
+  /** Returns the address to bind a socket from {@link #newServer} to. */
   SocketAddress bindAddress(ListenAddress address) {
     return address.unix() && !epoll
         ? UnixDomainSocketAddress.of(address.path())

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * gRPC channels to other servers, by any host name. gRPC's own resolver rejects the names that
- * {@link URI} rejects, such as those with an underscore. Any thread.
+ * Creates gRPC channels to other servers, accepting any host name. gRPC's own resolver rejects the
+ * names that {@link URI} rejects, such as names with an underscore. Thread-safe.
  */
 public final class HostChannels extends NameResolverProvider {
   private static final String SCHEME = "host";
@@ -32,7 +32,7 @@ public final class HostChannels extends NameResolverProvider {
     this.address = address;
   }
 
-  /** Prepares a channel that tries each address of the host. */
+  /** Returns a builder for a channel that tries each address of the host. */
   public static ManagedChannelBuilder<?> to(HostPort address, ChannelCredentials credentials) {
     if (URI.create("//" + address).getHost() != null) {
       return Grpc.newChannelBuilderForAddress(address.host(), address.port(), credentials);
@@ -62,7 +62,7 @@ public final class HostChannels extends NameResolverProvider {
     return new Lookup(arguments);
   }
 
-  /** Looks the name up again after each failed connection. */
+  /** A resolver that looks up the host name again after each failed connection attempt. */
   private final class Lookup extends NameResolver {
     private final Args arguments;
     private volatile @Nullable Listener2 listener;

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
-/** The HTTP/1.1 connections of a port. Safe for any thread. */
+/** The HTTP/1.1 connections of a port. Thread-safe. */
 final class HttpConnections {
   private final HttpHandlers handlers;
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -20,12 +20,12 @@ final class HttpConnections {
     this.handlers = handlers;
   }
 
-  /** Serves requests on a connection that has gRPC's handler. */
+  /** Serves HTTP requests on an HTTP/2 connection that gRPC handles. */
   void serve(Http2ConnectionHandler connection, IntConsumer held) {
     handlers.serve(connection, held);
   }
 
-  /** Takes over a connection whose protocol is HTTP. */
+  /** Starts serving a connection that was detected as HTTP/1.1. */
   void serve(ChannelPipeline connection) {
     Channel channel = connection.channel();
     channels.add(channel);
@@ -35,18 +35,18 @@ final class HttpConnections {
     }
   }
 
-  /** Closes idle connections at once and the others after their current answer. */
+  /** Closes idle connections immediately, and busy connections after their current response. */
   void end() {
     ending = true;
     channels.forEach(channel -> channel.pipeline().fireUserEventTriggered(new ClientPort.Drain()));
   }
 
-  /** Waits until all connections are closed. Returns whether they are. */
+  /** Waits until all connections are closed. Returns false if the wait times out. */
   boolean await(Duration max) throws InterruptedException {
     return channels.newCloseFuture().await(max.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Closes all connections at once. */
+  /** Closes all connections immediately. */
   void cut() {
     var _ = channels.close();
   }

@@ -4,18 +4,19 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import java.util.function.IntConsumer;
 
-/** Serves the requests that are not calls of gRPC. Called on a connection's event loop. */
+/** Serves the requests that aren't gRPC calls. Called on the connection's event loop. */
 public interface HttpHandlers {
   /**
-   * Adds the handlers of an HTTP/1.1 connection at the end of its pipeline. They enforce their own
-   * timeouts, and obey {@link ClientPort.Drain}.
+   * Appends the handlers for an HTTP/1.1 connection to its pipeline. The handlers enforce their own
+   * timeouts and honor {@link ClientPort.Drain}.
    */
   void serve(ChannelPipeline connection);
 
   /**
-   * Serves such requests on an HTTP/2 connection too.
+   * Serves non-gRPC requests on an HTTP/2 connection.
    *
-   * @param held takes the bytes that begin to be held for the connection; negative when they end
+   * @param held is called with the number of bytes newly buffered for the connection, and with a
+   *     negative number when they are released
    */
   default void serve(Http2ConnectionHandler connection, IntConsumer held) {}
 }

@@ -3,10 +3,10 @@ package dev.rowan.net.grpc;
 import java.time.Duration;
 
 /**
- * Pings on client connections.
+ * The keepalive settings for client connections.
  *
- * @param minTime minimum time between two pings of a client
- * @param interval time without traffic after which the server pings; zero for never
- * @param timeout time for the client to answer a ping
+ * @param minTime the minimum interval between two pings from a client
+ * @param interval the idle time after which the server sends a ping; zero disables these pings
+ * @param timeout how long the server waits for the client to acknowledge a ping
  */
 public record Keepalive(Duration minTime, Duration interval, Duration timeout) {}

@@ -3,22 +3,26 @@ package dev.rowan.net.grpc;
 import io.grpc.Status;
 
 /**
- * Limits for clients.
+ * The limits on client requests.
  *
- * @param txnOpsMax operations in one transaction
- * @param requestBytesMax size of one request
- * @param streamsMax concurrent calls on one connection
+ * @param txnOpsMax the maximum number of operations in a transaction
+ * @param requestBytesMax the maximum size of a request
+ * @param streamsMax the maximum number of concurrent calls on a connection
  */
 public record Limits(int txnOpsMax, int requestBytesMax, int streamsMax) {
-  /** Bytes that framing and headers may add to a request. etcd's value. */
+  /**
+   * The number of bytes that framing and headers may add to a request. etcd uses the same value.
+   */
   private static final int OVERHEAD_BYTES = 512 * 1024;
 
-  /** Size of the largest message that is read. Larger ones never reach a service. */
+  /** Returns the maximum size of an incoming message. Larger messages never reach a service. */
   public int messageBytesMax() {
     return requestBytesMax + OVERHEAD_BYTES;
   }
 
-  /** Rejects a message that is too large, in the words of etcd's gRPC library (C-9). */
+  /**
+   * Returns the status for an oversized message, with the same text as etcd's gRPC library (C-9).
+   */
   public static Status tooLarge(long bytes, int bytesMax) {
     return Status.RESOURCE_EXHAUSTED.withDescription(
         "grpc: received message larger than max (" + bytes + " vs. " + bytesMax + ")");

@@ -23,9 +23,9 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
   }
 
   /**
-   * The addresses of URLs, in the order in which the URLs name them.
+   * Returns the addresses for the given URLs, in the order of the URLs.
    *
-   * @throws StartException naming the URL whose host is unknown
+   * @throws StartException if the host of a URL is unknown; the message names that URL
    */
   static List<ListenAddress> of(List<URI> urls) throws StartException {
     Map<SocketAddress, List<URI>> addresses = new LinkedHashMap<>();
@@ -33,7 +33,7 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
     for (URI url : urls) {
       SocketAddress address = isUnix(url) ? new DomainSocketAddress(path(url)) : inet(url);
       if (!isUnix(url) && HostPort.of(url).port() == 0) {
-        // Each of these URLs gets a port of its own.
+        // Port 0 requests any free port, so these URLs never share an address.
         found.add(new ListenAddress(address, List.of(url)));
       } else {
         addresses.computeIfAbsent(address, first -> new ArrayList<>()).add(url);
@@ -66,7 +66,7 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
     return address instanceof DomainSocketAddress;
   }
 
-  /** The path of the unix socket. */
+  /** Returns the path of the unix socket. */
   Path path() {
     return Path.of(((DomainSocketAddress) address).path());
   }
@@ -79,7 +79,7 @@ record ListenAddress(SocketAddress address, List<URI> urls) {
     return urls.stream().anyMatch(url -> List.of("https", "unixs").contains(url.getScheme()));
   }
 
-  /** The URLs with their actual port. */
+  /** Returns the URLs with the port that was actually bound. */
   List<URI> bound(SocketAddress socket) {
     return urls.stream()
         .map(url ->

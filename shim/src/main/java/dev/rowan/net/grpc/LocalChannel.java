@@ -14,15 +14,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A channel to the services within the process, for the parts of the server that are their clients:
+ * An in-process channel to the services, for the parts of the server that act as their clients:
  * Lock, Election and the JSON gateway.
  *
- * <p>*
- *
- * <p>A call runs on its caller's thread. Its answer runs on the thread that produces it: the
- * sequencer, the hub or a reader. Neither may block. Messages are passed as objects without being
- * encoded, except watch responses. Safe for any thread. * gRPC, metrics and traces in plain
- * English)
+ * <p>A call runs on the caller's thread. Its response is delivered on the thread that produces it:
+ * the sequencer, the watch hub or a reader. Neither the call nor the response handler may block.
+ * Messages other than watch responses are passed as objects, without being encoded. Thread-safe.
  */
 public final class LocalChannel implements AutoCloseable {
   private static final int CLOSE_TIMEOUT_SECONDS = 2;
@@ -36,12 +33,14 @@ public final class LocalChannel implements AutoCloseable {
   }
 
   /**
-   * Opens a channel to services.
+   * Opens a channel to the given services.
    *
-   * @param services as the port serves them, with their interceptors
-   * @param messageBytesMax size of the largest request; larger ones are rejected as on the port
-   * @param tracers observe the calls; {@link CallTracers#none} if the calls are part of others
-   * @param interceptor runs on the caller's side of each call
+   * @param services the services as the port serves them, including their interceptors
+   * @param messageBytesMax the maximum request size; larger requests are rejected as they are on
+   *     the port
+   * @param tracers observe the calls; {@link CallTracers#none} if the calls are made on behalf of
+   *     other calls
+   * @param interceptor runs on the client side of each call
    */
   public static LocalChannel open(
       List<ServerServiceDefinition> services,
@@ -62,7 +61,7 @@ public final class LocalChannel implements AutoCloseable {
     try {
       server.start();
     } catch (IOException e) {
-      throw new StartException("cannot open the channel within the process", e);
+      throw new StartException("cannot open the in-process channel", e);
     }
     return new LocalChannel(
         server,

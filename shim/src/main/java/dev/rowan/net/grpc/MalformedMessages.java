@@ -12,15 +12,15 @@ import io.grpc.Status;
 import java.io.InputStream;
 
 /**
- * Answers messages that are not Protobuf as etcd does. gRPC for Java would answer UNKNOWN, and log
- * a stack trace for each.
+ * Rejects messages that aren't valid Protobuf in the same way as etcd. By default, gRPC for Java
+ * would return UNKNOWN and log a stack trace for each such message.
  */
 final class MalformedMessages {
   private static final String TEXT = "grpc: error unmarshalling request: ";
 
   private MalformedMessages() {}
 
-  /** In the place of a message that can't be read. */
+  /** A placeholder for a message that can't be parsed. */
   private record Malformed(Status answer) {
     static Malformed of(Throwable e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
@@ -54,7 +54,7 @@ final class MalformedMessages {
     }
   }
 
-  /** The same method, which rejects malformed messages. */
+  /** Wraps a method so that it rejects malformed messages. */
   static <Q, R> ServerMethodDefinition<Object, R> rejecting(ServerMethodDefinition<Q, R> method) {
     MethodDescriptor<Q, R> descriptor = method.getMethodDescriptor();
     Marshaller<Object> lenient = new Lenient<>(descriptor.getRequestMarshaller());
@@ -70,12 +70,14 @@ final class MalformedMessages {
     };
   }
 
-  /** A call that looks cancelled to its service once it is rejected. */
+  /** A call that appears cancelled to its service once it has been rejected. */
   private static final class Rejectable<Q, R>
       extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
     private volatile boolean rejected;
 
-    /** Only the types of requests differ, which a call never sees. */
+    /**
+     * The cast is safe because only the request types differ, and a call never handles requests.
+     */
     @SuppressWarnings("unchecked")
     Rejectable(ServerCall<Object, R> call) {
       super((ServerCall<Q, R>) (ServerCall<?, R>) call);

@@ -14,20 +14,25 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * Rejects a message that is larger than the limit with etcd's text, which clients match. gRPC's own
- * check has another text, and nothing above it can change that.
+ * Rejects oversized messages with etcd's error text, which clients match on. gRPC's own size check
+ * uses a different text, which higher layers can't change.
  *
- * <p>Also counts the streams of the connection, and the messages of which only a part has arrived,
- * as the connection's memory. Runs on the connection's event loop.
+ * <p>Also charges the connection's streams and partially received messages to the connection's
+ * memory. Runs on the connection's event loop.
  */
 final class MessageSizeGuard extends Http2FrameListenerDecorator {
-  /** Bytes before each message: a flag, and the message's length in big-endian order. */
+  /**
+   * The size of the prefix of each message: a flag byte, followed by the big-endian message length.
+   */
   private static final int PREFIX_BYTES = 5;
 
-  /** Of the five bytes, the last four are the length. */
+  /** Selects the length, which is in the last four of the five prefix bytes. */
   private static final long LENGTH_MASK = 0xffff_ffffL;
 
-  /** Estimated memory of a stream without a message, in gRPC and here. Deliberately high. */
+  /**
+   * A deliberately high estimate of the memory that gRPC and this class use for a stream, excluding
+   * its messages.
+   */
   private static final int STREAM_BYTES = 8 * 1024;
 
   private final Http2ConnectionHandler handler;
@@ -67,16 +72,19 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     }
   }
 
-  /** Follows the messages of one stream, which may begin and end anywhere in its frames. */
+  /**
+   * Tracks the message boundaries of one stream. A message may start and end anywhere within a
+   * frame.
+   */
   private final class Messages {
     private int prefixBytes;
     private long length;
     private long bytesLeft;
 
-    /** Bytes that gRPC holds of a message until the rest arrives. */
+    /** The number of bytes of an incomplete message that gRPC buffers until the rest arrives. */
     private long held;
 
-    /** Reads a frame. Returns the length of a message that is too large, or -1. */
+    /** Scans a frame. Returns the length of an oversized message, or -1 if there is none. */
     long read(ByteBuf frame) {
       int at = frame.readerIndex();
       int end = frame.writerIndex();
@@ -122,7 +130,9 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     return super.onDataRead(ctx, streamId, data, padding, endOfStream);
   }
 
-  /** Answers the client, cancels the call, and drops what still arrives of it. */
+  /**
+   * Sends the error to the client, cancels the call, and discards any further data on the stream.
+   */
   private void reject(ChannelHandlerContext ctx, Http2Stream stream, long length)
       throws Http2Exception {
     Http2Headers status = new DefaultHttp2Headers();
@@ -134,7 +144,8 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
         .set(
             "grpc-message",
             String.valueOf(Limits.tooLarge(length, messageBytesMax).getDescription()));
-    // If a write fails, the connection is gone, and the stream with it.
+    // Write failures can be ignored, because they mean that the connection and its streams are
+    // closed.
     var _ = handler.encoder().writeHeaders(ctx, stream.id(), status, 0, true, ctx.newPromise());
     super.onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
     var _ = handler.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());

@@ -24,7 +24,10 @@ final class MessageSizeLimit implements ServerInterceptor {
     return new Limited<>(call, next.startCall(call, headers));
   }
 
-  /** Cancels the service's call once a message is rejected, and drops what follows. */
+  /**
+   * A listener that cancels the service's call when a message is rejected, and ignores all later
+   * events.
+   */
   private final class Limited<Q, R>
       extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, R> call;

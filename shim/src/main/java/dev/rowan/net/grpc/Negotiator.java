@@ -45,7 +45,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
   @Override
   public void close() {}
 
-  /** The gRPC part of a new connection, which waits until the client's protocol is known. */
+  /** The gRPC side of a new connection. It stays inactive until the client's protocol is known. */
   static final class GrpcConnection {
     private final GrpcHttp2ConnectionHandler handler;
     private final ConnectionMemory.Limit limit;
@@ -59,7 +59,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
       this.messageBytesMax = messageBytesMax;
     }
 
-    /** Keeps an event if it is gRPC's. Returns whether it is. */
+    /** Saves the event if it is gRPC's negotiation event, and returns whether it was. */
     boolean keeps(Object event) {
       if (event instanceof ProtocolNegotiationEvent negotiation) {
         this.event = negotiation;
@@ -68,7 +68,10 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
       return false;
     }
 
-    /** The client uses gRPC: adds gRPC's handler after the context's. */
+    /**
+     * Adds gRPC's handler to the pipeline after {@code ctx}. Called when the client turns out to
+     * use gRPC.
+     */
     void begin(
         ChannelHandlerContext ctx, @Nullable SSLSession session, @Nullable HttpConnections http) {
       ConnectionMemory memory = limit.of(ctx.channel());
@@ -97,7 +100,10 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
           new InternalChannelz.Security(new InternalChannelz.Tls(session)));
     }
 
-    /** The client uses HTTP: removes the handlers that gRPC added after the context's. */
+    /**
+     * Removes the handlers that gRPC added to the pipeline after {@code ctx}. Called when the
+     * client turns out to use HTTP/1.1.
+     */
     void giveUp(ChannelHandlerContext ctx) {
       ChannelPipeline pipeline = ctx.pipeline();
       while (!ctx.handler().equals(pipeline.last())) {

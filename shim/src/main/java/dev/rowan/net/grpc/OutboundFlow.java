@@ -7,9 +7,9 @@ import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * Counts the bytes of answers that the client has not read, as the connection's memory. Small
- * answers on idle streams are not counted, since each stream is counted with more than they take.
- * Runs on the connection's event loop.
+ * Charges the response bytes that the client hasn't read yet to the connection's memory. Small
+ * responses on idle streams aren't charged, because the fixed charge for each stream already covers
+ * them. Runs on the connection's event loop.
  */
 final class OutboundFlow implements Http2RemoteFlowController {
   private final Http2RemoteFlowController flow;
@@ -36,7 +36,7 @@ final class OutboundFlow implements Http2RemoteFlowController {
     flow.addFlowControlled(stream, counted ? new Counted(frame, memory) : frame);
   }
 
-  /** A frame whose bytes count until they are written or dropped. */
+  /** A frame whose bytes are charged to the connection until they are written or dropped. */
   private record Counted(FlowControlled frame, ConnectionMemory memory) implements FlowControlled {
     @Override
     public int size() {

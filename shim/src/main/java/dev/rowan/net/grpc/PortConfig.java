@@ -7,12 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configuration of a {@link ClientPort}.
+ * The configuration of a {@link ClientPort}.
  *
- * @param listen URLs for gRPC, and for HTTP unless it has its own; at least one
- * @param http URLs for HTTP only; empty to serve HTTP on the others
- * @param tls for https and unixs URLs; null if there are none
- * @param beginMax time until a connection's protocol must be known, TLS handshake included
+ * @param listen the URLs for gRPC, and also for HTTP if {@code http} is empty; at least one
+ * @param http the URLs for HTTP only; empty to serve HTTP on the gRPC URLs
+ * @param tls the TLS contexts for https and unixs URLs; null if there are no such URLs
+ * @param beginMax the timeout for detecting a new connection's protocol, including the TLS
+ *     handshake
  */
 public record PortConfig(
     List<URI> listen,

@@ -17,9 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells HTTP/2 from HTTP/1.1 by a connection's first bytes (H-1): the preface of HTTP/2 or the
- * method of a request. It ignores the protocol that TLS negotiated, because some clients negotiate
- * none. Closes a connection that is neither. Runs on the connection's event loop.
+ * Distinguishes HTTP/2 from HTTP/1.1 by the first bytes of a connection (H-1), which are either the
+ * HTTP/2 preface or a request method. Ignores the protocol negotiated by TLS, because some clients
+ * don't negotiate one. Closes connections that use neither protocol. Runs on the connection's event
+ * loop.
  */
 final class ProtocolDetection extends Detection {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetection.class);
@@ -28,8 +29,8 @@ final class ProtocolDetection extends Detection {
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
   /**
-   * Bytes that a held client may send. HTTP/2 allows 64 KiB of data, and headers, before the
-   * server's first frame.
+   * The maximum number of bytes that a client may send while its connection is held. HTTP/2 lets a
+   * client send 64 KiB of data, plus headers, before the server's first frame.
    */
   private static final int HELD_BYTES_MAX = 96 * 1024;
 
@@ -89,7 +90,7 @@ final class ProtocolDetection extends Detection {
     return secured ? ctx.pipeline().get(SslHandler.class).engine().getSession() : null;
   }
 
-  /** The usual cause is a failed TLS handshake. */
+  /** Logs the error and closes the connection. The usual cause is a failed TLS handshake. */
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     String reason = String.valueOf(cause.getMessage());

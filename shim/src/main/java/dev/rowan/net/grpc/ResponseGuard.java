@@ -9,8 +9,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
 /**
- * Counts large answers as their connection's memory as soon as a service returns them. Drops
- * answers to a connection that is being cut because it holds too much.
+ * Charges large responses to their connection's memory as soon as a service returns them. Drops the
+ * responses for a connection that is being closed because it uses too much memory.
  */
 final class ResponseGuard implements ServerInterceptor {
   @Override

@@ -11,9 +11,9 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells TLS from plain text by a connection's first byte, and sets up TLS. The TLS context may have
- * to be read from files, so another thread provides it. Until then nothing more is read. Runs on
- * the connection's event loop.
+ * Distinguishes TLS from plaintext by the first byte of a connection, and sets up TLS. The TLS
+ * context is obtained on another thread, because it may have to be loaded from files. Reading from
+ * the connection is paused in the meantime. Runs on the connection's event loop.
  */
 final class TlsDetection extends Detection {
   /** First byte of a TLS handshake. */
@@ -71,7 +71,7 @@ final class TlsDetection extends Detection {
           }
         });
     ctx.pipeline().addAfter(ctx.name(), null, setup.protocol(grpc, true));
-    // The new handler gets the bytes of the handshake that have arrived.
+    // The handshake bytes received so far are passed on to the new handler.
     ctx.pipeline().replace(this, null, handler);
     ctx.channel().config().setAutoRead(true);
   }

@@ -4,14 +4,15 @@ import dev.rowan.base.etcd.StartException;
 import dev.rowan.support.SocketFiles;
 import java.io.IOException;
 
-/** Creates and removes the files of the clients' unix sockets. */
+/** Manages the files of the unix sockets that clients connect to. */
 final class UnixSocket {
   private UnixSocket() {}
 
   /**
-   * Removes a socket whose process is gone.
+   * Removes a socket file left behind by a process that has exited.
    *
-   * @throws StartException if another process listens there, or if the file is not a socket
+   * @throws StartException if another process is listening on the socket, or if the file is not a
+   *     socket
    */
   static void removeStale(ListenAddress address) throws StartException {
     try {
@@ -21,7 +22,7 @@ final class UnixSocket {
     }
   }
 
-  /** Restricts the socket to its owner. */
+  /** Restricts access to the socket to its owner. */
   static void restrict(ListenAddress address) throws StartException {
     try {
       SocketFiles.restrict(address.path());
@@ -30,7 +31,10 @@ final class UnixSocket {
     }
   }
 
-  /** Removes a closed socket, unless another process has taken its name meanwhile. */
+  /**
+   * Removes the file of a closed socket, unless another process has bound the same path in the
+   * meantime.
+   */
   static void remove(ListenAddress address) {
     SocketFiles.remove(address.path());
   }

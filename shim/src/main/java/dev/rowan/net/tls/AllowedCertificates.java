@@ -19,8 +19,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the certificate of a client, a server or another member: its chain must be valid ({@link
- * Authorities}), nothing of it may be revoked, and its names must be allowed. Immutable.
+ * Verifies the certificate of a client, a server or another member. The chain must be valid ({@link
+ * Authorities}), no certificate in it may be revoked, and the peer's names must be allowed.
+ * Immutable.
  */
 public final class AllowedCertificates extends X509ExtendedTrustManager {
   private final String peer;
@@ -30,22 +31,22 @@ public final class AllowedCertificates extends X509ExtendedTrustManager {
   private final List<String> commonNames;
   private final Place place;
 
-  /** Checks that a certificate belongs at the other end of a connection. */
+  /** Checks that a certificate matches the host at the other end of a connection. */
   interface Place {
     /**
      * Checks the names of a certificate that is otherwise valid.
      *
-     * @param host the name or address of the other end; null if it is unknown
+     * @param host the peer's host name or address; null if unknown
      */
     void check(CertificateNames names, Purpose purpose, @Nullable String host)
         throws CertificateException;
   }
 
   /**
-   * Reads the authorities and the revoked certificates.
+   * Loads the CA certificates and the revocation list.
    *
-   * @param peer "client", "server" or "member", for messages
-   * @param commonNames the certificate must have one of them; empty for any
+   * @param peer "client", "server" or "member", for use in messages
+   * @param commonNames the allowed common names; empty to allow any
    */
   AllowedCertificates(String peer, TlsConfig.Clients allowed, List<String> commonNames, Place place)
       throws IOException, GeneralSecurityException {
@@ -59,9 +60,10 @@ public final class AllowedCertificates extends X509ExtendedTrustManager {
   }
 
   /**
-   * Accepts the servers that etcdctl accepts for a host.
+   * Returns a trust manager that accepts the same server certificates for {@code host} as etcdctl
+   * does.
    *
-   * @param caFile null for the roots that Java trusts
+   * @param caFile the CA certificates; null to use Java's trust store
    */
   public static X509ExtendedTrustManager ofServer(@Nullable Path caFile, String host)
       throws IOException, GeneralSecurityException {
@@ -70,7 +72,7 @@ public final class AllowedCertificates extends X509ExtendedTrustManager {
         "server", allowed, List.of(), (names, _, _) -> names.require(host));
   }
 
-  /** Reads the revoked serial numbers. Ignores who issued them, as etcd does. */
+  /** Reads the serial numbers of the revoked certificates. The issuer is ignored, as in etcd. */
   private static Set<BigInteger> revoked(@Nullable Path file)
       throws IOException, GeneralSecurityException {
     Set<BigInteger> serials = new HashSet<>();

@@ -23,24 +23,25 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trusted certificates. Lists the chains that lead from a peer's certificate to one of them,
- * and lets Java's PKIX validator judge each. As in Go, one valid chain is enough, and the order of
- * the peer's other certificates doesn't matter. Java's own builder stops at a trusted certificate
- * that has expired, and gives no reasons. Immutable.
+ * The trusted CA certificates. Enumerates the chains from a peer's certificate to a trusted
+ * certificate, and checks each chain with Java's PKIX validator. As in Go, one valid chain is
+ * enough, and the order of the peer's intermediate certificates doesn't matter. Java's own path
+ * builder isn't used because it stops at an expired trusted certificate and doesn't report why it
+ * failed. Immutable.
  */
 final class Authorities {
-  /** Issuers that are tried for one peer. Go's limit. */
+  /** The maximum number of candidate issuers to try for one peer. Go has the same limit. */
   private static final int ISSUERS_MAX = 100;
 
   private final Set<X509Certificate> trusted;
 
-  /** Where the certificates come from, for messages. */
+  /** The origin of the certificates, for use in messages. */
   private final String source;
 
   /**
-   * Reads the certificates.
+   * Loads the trusted certificates.
    *
-   * @param file null for the roots that Java trusts
+   * @param file the CA certificates; null to use Java's trust store
    */
   Authorities(@Nullable Path file) throws IOException, GeneralSecurityException {
     trusted =
@@ -56,9 +57,10 @@ final class Authorities {
   }
 
   /**
-   * Checks the certificates that a peer presented, its own first.
+   * Verifies the certificates that a peer presented. The first must be the peer's own.
    *
-   * @throws CertificateException naming the certificate that is at fault, and why
+   * @throws CertificateException if there is no valid chain; the message names the offending
+   *     certificate and the reason
    */
   void check(List<X509Certificate> presented, Purpose purpose) throws CertificateException {
     X509Certificate own = presented.getFirst();
@@ -74,13 +76,13 @@ final class Authorities {
     }
   }
 
-  /** The search for one peer's chain, depth first. */
+  /** A depth-first search for a valid chain for one peer. */
   private final class Search {
     private final List<X509Certificate> issuers;
     private final Purpose purpose;
     private int tried;
 
-    /** Why the first chain was rejected. */
+    /** The reason why the first chain was rejected. */
     private @Nullable CertificateException failure;
 
     Search(List<X509Certificate> presented, Purpose purpose) {
@@ -88,7 +90,7 @@ final class Authorities {
       this.purpose = purpose;
     }
 
-    /** Whether a valid chain begins with these certificates. */
+    /** Returns whether these certificates form a valid chain or can be extended to one. */
     boolean completes(List<X509Certificate> chain) {
       X509Certificate last = chain.getLast();
       if (trusted.contains(last) && isValid(chain)) {
@@ -121,7 +123,7 @@ final class Authorities {
         certificate.verify(issuer.getPublicKey());
         return true;
       } catch (GeneralSecurityException e) {
-        // Java's name for a curve that it lacks is only in the message.
+        // Java reports an unsupported curve only in the exception's message.
         boolean unsupported =
             e instanceof NoSuchAlgorithmException
                 || String.valueOf(e.getMessage()).contains("not supported");
@@ -133,7 +135,10 @@ final class Authorities {
     }
   }
 
-  /** Whether both have the same names and key. Go allows one of them in a chain. */
+  /**
+   * Returns whether two certificates have the same names and key. Go doesn't allow two such
+   * certificates in one chain.
+   */
   private static boolean isSameParty(X509Certificate one, X509Certificate other) {
     return same(one.getSubjectX500Principal(), other.getSubjectX500Principal())
         && one.getPublicKey().equals(other.getPublicKey())
@@ -142,7 +147,7 @@ final class Authorities {
             other.getExtensionValue(CertificateNames.EXTENSION));
   }
 
-  /** Compares the encodings, as Go does. */
+  /** Compares two names by their encoded bytes, as Go does. */
   private static boolean same(X500Principal one, X500Principal other) {
     return Arrays.equals(one.getEncoded(), other.getEncoded());
   }
@@ -169,7 +174,7 @@ final class Authorities {
       X509Certificate faulty = chain.get(Math.max(0, e.getIndex()));
       throw fault(faulty, reason(e, faulty), e);
     } catch (GeneralSecurityException | RuntimeException e) {
-      // Java's name constraints throw unchecked exceptions for names that they cannot compare.
+      // Java's name constraint check throws unchecked exceptions for names that it cannot compare.
       throw fault(chain.getFirst(), "Java cannot validate its chain to " + source + ": " + e, e);
     }
   }

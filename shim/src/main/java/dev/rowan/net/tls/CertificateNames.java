@@ -14,16 +14,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The names and addresses that a certificate is valid for: its subject alternative names. The
- * common name doesn't count, as in Go.
+ * The subject alternative names of a certificate, that is, the host names and addresses that it is
+ * valid for. The common name is ignored, as in Go.
  *
- * @param dns host names, which may begin with {@code *.}
+ * @param dns the host names, which may start with {@code *.}
  */
 record CertificateNames(List<String> dns, List<InetAddress> addresses) {
-  /** The id of the extension with the names. */
+  /** The OID of the subject alternative name extension. */
   static final String EXTENSION = "2.5.29.17";
 
-  /** Tags of the kinds of names that Go knows. */
+  /** The DER tags of the name types that Go supports. */
   static final int EMAIL = 0x81;
 
   static final int DNS = 0x82;
@@ -37,7 +37,10 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
     addresses = List.copyOf(addresses);
   }
 
-  /** Reads the names from the encoding: Java drops all of them if it dislikes one. */
+  /**
+   * Parses the names from the certificate's DER encoding, because Java's own parser drops all names
+   * if it considers one of them invalid.
+   */
   static CertificateNames of(X509Certificate certificate) throws CertificateException {
     List<String> dns = new ArrayList<>();
     List<InetAddress> addresses = new ArrayList<>();
@@ -52,7 +55,7 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
         }
       }
     } catch (IllegalArgumentException | UnknownHostException e) {
-      throw new CertificateException("the certificate's alternative names are damaged", e);
+      throw new CertificateException("the certificate's alternative names are malformed", e);
     }
     return new CertificateNames(dns, addresses);
   }
@@ -71,7 +74,7 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
     return new String(Der.value(name), StandardCharsets.ISO_8859_1);
   }
 
-  /** Whether the certificate is valid for a host, which is an IP address or a name. */
+  /** Returns whether the certificate is valid for a host, given as an IP address or a name. */
   boolean match(String host) {
     InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
     if (address != null) {
@@ -89,7 +92,10 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
     }
   }
 
-  /** A star matches exactly one label, the first. Only the host's final dot is ignored. */
+  /**
+   * Matches a host name against a pattern. A wildcard matches exactly one label, which must be the
+   * first. A trailing dot is ignored in the host but not in the pattern.
+   */
   private static boolean matches(String pattern, String host) {
     String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
     if (!Stream.of(name.split("\\.", -1)).allMatch(LABEL.asMatchPredicate())) {
@@ -102,9 +108,9 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
   }
 
   /**
-   * Whether a connection from an address fits the names, by etcd's rule for members: the address is
-   * listed, or a name resolves to it, or it resolves to a name. A certificate without names fits
-   * every address. May wait for the name server.
+   * Returns whether a connection's source address matches the certificate, using etcd's rule for
+   * peers: the address is listed, a listed name resolves to the address, or the address resolves to
+   * a listed name. A certificate without names matches every address. May block on DNS lookups.
    */
   boolean fit(InetAddress from) {
     if (addresses.contains(from) || dns.isEmpty()) {
@@ -122,7 +128,7 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
 
   private static boolean resolves(String name, InetAddress address) {
     try {
-      // Java takes an empty name for localhost.
+      // Java would resolve an empty name to localhost.
       return !name.isEmpty() && List.of(InetAddress.getAllByName(name)).contains(address);
     } catch (UnknownHostException e) {
       return false;

@@ -8,9 +8,9 @@ import java.util.Set;
 import javax.net.ssl.SSLContext;
 
 /**
- * Cipher suites by Go's names, as etcd's flag takes them: the registered names, and two short
- * forms. Java uses the registered names too. Java has dropped some suites that Go still knows: RC4,
- * 3DES, and RSA key exchange.
+ * Maps Go's cipher suite names, which etcd's flag accepts, to Java's. Both use the registered
+ * names, and Go also accepts two short forms. Java has dropped some suites that Go still supports:
+ * RC4, 3DES, and RSA key exchange.
  */
 public final class CipherSuites {
   private static final Set<String> NAMES =
@@ -54,10 +54,10 @@ public final class CipherSuites {
   private CipherSuites() {}
 
   /**
-   * The outcome for a list of suites.
+   * The result of resolving a list of suite names.
    *
-   * @param used the enabled suites in the JDK's names, those of TLS 1.3 included
-   * @param notOffered requested suites that Java lacks
+   * @param used the JDK names of the enabled suites, including the TLS 1.3 suites
+   * @param notOffered the requested suites that Java doesn't support
    */
   public record Choice(List<String> used, List<String> notOffered) {
     public Choice {
@@ -67,9 +67,9 @@ public final class CipherSuites {
   }
 
   /**
-   * Chooses suites by name.
+   * Selects cipher suites by name.
    *
-   * @throws IllegalArgumentException if Go doesn't know a name; the message is that name
+   * @throws IllegalArgumentException if a name is unknown to Go; the message is that name
    */
   public static Choice choose(List<String> names) {
     Set<String> offered = offered();
@@ -94,7 +94,7 @@ public final class CipherSuites {
     try {
       return Set.of(SSLContext.getDefault().getSupportedSSLParameters().getCipherSuites());
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
+      throw new IllegalStateException("this Java runtime does not support TLS", e);
     }
   }
 }

@@ -7,15 +7,19 @@ import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Makes the JVM compile AES-GCM while the server starts. Only compiled code uses the processor's
- * instructions for it, which are many times faster. Otherwise kube-apiserver's first list would
- * wait for the compiler. Encrypts zeros with a key of zeros, and discards the result.
+ * Warms up AES-GCM so that the JVM compiles it while the server starts. Only compiled code uses the
+ * processor's AES instructions, which are many times faster. Without the warmup, kube-apiserver's
+ * first list request would have to wait for the compiler. The warmup encrypts zeros with an
+ * all-zero key and discards the result.
  */
 final class CipherWarmup {
-  /** Enough for the thresholds in jvm.options. */
+  /** Enough records to reach the compilation thresholds in jvm.options. */
   private static final int RECORDS = 300;
 
-  /** The JDK takes another path below 512 bytes, and for the bytes after the last full block. */
+  /**
+   * The JDK uses different code paths for inputs below 512 bytes and for the bytes after the last
+   * full block.
+   */
   private static final int RECORD_BYTES = 600;
 
   private static final int KEY_BYTES = 16;
@@ -35,7 +39,8 @@ final class CipherWarmup {
         cipher.doFinal(ByteBuffer.allocate(RECORD_BYTES), record.clear());
       }
     } catch (GeneralSecurityException e) {
-      // A provider in FIPS mode may refuse a caller's nonces. TLS works nevertheless.
+      // A provider in FIPS mode may reject caller-supplied nonces. TLS still works without the
+      // warmup.
     }
   }
 }

@@ -5,9 +5,9 @@ import dev.rowan.pem.Der;
 import java.util.HexFormat;
 import java.util.List;
 
-/** An extension of a certificate, in DER: its id, whether it is critical, and its content. */
+/** A DER-encoded certificate extension, consisting of an OID, a critical flag and the content. */
 final class Extension {
-  /** Ids below 2.5.29, as hex of their encoding. */
+  /** OIDs under 2.5.29, as the hex form of their DER encoding. */
   static final String NAMES = "551d11";
 
   static final String NAME_CONSTRAINTS = "551d1e";
@@ -29,7 +29,10 @@ final class Extension {
     return certificate.extensions().stream().map(Extension::new).toList();
   }
 
-  /** Encodes a critical extension. Java silently skips others that it cannot parse. */
+  /**
+   * Encodes an extension and marks it critical, because Java silently skips non-critical extensions
+   * that it cannot parse.
+   */
   static byte[] encode(String id, byte[] content) {
     byte[] oid = Der.element(Der.OID, HexFormat.of().parseHex(id));
     return Der.element(Der.SEQUENCE, oid, TRUE, Der.element(Der.OCTETS, content));
@@ -43,7 +46,7 @@ final class Extension {
     return fields.size() == 3 && Der.value(fields.get(1))[0] != 0;
   }
 
-  /** The elements of the content, which must be a sequence. */
+  /** Returns the elements of the content, which must be a sequence. */
   List<byte[]> elements() {
     return Der.children(Der.value(fields.getLast()));
   }

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A value made from TLS files, which are read again when one of them has changed. If the new files
- * can't be used, the old value stays. For any thread that may read files.
+ * A value that is built from TLS files and rebuilt when one of them changes. If the new files can't
+ * be used, the previous value remains in use. May be called from any thread that can block on file
+ * I/O.
  */
 final class FromFiles<T> {
   private static final Logger LOG = LoggerFactory.getLogger(FromFiles.class);
@@ -32,10 +33,11 @@ final class FromFiles<T> {
   }
 
   /**
-   * Reads the files of a configuration, after creating a self-signed certificate if it wants one.
+   * Loads the files of a TLS configuration, after generating a self-signed certificate if the
+   * configuration asks for one.
    *
-   * @param others further files that the reader reads
-   * @throws StartException naming the file that cannot be used, and why
+   * @param others additional files that the reader uses
+   * @throws StartException if a file cannot be used; the message names the file and the reason
    */
   static <T> FromFiles<T> open(TlsConfig config, List<Path> others, Reader<T> reader)
       throws StartException {
@@ -70,11 +72,11 @@ final class FromFiles<T> {
     value = reader.read();
   }
 
-  /** The value for the current files. Each call checks whether one has changed. */
+  /** Returns the current value, after reloading it if any of the files has changed. */
   synchronized T current() {
     List<Stamp> now = stamps();
     if (!now.equals(stamps)) {
-      // Set first: files that can't be used are tried again only after another change.
+      // Update the stamps first, so that unusable files aren't retried until they change again.
       stamps = now;
       try {
         value = reader.read();
@@ -89,7 +91,10 @@ final class FromFiles<T> {
     return value;
   }
 
-  /** Identifies one version of a file. Both objects are null if the file is missing. */
+  /**
+   * Identifies one version of a file. {@code modified} and {@code key} are null if the file is
+   * missing.
+   */
   private record Stamp(@Nullable FileTime modified, long bytes, @Nullable Object key) {}
 
   private List<Stamp> stamps() {

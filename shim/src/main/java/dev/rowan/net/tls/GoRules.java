@@ -15,9 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** What Go demands of each certificate of a chain, and PKIX doesn't. */
+/** The checks that Go applies to each certificate in a chain, in addition to those of PKIX. */
 final class GoRules {
-  /** The side of a connection that a certificate is for: its extended key usage. */
+  /**
+   * The side of a connection that a certificate is used for, which corresponds to its extended key
+   * usage.
+   */
   enum Purpose {
     SERVER("serverAuth", "1.3.6.1.5.5.7.3.1"),
     CLIENT("clientAuth", "1.3.6.1.5.5.7.3.2");
@@ -45,11 +48,11 @@ final class GoRules {
           "SHA512withECDSA",
           "Ed25519");
 
-  /** The digests of RSA-PSS, each with the only length of a salt that Go accepts. */
+  /** Maps each RSA-PSS digest to the only salt length that Go accepts for it. */
   private static final Map<String, Integer> SALT_BYTES =
       Map.of("SHA-256", 32, "SHA-384", 48, "SHA-512", 64);
 
-  /** Go's limit. Larger keys take long to verify. */
+  /** Go has the same limit, because signatures by larger keys are slow to verify. */
   private static final int RSA_BITS_MAX = 8192;
 
   private GoRules() {}
@@ -57,14 +60,15 @@ final class GoRules {
   /**
    * Checks one certificate.
    *
-   * @param trusted whether it ends the chain, so that its own signature doesn't count
+   * @param trusted whether this is the trusted certificate at the end of the chain, whose own
+   *     signature is ignored
    */
   static void check(X509Certificate certificate, Purpose purpose, boolean trusted)
       throws GeneralSecurityException {
     if (certificate.getExtensionValue(EXTENDED_KEY_USAGE) != null) {
       List<String> usages = certificate.getExtendedKeyUsage();
       if (usages == null || !(usages.contains(purpose.id) || usages.contains(ANY_PURPOSE))) {
-        throw new CertificateException("its extended key usage lacks " + purpose.usage);
+        throw new CertificateException("its extended key usage does not include " + purpose.usage);
       }
     }
     if (!trusted && !isStrong(certificate)) {

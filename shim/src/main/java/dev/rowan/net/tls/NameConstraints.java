@@ -12,20 +12,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Translates names and name constraints so that they mean to PKIX what they mean to Go. */
+/** Translates names and name constraints so that PKIX interprets them the way Go does. */
 final class NameConstraints {
   private static final Set<Integer> KNOWN = Set.of(EMAIL, DNS, URI, IP);
 
-  /** Tag of the excluded names. The permitted ones come before. */
+  /** The DER tag of the list of excluded names, which follows the list of permitted names. */
   private static final int EXCLUDED = 0xa1;
 
-  /** The start of a URI whose host is a name, not an address. */
+  /** Matches the start of a URI whose host is a name rather than an IP address. */
   private static final Pattern NAMED_URI = Pattern.compile("[^:/]+://[^/?#\\[]*[A-Za-z]");
 
   private NameConstraints() {}
 
   /**
-   * The alternative names that PKIX must compare with constraints.
+   * Returns the alternative names that PKIX must check against the name constraints.
    *
    * @param constrained whether an issuer in the chain has name constraints
    */
@@ -48,7 +48,10 @@ final class NameConstraints {
     return names;
   }
 
-  /** The permitted and the excluded names. Go ignores other kinds, unless they are critical. */
+  /**
+   * Returns the lists of permitted and excluded names. As in Go, unsupported name types are ignored
+   * unless the extension is critical.
+   */
   static List<byte[]> trees(Extension extension) throws CertificateException {
     List<byte[]> lists = new ArrayList<>();
     for (byte[] list : extension.elements()) {
@@ -72,8 +75,9 @@ final class NameConstraints {
   }
 
   /**
-   * In Go, the domain of an email address or a URI includes its subdomains, and an excluded host
-   * excludes the wildcard that matches it.
+   * Expands a constraint to the names that it covers in Go. There, the domain of an email address
+   * or a URI includes its subdomains, and excluding a host also excludes the wildcard that matches
+   * it.
    */
   private static List<byte[]> covered(byte[] base, boolean excluded) {
     int kind = Der.tag(base);

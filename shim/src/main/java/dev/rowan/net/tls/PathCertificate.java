@@ -15,25 +15,28 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * A certificate of a chain as Java's PKIX validator gets it, so that the validator decides as Go
- * does. Immutable.
+ * A certificate in a chain, modified so that Java's PKIX validator reaches the same verdict as Go.
+ * Immutable.
  *
  * <ul>
- *   <li>The trusted certificate is part of the path, because PKIX checks nothing of a trust anchor.
- *       Its own signature and its policies don't count.
- *   <li>Subjects are replaced by positions in the chain. PKIX rejects empty names, and applies name
- *       constraints to the common name. Go does neither.
- *   <li>Names and their constraints are those of {@link NameConstraints}.
+ * <li>The trusted certificate is included in the path, because PKIX doesn't check a trust anchor at
+ *     all. Its own signature and its policies are ignored.
+ * <li>Subjects are replaced by positions in the chain, because PKIX rejects empty names and applies
+ *     name constraints to the common name, while Go does neither.
+ * <li>Names and name constraints are translated by {@link NameConstraints}.
  * </ul>
  *
- * <p>Key, validity, usages and basic constraints are unchanged, and the signature is verified on
- * the original.
+ * <p>The key, validity period, usages and basic constraints are unchanged, and the signature is
+ * verified on the original certificate.
  */
 final class PathCertificate extends ForwardingCertificate {
-  /** ecdsa-with-SHA256. Replaces the algorithm of a signature that doesn't count. */
+  /**
+   * The algorithm ecdsa-with-SHA256. It replaces the signature algorithm of the trusted
+   * certificate, whose signature is ignored.
+   */
   private static final byte[] STRONG = HexFormat.of().parseHex("300a06082a8648ce3d040302");
 
-  /** A list of policies that holds anyPolicy. */
+  /** A policy list that contains only anyPolicy. */
   private static final byte[] ANY_POLICY = HexFormat.of().parseHex("300830060604551d2000");
 
   private static final String NAME_CONSTRAINTS = "2.5.29.30";
@@ -48,9 +51,9 @@ final class PathCertificate extends ForwardingCertificate {
   }
 
   /**
-   * Prepares one certificate of a chain.
+   * Prepares one certificate of a chain for validation.
    *
-   * @param chain the peer's certificate first, a trusted one last
+   * @param chain the chain, from the peer's certificate to a trusted certificate
    */
   static PathCertificate of(List<X509Certificate> chain, int position) throws CertificateException {
     X509Certificate original = chain.get(position);
@@ -81,7 +84,7 @@ final class PathCertificate extends ForwardingCertificate {
         case Extension.NAMES ->
             keep(kept, extension, NameConstraints.names(extension, constrained));
         case Extension.NAME_CONSTRAINTS -> keep(kept, extension, NameConstraints.trees(extension));
-        // Go accepts it as critical too, and ignores it.
+        // Go ignores this extension, even if it is marked critical.
         case Extension.LIST_LOCATIONS -> {}
         case Extension.POLICIES,
             Extension.POLICY_MAPPINGS,

@@ -21,8 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The TLS contexts of connections between members. Each new connection uses the current files
- * ({@link FromFiles}); members open few. Safe for any thread.
+ * The TLS contexts for connections between members. Every new connection checks the files for
+ * changes ({@link FromFiles}), which is affordable because members open few connections.
+ * Thread-safe.
  */
 public final class PeerContexts {
   private static final Logger LOG = LoggerFactory.getLogger(PeerContexts.class);
@@ -41,9 +42,10 @@ public final class PeerContexts {
   }
 
   /**
-   * Reads the files, after creating a self-signed certificate if the configuration wants one.
+   * Loads the TLS files, after generating a self-signed certificate if the configuration asks for
+   * one.
    *
-   * @throws StartException naming the file that cannot be used, and why
+   * @throws StartException if a file cannot be used; the message names the file and the reason
    */
   public static PeerContexts open(PeerTlsConfig config) throws StartException {
     return new PeerContexts(config);
@@ -61,7 +63,10 @@ public final class PeerContexts {
     return config.own().selfSigned() != null || config.own().clients().required();
   }
 
-  /** Notes a member's host. A certificate for it may then come from any address. */
+  /**
+   * Registers a member's host, so that a certificate for that host may be presented from any
+   * address.
+   */
   public void expect(String host) {
     memberHosts.add(host);
   }
@@ -76,7 +81,10 @@ public final class PeerContexts {
     }
   }
 
-  /** A member must be the host that was dialled, or fit the address that it comes from. */
+  /**
+   * Checks that a member's certificate matches the host that was dialled or, for an incoming
+   * connection, the source address.
+   */
   private void checkPlace(CertificateNames names, Purpose purpose, @Nullable String host)
       throws CertificateException {
     if (purpose == Purpose.SERVER) {
@@ -91,7 +99,8 @@ public final class PeerContexts {
         };
     if (!excused && (host == null || !names.fit(InetAddress.ofLiteral(host)))) {
       throw new CertificateException(
-          "the member's certificate is for %s, but it connects from %s; add the address to it, or set --peer-skip-client-san-verification"
+          ("the member's certificate is for %s, but the member connects from %s; add the "
+              + "address to the certificate, or set --peer-skip-client-san-verification")
               .formatted(names, host));
     }
   }
@@ -107,13 +116,16 @@ public final class PeerContexts {
     return new Pair(server, client(config, members));
   }
 
-  /** Accepts every certificate if members use self-signed ones, which prove nothing, as in etcd. */
+  /**
+   * Builds the context for outgoing connections. As in etcd, it accepts any certificate if the
+   * members use self-signed certificates, since those prove nothing.
+   */
   private static SslContext client(PeerTlsConfig config, @Nullable TrustManager members)
       throws IOException, GeneralSecurityException {
     SslContextBuilder builder =
         SslContextBuilder.forClient()
             .keyManager(PemFiles.keyManagers(config.callCertFile(), config.callKeyFile())[0])
-            // AllowedCertificates compares the names.
+            // Java's host name check is disabled because AllowedCertificates checks the names.
             .endpointIdentificationAlgorithm("");
     if (members == null) {
 

@@ -4,16 +4,17 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * TLS between the members of a quorum. Immutable.
+ * The TLS configuration for connections between the members of a quorum. Immutable.
  *
- * @param own this member's certificate, and what it requires of members that connect to it.
- *     Authorities, revoked certificates and cipher suites apply to outgoing connections too. With a
- *     self-signed certificate, no member requires one
- * @param callCertFile PEM: the certificate for outgoing connections, then those of its issuers
- * @param callKeyFile PEM: its key
- * @param allowedCommonNames a member's certificate must have one of them; empty for any. Excludes
- *     allowed host names
- * @param callers how a certificate is compared with the address that it comes from
+ * @param own this member's certificate and its requirements for members that connect to it. The
+ *     CAs, revocation list and cipher suites also apply to outgoing connections. With self-signed
+ *     certificates, no member requires a client certificate
+ * @param callCertFile the PEM file with the certificate for outgoing connections, followed by its
+ *     issuers' certificates
+ * @param callKeyFile the PEM file with the key of that certificate
+ * @param allowedCommonNames the common names allowed in a member's certificate; empty to allow any.
+ *     Can't be combined with allowed host names
+ * @param callers how a connecting member's certificate is checked against its source address
  */
 public record PeerTlsConfig(
     TlsConfig own,
@@ -23,13 +24,14 @@ public record PeerTlsConfig(
     Callers callers) {
   /** The values of --peer-skip-client-san-verification. */
   public enum Callers {
-    /** True: the names aren't compared. */
+    /** The flag is true: the names aren't checked. */
     ANY,
     /**
-     * Not set: as {@link #ADDRESS}, but a certificate for a member's host may come from anywhere.
+     * The flag is unset: like {@link #ADDRESS}, except that a certificate for a member's host is
+     * accepted from any address.
      */
     ADDRESS_OR_MEMBER,
-    /** False: the names must fit the address, as in etcd. */
+    /** The flag is false: the names must match the source address, as in etcd. */
     ADDRESS
   }
 

@@ -5,21 +5,23 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Remembers for a minute why handshakes failed. Peers retry many times a second, so the log takes
- * each reason once. Safe for any thread.
+ * Remembers the reasons for failed handshakes for a minute, so that each reason is logged only once
+ * even though peers retry many times a second. Thread-safe.
  */
 public final class RecentReasons {
   private static final long KEPT_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** Strangers can make up any number of reasons. */
+  /** The set is bounded because untrusted clients can provoke any number of distinct reasons. */
   private static final int REASONS_MAX = 200;
 
-  /** Hash codes, because a reason may quote a large certificate. */
+  /**
+   * The hash codes of the reasons. The text isn't stored because it may quote a large certificate.
+   */
   private final Set<Integer> seen = new HashSet<>();
 
   private long clearedNanos = System.nanoTime();
 
-  /** Whether to log a reason. Remembers it. */
+  /** Records a reason, and returns whether it is new and should be logged. */
   public synchronized boolean isNew(String reason) {
     long now = System.nanoTime();
     if (now - clearedNanos > KEPT_NANOS) {

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates a self-signed certificate and its key as two PEM files. Java has no API for that, so
- * keytool does it, which comes with every JDK.
+ * Generates a self-signed certificate and its key as two PEM files. Java has no API for this, so
+ * the class runs keytool, which ships with every JDK.
  */
 public final class SelfSignedCertificate {
   private static final Logger LOG = LoggerFactory.getLogger(SelfSignedCertificate.class);
@@ -42,7 +42,7 @@ public final class SelfSignedCertificate {
   private static final Set<PosixFilePermission> FOLDER_MODE =
       PosixFilePermissions.fromString("rwx------");
 
-  /** A type of key, with keytool's options for it. */
+  /** A key type, with the keytool options that select it. */
   public enum KeyType {
     P256("-keyalg EC -groupname secp256r1"),
     RSA2048("-keyalg RSA -keysize 2048");
@@ -59,7 +59,8 @@ public final class SelfSignedCertificate {
   /**
    * Creates the files unless both exist.
    *
-   * @throws StartException naming the directory and the cause
+   * @throws StartException if the files can't be created; the message names the directory and the
+   *     cause
    */
   public static void make(TlsConfig.SelfSigned asked, KeyType type, Path certFile, Path keyFile)
       throws StartException {
@@ -70,7 +71,7 @@ public final class SelfSignedCertificate {
     Path store = certFile.resolveSibling("new-" + password + ".p12");
     try {
       checkReplaceable(certFile, keyFile);
-      // The directory may be the first one in the data directory, which only its owner may read.
+      // This may also create the data directory, which must be readable only by its owner.
       Files.createDirectories(
           certFile.toAbsolutePath().getParent(), PosixFilePermissions.asFileAttribute(FOLDER_MODE));
       List<String> command = new ArrayList<>(command(asked, store));
@@ -80,8 +81,8 @@ public final class SelfSignedCertificate {
         KeyStore made = KeyStore.getInstance("PKCS12");
         made.load(in, password.toCharArray());
         Key key = made.getKey(ALIAS, password.toCharArray());
-        // The certificate comes first, because the next start can recognise it if the key is
-        // missing.
+        // Write the certificate first, because the next startup can recognize and replace a
+        // certificate that has no key.
         write(certFile, "CERTIFICATE", made.getCertificate(ALIAS).getEncoded());
         write(keyFile, "PRIVATE KEY", key.getEncoded());
       } finally {
@@ -89,7 +90,7 @@ public final class SelfSignedCertificate {
       }
     } catch (IOException | GeneralSecurityException e) {
       throw new StartException(
-          "cannot make a certificate for --auto-tls in "
+          "cannot generate a certificate for --auto-tls in "
               + certFile.getParent()
               + ": "
               + e.getMessage(),
@@ -98,17 +99,20 @@ public final class SelfSignedCertificate {
     LOG.atWarn()
         .addKeyValue("certificate", certFile)
         .addKeyValue("years", asked.years())
-        .log("made a self-signed certificate");
+        .log("generated a self-signed certificate");
   }
 
-  /** Rejects half a pair, unless it is a certificate that this class made. */
+  /**
+   * Throws if only one of the two files exists, unless it is a certificate that this class
+   * generated.
+   */
   private static void checkReplaceable(Path certFile, Path keyFile) throws IOException {
     for (Path file : List.of(certFile, keyFile)) {
       if (Files.exists(file, LinkOption.NOFOLLOW_LINKS) && !isOwnCertificate(file)) {
         throw new IOException(
             file
-                + " is there without the other file of its pair, and was left as it is. Add that"
-                + " file, or move this one away");
+                + " exists without its matching certificate or key file, and was left "
+                    + "unchanged. Add the missing file, or move this one elsewhere");
       }
     }
   }
@@ -127,7 +131,8 @@ public final class SelfSignedCertificate {
   }
 
   private static List<String> command(TlsConfig.SelfSigned asked, Path store) {
-    // In DER, because keytool rejects names with an underscore or a final dot.
+    // The names are passed in DER because keytool rejects names with an underscore or a trailing
+    // dot.
     byte[] names =
         Der.element(Der.SEQUENCE, asked.hosts().stream().map(CertificateNames::encode).toList());
     return List.of(
@@ -165,7 +170,7 @@ public final class SelfSignedCertificate {
     try {
       String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (!process.waitFor(KEYTOOL_SECONDS_MAX, TimeUnit.SECONDS)) {
-        throw new IOException("keytool does not end");
+        throw new IOException("keytool did not exit in time");
       }
       if (process.exitValue() != 0) {
         throw new IOException("keytool: " + output.lines().findFirst().orElse("failed"));
@@ -178,7 +183,7 @@ public final class SelfSignedCertificate {
     }
   }
 
-  /** Writes a file that only its owner can read. It appears whole or not at all. */
+  /** Atomically writes a PEM file that only its owner can read. */
   private static void write(Path file, String kind, byte[] der) throws IOException {
     Path part = file.resolveSibling("new-" + UUID.randomUUID() + ".pem");
     Files.createFile(

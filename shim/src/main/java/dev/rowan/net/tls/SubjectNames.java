@@ -10,17 +10,18 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the common name of a certificate's subject as Go does, and so etcd: the last one that is a
- * string, in the order of the encoding. Java's own readers reorder, quote or hide some.
+ * Extracts the common name from a certificate's subject in the same way as Go, and therefore etcd:
+ * the last common name attribute with a string value wins, in encoding order. Java's own parsers
+ * reorder, quote or hide some attributes.
  *
  * <pre>
  * SEQUENCE                        the subject
- *   SET                           a part of it, of one or several attributes
+ *   SET                           one component, with one or more attributes
  *     SEQUENCE  OID  string       an attribute: 2.5.4.3 is the common name
  * </pre>
  */
 public final class SubjectNames {
-  /** 2.5.4.3. */
+  /** The DER encoding of the OID 2.5.4.3. */
   private static final byte[] COMMON_NAME = {0x55, 0x04, 0x03};
 
   private SubjectNames() {}
@@ -42,7 +43,7 @@ public final class SubjectNames {
     return name;
   }
 
-  /** Decodes a string; returns the other one if the tag isn't a string's. */
+  /** Decodes a string value, or returns {@code other} if the tag isn't a string type. */
   private static String string(int tag, ByteBuffer bytes, String other) {
     return switch (tag) {
       case 0x0c -> StandardCharsets.UTF_8.decode(bytes).toString();
@@ -53,7 +54,10 @@ public final class SubjectNames {
     };
   }
 
-  /** The common name of a session's certificate, empty if the certificate has none. */
+  /**
+   * Returns the common name of the peer's certificate: an empty string if it has none, or null if
+   * the peer presented no certificate.
+   */
   public static @Nullable String commonName(SSLSession session) {
     try {
       return session.getPeerCertificates()[0] instanceof X509Certificate leaf

@@ -5,14 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration of TLS connections: the flags, typed and free of contradictions.
+ * The TLS configuration, parsed from the flags and checked for consistency.
  *
- * @param certFile PEM: the server's certificate, then the intermediate ones
- * @param keyFile PEM: the certificate's key
- * @param selfSigned how to create both files if they are missing; null if they must exist
- * @param clients the certificates that clients must present
- * @param protocols in the JDK's names, at least one
- * @param cipherSuites in the JDK's names; empty for all that HTTP/2 allows
+ * @param certFile the PEM file with the server's certificate, followed by any intermediate
+ *     certificates
+ * @param keyFile the PEM file with the certificate's key
+ * @param selfSigned how to generate both files if they are missing; null if they must exist
+ * @param clients the requirements for client certificates
+ * @param protocols the JDK names of the enabled TLS versions; at least one
+ * @param cipherSuites the JDK names of the enabled cipher suites; empty for all suites that HTTP/2
+ *     allows
  */
 public record TlsConfig(
     Path certFile,
@@ -27,10 +29,10 @@ public record TlsConfig(
   }
 
   /**
-   * A certificate that the first start creates and later ones use again.
+   * The settings for a certificate that is generated at the first startup and reused afterwards.
    *
-   * @param years of validity, of 365 days each
-   * @param hosts names and addresses that it is for, at least one
+   * @param years the validity period, in years of 365 days
+   * @param hosts the names and addresses that the certificate is valid for; at least one
    */
   public record SelfSigned(int years, List<String> hosts) {
     public SelfSigned {
@@ -39,13 +41,13 @@ public record TlsConfig(
   }
 
   /**
-   * The certificates that clients must present.
+   * The requirements for client certificates.
    *
-   * @param required whether a client needs a certificate
-   * @param trustedCaFile PEM: the CA certificates; null for the roots that Java trusts
-   * @param crlFile PEM or DER: the revoked certificates; null for none
-   * @param allowedHostnames names or addresses; the certificate must have one of them; empty for
-   *     any
+   * @param required whether a client must present a certificate
+   * @param trustedCaFile the PEM file with the CA certificates; null to use Java's trust store
+   * @param crlFile the revocation list, in PEM or DER; null for none
+   * @param allowedHostnames the names or addresses of which the certificate must match at least
+   *     one; empty to allow any
    */
   public record Clients(
       boolean required,

@@ -12,17 +12,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSession;
 
 /**
- * The TLS context of new connections, made from the current files ({@link FromFiles}). For any
- * thread that may read files. {@link #executor} has such threads, which also compute the
- * handshakes: on event loops these would delay other connections.
+ * Provides the TLS context for new connections, built from the current files ({@link FromFiles}).
+ * May be called from any thread that can block on file I/O, such as the threads of {@link
+ * #executor}. Those threads also do the computation for handshakes, which would delay other
+ * connections if it ran on the event loops.
  */
 public final class TlsContexts implements AutoCloseable {
-  /** The threads end after so many seconds without a handshake. */
+  /** The number of seconds without a handshake after which a thread exits. */
   private static final int IDLE_SECONDS = 60;
 
   /**
-   * A busy server shares few processors equally among its threads. With only one thread for each
-   * processor, a crowd of new clients would wait twice as long for its handshakes.
+   * The minimum number of handshake threads. A busy server with few processors divides them equally
+   * among its threads, so with only one handshake thread per processor, a burst of new clients
+   * would wait twice as long.
    */
   private static final int THREADS_MIN = 8;
 
@@ -34,7 +36,8 @@ public final class TlsContexts implements AutoCloseable {
     this.config = config;
     this.contexts = contexts;
     int threads = Math.max(THREADS_MIN, Runtime.getRuntime().availableProcessors());
-    // The queue is bounded: a connection has at most one task, and connections are limited.
+    // The queue is bounded in practice, because each connection has at most one task and the number
+    // of connections is limited.
     executor =
         new ThreadPoolExecutor(
             threads,
@@ -54,9 +57,10 @@ public final class TlsContexts implements AutoCloseable {
   }
 
   /**
-   * Reads the files, after creating a self-signed certificate if the configuration wants one.
+   * Loads the TLS files, after generating a self-signed certificate if the configuration asks for
+   * one.
    *
-   * @throws StartException naming the file that cannot be used, and why
+   * @throws StartException if a file cannot be used; the message names the file and the reason
    */
   public static TlsContexts open(TlsConfig config) throws StartException {
     return new TlsContexts(
@@ -64,9 +68,9 @@ public final class TlsContexts implements AutoCloseable {
   }
 
   /**
-   * The context for a new connection. May read files.
+   * Returns the context for a new connection. May read files.
    *
-   * @param http2 whether a client that offers HTTP/2 and HTTP/1.1 gets HTTP/2
+   * @param http2 whether to choose HTTP/2 for a client that offers both HTTP/2 and HTTP/1.1
    */
   public SslContext current(boolean http2) {
     TlsFiles.Contexts current = contexts.current();
@@ -74,9 +78,10 @@ public final class TlsContexts implements AutoCloseable {
   }
 
   /**
-   * Call it after each handshake. If clients need a certificate, they must present it for each
-   * connection, so a session is never resumed. TLS 1.3 needs tickets for that, which are off then;
-   * TLS 1.2 would find the session by its id.
+   * Must be called after each handshake. If client certificates are required, invalidates the
+   * session so that it can't be resumed and the client has to present its certificate on every
+   * connection. TLS 1.3 resumes sessions only with tickets, which are disabled in that case, but
+   * TLS 1.2 could still find the session by its id.
    */
   public void established(SSLSession session) {
     if (config.clients().required()) {
@@ -84,7 +89,7 @@ public final class TlsContexts implements AutoCloseable {
     }
   }
 
-  /** The threads for {@link #current} and for the tasks of handshakes. */
+  /** Returns the executor for calls to {@link #current} and for handshake tasks. */
   public Executor executor() {
     return executor;
   }

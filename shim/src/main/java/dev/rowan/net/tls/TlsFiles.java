@@ -18,23 +18,25 @@ import java.util.List;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Creates TLS contexts from files. Every error names its file. */
+/** Creates TLS contexts from files. Every error message names the offending file. */
 final class TlsFiles {
   /**
-   * A session timeout for which Java issues no tickets, since those may last seven days at most. A
-   * client that resumes a session by a ticket doesn't present its certificate again, which may have
-   * expired. Go's servers issue tickets, but check the expiry each time.
+   * A session timeout that stops Java from issuing session tickets, because it exceeds their
+   * maximum lifetime of seven days. Tickets are disabled because a client that resumes a session
+   * with one doesn't present its certificate again, even though the certificate may have expired.
+   * Go's servers do issue tickets, but check the expiry on each resumption.
    */
   private static final int NO_TICKETS_SECONDS = 7 * 24 * 3600 + 1;
 
   private TlsFiles() {}
 
   /**
-   * Contexts of the client port, with the same files. Both serve clients that offer one version of
-   * HTTP only.
+   * The two contexts of the client port, built from the same files. Either context can serve a
+   * client that offers only one HTTP version.
    *
-   * @param http2 prefers HTTP/2, which clients of gRPC need that offer both, such as .NET's
-   * @param http1 prefers HTTP/1.1, for addresses and times without gRPC
+   * @param http2 prefers HTTP/2, as required by gRPC clients that offer both versions, such as
+   *     .NET's
+   * @param http1 prefers HTTP/1.1; used on addresses that don't serve gRPC, or don't serve it yet
    */
   record Contexts(SslContext http2, SslContext http1) {}
 
@@ -66,9 +68,10 @@ final class TlsFiles {
   }
 
   /**
-   * Prepares a context for incoming connections.
+   * Returns a builder for a context for incoming connections.
    *
-   * @param trusted checks the certificates that peers must present; null if they need none
+   * @param trusted verifies the certificates that peers must present; null if peers need no
+   *     certificate
    */
   static SslContextBuilder server(TlsConfig config, @Nullable TrustManager trusted)
       throws IOException, GeneralSecurityException {

@@ -1,4 +1,4 @@
-/** TLS contexts from files, and the checks of clients' and members' certificates. */
+/** Builds TLS contexts from files, and verifies the certificates of clients and members. */
 @NullMarked
 package dev.rowan.net.tls;
 

@@ -29,11 +29,14 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the outcomes of commands on the leader, and reads them on the other member. */
+/**
+ * Encodes the outcomes of commands on the leader, and decodes them on the member that forwarded the
+ * commands.
+ */
 final class AnswerCodec {
   private static final Logger log = LoggerFactory.getLogger(AnswerCodec.class);
 
-  /** The response's parser for each type of request. */
+  /** The response parser for each request type. */
   private static final Map<Class<?>, Parser<? extends MessageLite>> PARSERS =
       Stream.of(
               KVGrpc.getServiceDescriptor(),
@@ -50,9 +53,9 @@ final class AnswerCodec {
   private AnswerCodec() {}
 
   /**
-   * Writes an outcome.
+   * Encodes an outcome.
    *
-   * @param outcome a response, or an {@link EtcdException}
+   * @param outcome a response or an {@link EtcdException}
    */
   static Answer encode(Object outcome) {
     Answer.Builder to = Answer.newBuilder();
@@ -79,9 +82,9 @@ final class AnswerCodec {
   }
 
   /**
-   * Bytes that replace the leader's ids in a response's header with this member's when they are
-   * appended to the response. In protobuf the last value of a field counts, and every response has
-   * its header as field 1.
+   * Returns bytes that, when appended to a response, replace the leader's ids in the header with
+   * this member's. This works because in protobuf the last value of a field wins, and the header is
+   * field 1 of every response.
    */
   static ByteString ownHeader(Identity identity) {
     ResponseHeader own =
@@ -93,10 +96,10 @@ final class AnswerCodec {
   }
 
   /**
-   * Reads the outcome of a command: a response, or an {@link EtcdException}.
+   * Decodes the outcome of a command, which is either a response or an {@link EtcdException}.
    *
-   * @param ownHeader from {@link #ownHeader}
-   * @throws InvalidProtocolBufferException if the answer doesn't fit the command
+   * @param ownHeader the result of {@link #ownHeader}
+   * @throws InvalidProtocolBufferException if the outcome doesn't match the command
    */
   static Object decode(Answer from, Command<?> command, Identity identity, ByteString ownHeader)
       throws InvalidProtocolBufferException {
@@ -108,7 +111,7 @@ final class AnswerCodec {
               ? rejection(from.getRefusal())
               : rejection(from.getRefusal()).with(from.getDetail(), from.getTemporary());
       case DONE -> from.getDone();
-      case OUTCOME_NOT_SET -> throw new InvalidProtocolBufferException("an answer without outcome");
+      case OUTCOME_NOT_SET -> throw new InvalidProtocolBufferException("the response contains no outcome");
     };
   }
 
@@ -123,7 +126,8 @@ final class AnswerCodec {
   private static EtcdException rejection(String name) {
     try {
       EtcdError error = EtcdError.valueOf(name);
-      // The leader is stopping, not this member. The leader may have executed the command.
+      // STOPPED would be misleading because it is the leader that is stopping, not this member, and
+      // the leader may have executed the command.
       return (error == EtcdError.STOPPED ? EtcdError.TIMED_OUT_LEADER_FAILED : error).exception();
     } catch (IllegalArgumentException e) {
       log.atError()
@@ -146,7 +150,7 @@ final class AnswerCodec {
               Command.PutMeta _,
               Command.OfFollower<?> _ ->
               throw new InvalidProtocolBufferException(
-                  command.getClass().getSimpleName() + " has no message as its answer");
+                  command.getClass().getSimpleName() + " has no response message");
         };
     return requireNonNull(PARSERS.get(request));
   }

@@ -4,14 +4,18 @@ import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Calls other members, as {@link dev.rowan.raft.RaftMember#call}. Any thread; never waits. */
+/**
+ * Makes calls to other members, like {@link dev.rowan.raft.RaftMember#call}. Thread-safe and
+ * non-blocking.
+ */
 @FunctionalInterface
 public interface Carrier {
   /**
    * Calls another member.
    *
-   * @return the reply. Fails with {@link dev.rowan.raft.RaftException.NotDone} if the call was not
-   *     executed and never will be, and with anything else if that isn't known
+   * @return the reply. The future fails with {@link dev.rowan.raft.RaftException.NotDone} if the
+   *     call was not executed and never will be, and with any other exception if the outcome is
+   *     unknown
    */
   CompletableFuture<ByteString> carry(long memberId, ByteString call, Duration atMost);
 }

@@ -13,7 +13,7 @@ import dev.rowan.store.request.Command;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Writes commands and their callers for the leader, and reads them there. */
+/** Encodes commands and their callers for forwarding, and decodes them on the leader. */
 final class CommandCodec {
   private static final Map<Descriptor, FieldDescriptor> FIELDS =
       dev.rowan.proto.rowanpb.Command.getDescriptor().getFields().stream()
@@ -22,7 +22,7 @@ final class CommandCodec {
 
   private CommandCodec() {}
 
-  /** Whether the leader executes a command on behalf of all members. */
+  /** Returns whether the leader executes this command on behalf of all members. */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
       case Command.ExpireLeases _,
@@ -36,9 +36,9 @@ final class CommandCodec {
   }
 
   /**
-   * Writes a command.
+   * Encodes a command and its caller.
    *
-   * @throws IllegalArgumentException if each member executes such commands itself
+   * @throws IllegalArgumentException if the command is of a kind that is never forwarded
    */
   static dev.rowan.proto.rowanpb.Command encode(Command<?> command, Caller caller) {
     dev.rowan.proto.rowanpb.Command.Builder to = dev.rowan.proto.rowanpb.Command.newBuilder();
@@ -53,7 +53,7 @@ final class CommandCodec {
           Command.BeginTerm _,
           Command.PutMeta _,
           Command.OfFollower<?> _ ->
-          throw new IllegalArgumentException("each member carries out " + command + " by itself");
+          throw new IllegalArgumentException("each member executes " + command + " locally");
     }
     return to.build();
   }
@@ -67,11 +67,11 @@ final class CommandCodec {
       case AuthCommand.RenewToken c ->
           to.setRenewToken(RenewToken.newBuilder().setDigest(c.digest()));
       case AuthCommand.EndTokens _ ->
-          throw new IllegalArgumentException("a leader ends tokens by itself");
+          throw new IllegalArgumentException("token expiry is never forwarded; the leader expires tokens itself");
     }
   }
 
-  /** Each type of request has a field of its own. */
+  /** Stores a request in the field for its type. Each request type has exactly one field. */
   private static void encode(Message request, dev.rowan.proto.rowanpb.Command.Builder to) {
     to.setField(FIELDS.get(request.getDescriptorForType()), request);
   }
@@ -111,7 +111,7 @@ final class CommandCodec {
     };
   }
 
-  /** Reads the caller of a command. */
+  /** Decodes the caller of a command. */
   static Caller caller(dev.rowan.proto.rowanpb.Command from) {
     dev.rowan.proto.rowanpb.Caller caller = from.getCaller();
     return switch (caller.getWhoCase()) {
@@ -126,9 +126,9 @@ final class CommandCodec {
   }
 
   /**
-   * Reads a command.
+   * Decodes a command.
    *
-   * @throws IllegalStateException if this version doesn't know the command
+   * @throws IllegalStateException if the command is unknown to this version of Rowan
    */
   static Command<?> decode(dev.rowan.proto.rowanpb.Command from) {
     return switch (from.getCommandCase()) {
@@ -147,7 +147,7 @@ final class CommandCodec {
               from.getDowngrade().getAction(),
               from.getDowngrade().hasTarget() ? from.getDowngrade().getTarget() : null);
       case COMMAND_NOT_SET ->
-          throw new IllegalStateException("a command of a newer version of Rowan");
+          throw new IllegalStateException("received a command from a newer version of Rowan");
       default -> new Command.Auth<>(decodeAuth(from));
     };
   }
@@ -177,7 +177,7 @@ final class CommandCodec {
               from.getLogin().getUser(), from.getLogin().getHash(), from.getLogin().getLetters());
       case RENEW_TOKEN -> new AuthCommand.RenewToken(from.getRenewToken().getDigest());
       default ->
-          throw new IllegalArgumentException(from.getCommandCase() + " doesn't concern users");
+          throw new IllegalArgumentException(from.getCommandCase() + " is not an auth command");
     };
   }
 }

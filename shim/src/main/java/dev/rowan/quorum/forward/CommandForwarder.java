@@ -25,32 +25,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Forwards the commands of this member's clients to the leader, and answers them once this member
- * has applied their changes. So a client reads its own writes at this member. Only renewals of
- * leases are answered at once. {@link ForwardedCommands} has the states of a command.
+ * Forwards the commands of this member's clients to the leader. Responds to each command only after
+ * this member has applied its changes, so that a client can read its own writes from this member.
+ * The exception is lease renewals, which get their response immediately. {@link ForwardedCommands}
+ * tracks the state of each command, as in this example:
  *
  * <pre>
- * waiting    put a, put b, grant c      one call takes them all
- * sent       at the leader: one batch, the log's position 8
+ * waiting    put a, put b, grant c      all three go into one call
+ * sent       at the leader: one batch, at log position 8
  * arrived    reply: a at revision 12, b at 13, c rejected; position 8. This member's index is at 7
  * answered   the index is published at 8
  * </pre>
  *
- * <p>A command is executed at most once. Until its timeout, it goes to the next leader in three
- * cases: it never reached the leader, it reached a member that doesn't lead, or this member
- * accepted it as the leader and lost leadership before the append. If a command's outcome is
- * unknown, its client gets an error that reports this. But a command that is safe to repeat is
- * forwarded again.
+ * <p>A command is executed at most once. Until it times out, it is sent to the next leader in three
+ * cases: it never reached the leader, it reached a member that isn't the leader, or this member
+ * accepted it as the leader but lost leadership before the append. If a command's outcome is
+ * unknown, its client gets an error to that effect, unless the command is safe to repeat, in which
+ * case it is forwarded again.
  *
- * <p>A few calls are in flight at a time, and further commands queue meanwhile. So the leader's
- * batches are large under load, and a single command is sent at once.
+ * <p>Only a few calls are in flight at a time, and further commands are queued behind them. As a
+ * result, the leader's batches are large under load, while a lone command is sent immediately.
  *
- * <p>Any thread; nothing waits. Clients are answered outside of locks.
+ * <p>Thread-safe and non-blocking. Responses are sent to clients without holding a lock.
  */
 final class CommandForwarder implements Forwarding {
   private static final Logger log = LoggerFactory.getLogger(CommandForwarder.class);
 
-  /** A call's timeout exceeds that of its commands by this much. The timer expires the commands. */
+  /**
+   * The margin by which a call's timeout exceeds that of its commands, so that the timer expires
+   * the commands first.
+   */
   private static final Duration TIMER = Duration.ofSeconds(1);
 
   private final CommandQueue sequencer;
@@ -72,7 +76,7 @@ final class CommandForwarder implements Forwarding {
     commands = new ForwardedCommands(memberId, sequencer.isFair());
   }
 
-  /** Sets the leader; 0 while none is known. */
+  /** Sets the leader's id, or 0 if no leader is known. */
   void leader(long id) {
     commands.leader(id);
     dispatchWaiting();
@@ -105,8 +109,8 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * Forwards a batch that this member couldn't append. Fails this member's own revocations of
-   * leases and tokens, because the new leader makes its own.
+   * Forwards a batch that this member couldn't append. Lease and token revocations that this member
+   * initiated are failed instead, because the new leader issues its own.
    */
   @Override
   public void takeBack(List<QueuedCommand<?>> batch) {
@@ -126,7 +130,10 @@ final class CommandForwarder implements Forwarding {
     }
   }
 
-  /** Forwards the waiting commands, or queues them here if this member leads by now. */
+  /**
+   * Forwards the queued commands, or passes them to the local sequencer if this member has become
+   * the leader.
+   */
   private void dispatchWaiting() {
     commands.takeOwn().forEach(sequencer::queue);
     send();
@@ -186,7 +193,7 @@ final class CommandForwarder implements Forwarding {
       requeue(call);
     } else if (reply.getAnswersCount() != call.commands().size()) {
       handleUnknownOutcome(
-          call, new InvalidProtocolBufferException("not as many answers as commands"));
+          call, new InvalidProtocolBufferException("the number of responses differs from the number of commands"));
     } else if (commands.arrived(call, reply)) {
       answerRenewals(call.commands(), reply);
       read(reply.getPosition());
@@ -194,7 +201,8 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * A renewal changes no key. Its client would give the lease up while a slow member catches up.
+   * Responds to lease renewals without waiting for this member to catch up. A renewal changes no
+   * key, and its client might give up the lease while waiting for a slow member.
    */
   private void answerRenewals(List<QueuedCommand<?>> sent, Reply reply) {
     for (int i = 0; i < sent.size(); i++) {
@@ -205,8 +213,8 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * Makes the sequencer read the leader's new batches. The sequencer's thread then answers the
-   * clients.
+   * Asks the sequencer to read the leader's new batches. The sequencer's thread then responds to
+   * the clients.
    */
   private void read(long position) {
     var _ =
@@ -232,7 +240,7 @@ final class CommandForwarder implements Forwarding {
     }
   }
 
-  @SuppressWarnings("unchecked") // the codec parses the response that belongs to the command
+  @SuppressWarnings("unchecked") // The codec parses the response type that matches the command.
   private <R> void answer(QueuedCommand<R> queued, Answer answer, ByteString ownHeader) {
     try {
       Object outcome = AnswerCodec.decode(answer, queued.command(), identity, ownHeader);
@@ -242,7 +250,7 @@ final class CommandForwarder implements Forwarding {
         queued.respond((R) outcome);
       }
     } catch (InvalidProtocolBufferException e) {
-      log.atError().setCause(e).log("an answer of the leader could not be read");
+      log.atError().setCause(e).log("cannot decode a response from the leader");
       queued.fail(EtcdError.INTERNAL.exception());
     }
   }
@@ -265,7 +273,7 @@ final class CommandForwarder implements Forwarding {
           .addKeyValue("requests", lost.size())
           .addKeyValue("leader", Long.toHexString(call.leaderId()))
           .addKeyValue("error", thrown.getMessage())
-          .log("the leader was lost; whether it carried out these requests isn't known");
+          .log("lost contact with the leader; it is unknown whether it executed these requests");
       QueuedCommand.failAll(lost, EtcdError.TIMED_OUT_LEADER_FAILED);
     }
     dispatchWaiting();
@@ -282,14 +290,16 @@ final class CommandForwarder implements Forwarding {
       rejectLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
     }
     dispatchWaiting();
-    // Commands that paused after a failed call resume at the next check.
+    // Keep checking regularly, because sending is paused after a failed call and resumes only at
+    // the next check.
     return Deadlines.PRECISION.toNanos();
   }
 
   /**
-   * Rejects an expired request with etcd's error for the cause (C-10).
+   * Rejects a request whose deadline has passed, with the error that etcd returns for the same
+   * cause (C-10).
    *
-   * @param leaderless the error if no leader is known
+   * @param leaderless the error to return if no leader is known
    */
   private void rejectLate(
       QueuedCommand<?> queued, long nowNanos, ForwardedCommands.Open open, EtcdError leaderless) {

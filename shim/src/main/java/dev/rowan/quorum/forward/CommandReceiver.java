@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes commands that other members forward to this one while it leads. Any thread; nothing
- * waits. The sequencer's thread writes the replies.
+ * Executes the commands that other members forward to this member while it is the leader.
+ * Thread-safe and non-blocking. The replies are built on the sequencer's thread.
  */
 final class CommandReceiver {
   private static final Logger log = LoggerFactory.getLogger(CommandReceiver.class);
@@ -28,18 +28,23 @@ final class CommandReceiver {
   private final CommandQueue sequencer;
   private final Duration timeout;
 
-  /** Calls that aren't answered yet. */
+  /** The calls that have no reply yet. */
   private final Set<Answers> underWay = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param timeout longest time of a request. The sender may set a shorter one
+   * Creates a receiver that submits commands to the given sequencer.
+   *
+   * @param timeout the maximum duration of a request. The sender may set a shorter one
    */
   CommandReceiver(CommandQueue sequencer, Duration timeout) {
     this.sequencer = sequencer;
     this.timeout = timeout;
   }
 
-  /** Executes a {@link Call}. Returns the {@link Reply} once all its commands are answered. */
+  /**
+   * Executes a {@link Call}. The future completes with the {@link Reply} once all of the call's
+   * commands have a response.
+   */
   CompletableFuture<ByteString> answer(ByteString bytes) {
     Call call;
     try {
@@ -56,7 +61,7 @@ final class CommandReceiver {
     return answers.reply;
   }
 
-  /** Completed once the current calls are answered. */
+  /** Returns a future that completes once all calls currently in progress have a reply. */
   CompletableFuture<Void> settled() {
     return CompletableFuture.allOf(
         underWay.stream().map(answers -> answers.reply).toArray(CompletableFuture<?>[]::new));
@@ -86,17 +91,20 @@ final class CommandReceiver {
         atMost);
   }
 
-  /** A failure here must not block the call's other answers. */
+  /**
+   * Encodes an outcome, falling back to an internal error so that an encoding failure doesn't hold
+   * up the call's other responses.
+   */
   private static Answer encoded(Object outcome) {
     try {
       return AnswerCodec.encode(outcome);
     } catch (RuntimeException e) {
-      log.atError().setCause(e).log("an answer to another member could not be written");
+      log.atError().setCause(e).log("cannot encode a response to another member");
       return AnswerCodec.encode(EtcdError.INTERNAL.exception());
     }
   }
 
-  /** Collects the answers of one call. */
+  /** Collects the responses to the commands of one call. */
   private final class Answers {
     private final CompletableFuture<ByteString> reply = new CompletableFuture<>();
     private final Answer[] answers;

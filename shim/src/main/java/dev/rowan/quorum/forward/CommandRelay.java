@@ -12,9 +12,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects this member's sequencer to the other members: forwards its clients' commands to the
- * leader, and accepts the other members' commands while it leads. Exists before the sequencer,
- * because Raft needs it to open the member. Any thread; nothing waits.
+ * Connects this member's sequencer to the other members. Forwards the commands of local clients to
+ * the leader, and accepts commands from other members while this member is the leader. The relay is
+ * created before the sequencer, because Raft needs it to open the member. Thread-safe and
+ * non-blocking.
  */
 public final class CommandRelay implements LeadershipListener, PeerCalls {
   private static final ByteString NOT_LEADING =
@@ -23,14 +24,16 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
   private final long memberId;
   private final Supplier<ByteString> description;
 
-  /** The two directions, once there is a sequencer. */
+  /** The outgoing and incoming sides of the relay, which are created once the sequencer exists. */
   private record Serving(CommandForwarder forwarder, CommandReceiver receiver) {}
 
   private volatile @Nullable Serving serving;
   private volatile long leaderId;
 
   /**
-   * @param description of this member, for discovery requests
+   * Creates a relay that is inactive until {@link #serve} is called.
+   *
+   * @param description supplies this member's response to discovery requests
    */
   public CommandRelay(long memberId, Supplier<ByteString> description) {
     this.memberId = memberId;
@@ -38,10 +41,10 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
   }
 
   /**
-   * Starts to forward commands, and to accept them.
+   * Starts forwarding and accepting commands.
    *
-   * @param identity of this member, for the headers of its answers
-   * @param requestTimeout the sequencer's
+   * @param identity this member's identity, for the response headers
+   * @param requestTimeout the sequencer's request timeout
    */
   public synchronized void serve(
       CommandQueue sequencer, Identity identity, Carrier carrier, Duration requestTimeout) {
@@ -70,7 +73,10 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
     return running.receiver().answer(request);
   }
 
-  /** Completed once the commands that other members have sent until now are answered. */
+  /**
+   * Returns a future that completes once all commands received from other members so far have a
+   * response.
+   */
   public CompletableFuture<Void> settled() {
     Serving running = serving;
     return running == null ? CompletableFuture.completedFuture(null) : running.receiver().settled();

@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands that a {@link CommandForwarder} has taken and not answered yet. Each is in one of
- * three states:
+ * The commands that a {@link CommandForwarder} has accepted but not yet responded to. Each command
+ * is in one of three states:
  *
  * <pre>
  *  add                send               arrived                 published
@@ -27,18 +27,21 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <ul>
- *   <li>waiting: for a leader, or for room in a call
- *   <li>sent: in a call to the leader
- *   <li>arrived: the leader's reply is here, but this member has not applied the changes yet
+ * <li>waiting: queued until there is a leader and room in a call
+ * <li>sent: part of a call to the leader that is in flight
+ * <li>arrived: the leader's reply has arrived, but this member hasn't applied the changes yet
  * </ul>
  *
- * <p>In any state a command may be answered because it timed out, because its client is gone or
- * because this member stops. Such commands are dropped at their next transition.
+ * <p>In any state, a command may be completed early because it timed out, its client disconnected,
+ * or this member is stopping. Such commands are dropped at their next transition.
  *
- * <p>Any thread. Calls nothing that could wait.
+ * <p>Thread-safe. Never calls anything that could block.
  */
 final class ForwardedCommands {
-  /** Most calls in flight. While the leader answers one call, it can already work on the next. */
+  /**
+   * The maximum number of calls in flight. With several calls, the leader can work on the next one
+   * while it replies to the previous one.
+   */
   static final int CALLS_MAX = 4;
 
   private final long memberId;
@@ -54,18 +57,24 @@ final class ForwardedCommands {
   /** The result of adding a command. */
   enum Added {
     WAITING,
-    /** This member leads: its own sequencer executes the command. */
+    /** This member is the leader, so its own sequencer executes the command. */
     LEADING,
     CLOSED
   }
 
-  /** A leader; 0 while none is known. The mutable fields are guarded by the lock. */
+  /**
+   * The state of calls to one leader. The id is 0 while no leader is known. The mutable fields are
+   * guarded by the lock.
+   */
   private static final class Leader {
     private final long id;
     private final long sinceNanos = System.nanoTime();
     private int calls;
 
-    /** Whether a call to it failed. It gets no other until the next {@link #resume}. */
+    /**
+     * Whether a call to this leader has failed. If so, no further calls are sent until the next
+     * {@link #resume}.
+     */
     private boolean paused;
 
     Leader(long id) {
@@ -73,7 +82,7 @@ final class ForwardedCommands {
     }
   }
 
-  /** A call under way. */
+  /** A call that is in flight. */
   static final class SentCall {
     private final Leader to;
     private final List<QueuedCommand<?>> commands;
@@ -92,15 +101,15 @@ final class ForwardedCommands {
     }
   }
 
-  /** A call whose reply is here. */
+  /** A call whose reply has arrived. */
   record ArrivedCall(List<QueuedCommand<?>> commands, Reply reply) {}
 
   /**
-   * All commands at a moment.
+   * A snapshot of all pending commands.
    *
-   * @param leaderId 0 while no leader is known
-   * @param leaderSinceNanos when that became known, as {@link System#nanoTime}
-   * @param sent arrived ones included
+   * @param leaderId the leader's id, or 0 if no leader is known
+   * @param leaderSinceNanos the {@link System#nanoTime} at which {@code leaderId} was set
+   * @param sent the commands that were sent, including those whose reply has arrived
    */
   record Open(
       long leaderId,
@@ -113,18 +122,20 @@ final class ForwardedCommands {
     waiting = new WaitingCommands(fair);
   }
 
-  /** Sets the leader; 0 while none is known. */
+  /** Sets the leader's id, or 0 if no leader is known. */
   synchronized void leader(long id) {
     leader = new Leader(id);
   }
 
-  /** Whether this member leads. */
+  /** Returns whether this member is the leader. */
   boolean leads() {
     return leader.id == memberId;
   }
 
   /**
-   * @param rejected receives the commands for which there is no room
+   * Queues a command, unless this member is the leader or is stopping.
+   *
+   * @param rejected receives the commands that don't fit in the queue
    */
   synchronized Added add(QueuedCommand<?> queued, List<QueuedCommand<?>> rejected) {
     if (leads()) {
@@ -138,9 +149,10 @@ final class ForwardedCommands {
   }
 
   /**
-   * Adds commands that this member's sequencer could not append, in front of all others.
+   * Adds commands that this member's sequencer could not append to the front of the queue.
    *
-   * @return false if this member leads or stops: then they stay with the sequencer
+   * @return false if this member is the leader or is stopping, in which case the sequencer keeps
+   *     the commands
    */
   synchronized boolean addBack(List<QueuedCommand<?>> commands) {
     if (leads() || closed) {
@@ -150,12 +162,15 @@ final class ForwardedCommands {
     return true;
   }
 
-  /** Takes the waiting commands if this member leads by now. */
+  /** Removes and returns the queued commands if this member has become the leader. */
   synchronized List<QueuedCommand<?>> takeOwn() {
     return leads() ? waiting.takeAll() : List.of();
   }
 
-  /** The next call to send; null if nothing waits, or nothing can be sent now. */
+  /**
+   * Returns the next call to send, or null if no commands are queued or no call can be sent right
+   * now.
+   */
   synchronized @Nullable SentCall send() {
     Leader to = leader;
     if (to.id == 0 || leads() || to.paused || to.calls >= CALLS_MAX) {
@@ -171,16 +186,19 @@ final class ForwardedCommands {
     return call;
   }
 
-  /** Returns false if this member stops: the commands are answered already. */
+  /**
+   * Records the reply to a call. Returns false if this member is stopping, in which case the
+   * commands have already been failed.
+   */
   synchronized boolean arrived(SentCall call, Reply reply) {
     end(call);
     return !closed && arrived.add(new ArrivedCall(call.commands, reply));
   }
 
   /**
-   * Ends a call that failed, and pauses calls to its leader.
+   * Records that a call failed, and pauses further calls to its leader.
    *
-   * @param again the commands that wait again, in front of all others
+   * @param again the commands to retry, which go to the front of the queue
    */
   synchronized void putBack(SentCall call, List<QueuedCommand<?>> again) {
     end(call);
@@ -194,12 +212,15 @@ final class ForwardedCommands {
     }
   }
 
-  /** Allows calls to a paused leader again. */
+  /** Resumes calls to the leader if they were paused. */
   synchronized void resume() {
     leader.paused = false;
   }
 
-  /** Takes the calls that can be answered once this member's index is at a position of the log. */
+  /**
+   * Removes and returns the calls that are ready for a response once this member's index has
+   * reached the given log position.
+   */
   synchronized List<ArrivedCall> published(long position) {
     List<ArrivedCall> ready = List.of();
     for (ArrivedCall next = arrived.peek();
@@ -225,7 +246,9 @@ final class ForwardedCommands {
         + arrived.stream().mapToInt(call -> call.commands.size()).sum();
   }
 
-  /** Accepts no more commands. Returns those that the caller must answer. */
+  /**
+   * Stops accepting commands, and returns the pending commands, which the caller must respond to.
+   */
   synchronized Open close() {
     closed = true;
     return open();

@@ -9,11 +9,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Dispatches calls between members by their first byte, which is the kind. Any thread; nothing
- * waits.
+ * Dispatches calls between members by their first byte, which identifies the kind of call.
+ * Thread-safe and non-blocking.
  */
 public final class PeerExchange implements PeerCalls {
-  /** The kinds of calls. Other versions of Rowan use the same numbers. */
+  /** The kinds of calls. The numbers must stay the same across versions of Rowan. */
   public enum Kind {
     COMMANDS(1),
     MEMBER_CHANGE(2);
@@ -30,13 +30,15 @@ public final class PeerExchange implements PeerCalls {
       new ConcurrentHashMap<>();
 
   /**
-   * @param description of this member, for discovery requests
+   * Creates an exchange without any handlers.
+   *
+   * @param description supplies this member's response to discovery requests
    */
   public PeerExchange(Supplier<ByteString> description) {
     this.description = description;
   }
 
-  /** Sets the handler of a kind of calls. */
+  /** Sets the handler for one kind of call. */
   public void handle(Kind kind, Function<ByteString, CompletableFuture<ByteString>> handler) {
     handlers.put(kind.prefix, handler);
   }
@@ -52,7 +54,7 @@ public final class PeerExchange implements PeerCalls {
         request.isEmpty() ? null : handlers.get(request.substring(0, 1));
     return handler == null
         ? CompletableFuture.failedFuture(
-            new IllegalStateException("this member doesn't answer such a call, or not yet"))
+            new IllegalStateException("this member does not support this kind of call, or is not ready for it yet"))
         : handler.apply(request.substring(1));
   }
 

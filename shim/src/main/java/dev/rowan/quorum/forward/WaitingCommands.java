@@ -5,21 +5,34 @@ import dev.rowan.store.request.QueuedCommand;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The commands that wait to be sent. Guarded by the lock of {@link ForwardedCommands}. */
+/**
+ * The queue of commands to be sent to the leader. Guarded by the lock of {@link ForwardedCommands}.
+ */
 final class WaitingCommands {
-  /** Most commands: as many as may wait for a sequencer (C-10). */
+  /** The maximum number of queued commands, which is the same as for a sequencer (C-10). */
   static final int COMMANDS_MAX = 10_000;
 
-  /** Most bytes: 40 requests of the largest size that a client may send. */
+  /**
+   * The maximum total size of the queued commands. It is enough for 40 requests of the largest size
+   * that a client may send.
+   */
   static final long BYTES_MAX = 64L << 20;
 
-  /** Most commands in a call: as many as in a batch of the leader. */
+  /**
+   * The maximum number of commands in a call, which is the same as in one of the leader's batches.
+   */
   static final int CALL_COMMANDS_MAX = 1_000;
 
-  /** Most bytes in a call, so that no call delays the others. A larger command goes alone. */
+  /**
+   * The maximum size of a call, so that one call doesn't delay the others. A larger command is sent
+   * in a call of its own.
+   */
   static final long CALL_BYTES_MAX = 1L << 20;
 
-  /** The same while several owners write: a call is answered when its last command is. */
+  /**
+   * The maximum size of a call while several owners are writing. It is smaller because a call gets
+   * no reply until its last command has completed.
+   */
   private static final long CONTENDED_CALL_BYTES_MAX = 128 << 10;
 
   private final FairQueue<QueuedCommand<?>> waiting;
@@ -28,7 +41,10 @@ final class WaitingCommands {
     waiting = new FairQueue<>(COMMANDS_MAX, BYTES_MAX, fair);
   }
 
-  /** Adds a command. Returns the commands for which there is no room, which may be others. */
+  /**
+   * Adds a command. Returns the commands that don't fit in the queue, which may include previously
+   * queued commands.
+   */
   List<QueuedCommand<?>> add(QueuedCommand<?> queued) {
     return waiting.offer(queued);
   }
@@ -46,7 +62,9 @@ final class WaitingCommands {
     }
   }
 
-  /** Takes the commands for the next call. Drops those that are answered already. */
+  /**
+   * Removes and returns the commands for the next call, dropping any that already have a response.
+   */
   List<QueuedCommand<?>> takeForCall() {
     List<QueuedCommand<?>> taken = new ArrayList<>();
     long takenBytes = 0;
@@ -71,7 +89,7 @@ final class WaitingCommands {
     return waiting.drain();
   }
 
-  /** All waiting commands. Drops those that are answered already. */
+  /** Returns all queued commands, after dropping any that already have a response. */
   List<QueuedCommand<?>> open() {
     waiting.removeIf(QueuedCommand::closed);
     return waiting.toList();

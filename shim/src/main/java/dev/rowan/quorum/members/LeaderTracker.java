@@ -6,7 +6,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tracks the leader that this member knows. Raft's timer thread writes; any thread reads. */
+/**
+ * Tracks the current leader as seen by this member. Updated by Raft's timer thread, and readable
+ * from any thread.
+ */
 public final class LeaderTracker implements LeadershipListener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTracker.class);
 
@@ -14,9 +17,11 @@ public final class LeaderTracker implements LeadershipListener {
   private final ConcurrentLinkedQueue<Awaited> awaited = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param leaderId 0 while no leader is known
-   * @param sinceNanos when that became known, as {@link System#nanoTime}
-   * @param changes number of leaders so far
+   * This member's view of the leadership.
+   *
+   * @param leaderId the leader's id, or 0 if no leader is known
+   * @param sinceNanos the {@link System#nanoTime} at which {@code leaderId} last changed
+   * @param changes the number of leader changes seen so far
    */
   record Known(long term, long leaderId, long sinceNanos, long changes) {
     boolean somebody() {
@@ -59,12 +64,15 @@ public final class LeaderTracker implements LeadershipListener {
     return known;
   }
 
-  /** Raft's term, for response headers. */
+  /** Returns the Raft term, for use in response headers. */
   public long term() {
     return known.term;
   }
 
-  /** Completed once a member leads. A caller that stops waiting completes it. */
+  /**
+   * Returns a future that completes once the given member is the leader. A caller that stops
+   * waiting must complete the future itself, so that it is discarded.
+   */
   CompletableFuture<Void> whenLeads(long memberId) {
     Awaited one = new Awaited(memberId, new CompletableFuture<>());
     awaited.add(one);

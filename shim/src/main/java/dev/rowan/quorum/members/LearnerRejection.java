@@ -12,8 +12,8 @@ import io.grpc.ServerInterceptor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Limits a learner to the calls that etcd's learners serve (C-8): serializable ranges, status and
- * snapshots. Safe for any thread. On a voter it costs each call one field access.
+ * Restricts a learner to the calls that etcd's learners serve (C-8): serializable ranges, status
+ * and snapshots. Thread-safe. On a voter, the overhead is one field access per call.
  */
 final class LearnerRejection implements ServerInterceptor {
   private static final String STATUS = MaintenanceGrpc.getStatusMethod().getFullMethodName();
@@ -43,7 +43,7 @@ final class LearnerRejection implements ServerInterceptor {
     return name.equals(STATUS) || name.equals(SNAPSHOT);
   }
 
-  /** A unary call, which is served or rejected by its request. */
+  /** The listener of a unary call, which is served or rejected depending on its request. */
   private static final class Unary<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private boolean rejected;

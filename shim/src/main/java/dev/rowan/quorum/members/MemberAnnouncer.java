@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Publishes this member's name and client URLs in the list of members: after its first start, and
- * when they have changed. Runs on the timer thread; never waits.
+ * Publishes this member's name and client URLs in the member list, after its first startup and
+ * whenever they change. Runs on the timer thread and never blocks.
  */
 final class MemberAnnouncer {
   private static final Duration PERIOD = Duration.ofMillis(200);
@@ -43,7 +43,10 @@ final class MemberAnnouncer {
     every.accept(PERIOD, this::check);
   }
 
-  /** Completed once the list has this member's name and client URLs. Any thread. */
+  /**
+   * Returns a future that completes once the member list contains this member's name and client
+   * URLs. Thread-safe.
+   */
   CompletableFuture<Void> published() {
     return published;
   }

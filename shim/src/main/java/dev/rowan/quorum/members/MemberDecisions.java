@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The leader's side of changes of the members: checks a change, appends it to the log, and answers.
- * Any thread; never waits.
+ * The leader's side of membership changes. Validates a change, appends it to the log, and responds.
+ * Thread-safe and non-blocking.
  */
 final class MemberDecisions {
   private final RaftMember raft;
@@ -25,7 +25,10 @@ final class MemberDecisions {
   private final LongAdder promotions = new LongAdder();
 
   /**
-   * @param settleMax how long an answer waits for Raft's set of members to follow the list
+   * Creates the handler for membership changes.
+   *
+   * @param settleMax how long a response may be delayed until Raft's configuration matches the
+   *     member list
    */
   MemberDecisions(
       RaftMember raft,
@@ -44,20 +47,21 @@ final class MemberDecisions {
     this.settleMax = settleMax;
   }
 
-  /** Number of learners that this member promoted. */
+  /** Returns the number of learners that this member has promoted. */
   long promotions() {
     return promotions.sum();
   }
 
   /**
-   * Makes a change if the cluster allows it. Answers {@link EtcdError#NOT_LEADER} if nothing was
-   * done and the caller must find the leader and try again.
+   * Applies a membership change if the state of the cluster allows it. Responds with {@link
+   * EtcdError#NOT_LEADER} if nothing was done and the caller must find the leader and retry.
    */
   CompletableFuture<MemberAnswer> decide(MemberChange change) {
     if (!raft.status().leader()) {
       return answer(EtcdError.NOT_LEADER);
     }
-    // Without a majority the read index below would not be answered.
+    // Check for a majority first, because the read index request below would never complete without
+    // one.
     if (check.rejection(change, membership.view()) == EtcdError.UNHEALTHY) {
       return answer(EtcdError.UNHEALTHY);
     }
@@ -67,7 +71,9 @@ final class MemberDecisions {
         .thenCompose(current -> current ? decideNow(change) : answer(EtcdError.NOT_LEADER));
   }
 
-  /** Every earlier change is applied here by now. */
+  /**
+   * Validates and proposes a change. At this point, this member has applied all earlier changes.
+   */
   private CompletableFuture<MemberAnswer> decideNow(MemberChange change) {
     EtcdError rejection = check.rejection(change, membership.view());
     if (rejection != null) {
@@ -103,8 +109,8 @@ final class MemberDecisions {
   }
 
   /**
-   * Delays the answer until Raft's set has changed, so that the client's next call finds the new
-   * quorum. Without that change, the operator must not stop a member yet.
+   * Delays the response until Raft's configuration has changed, so that the client's next call sees
+   * the new quorum. Until then, it isn't safe for the operator to stop a member.
    */
   private CompletableFuture<MemberAnswer> whenSettled(long memberId, MemberAnswer answer) {
     CompletableFuture<Boolean> settled = reconciliation.settled(memberId);

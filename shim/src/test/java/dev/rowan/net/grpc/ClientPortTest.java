@@ -75,7 +75,7 @@ class ClientPortTest {
   }
 
   @Test
-  void clientsThatComeBeforeTheServicesWaitForThem() throws Exception {
+  void earlyClientsWaitUntilServicesAreReady() throws Exception {
     ClientPort early = opening(ANY_PORT);
     URI url = early.urls().getFirst();
     try (var socket = new Socket(url.getHost(), url.getPort())) {
@@ -97,7 +97,7 @@ class ClientPortTest {
   }
 
   @Test
-  void whatNoServiceHasIsUnimplemented() {
+  void methodWithoutImplementationReturnsUnimplemented() {
     var kv = KVGrpc.newBlockingStub(channel(port.urls().getFirst()));
 
     assertThatThrownBy(() -> kv.range(RangeRequest.getDefaultInstance()))
@@ -106,7 +106,7 @@ class ClientPortTest {
   }
 
   @Test
-  void anOversizedMessageIsRejectedWithEtcdsTextAndTheConnectionLives() {
+  void oversizedMessageGetsEtcdErrorAndConnectionStaysUsable() {
     var kv = KVGrpc.newBlockingStub(channel(port.urls().getFirst()));
     PutRequest large = put(3_000_000);
 
@@ -122,7 +122,7 @@ class ClientPortTest {
   }
 
   @Test
-  void aMessageOfExactlyTheLimitIsRead() {
+  void messageExactlyAtSizeLimitIsAccepted() {
     var kv = KVGrpc.newBlockingStub(channel(port.urls().getFirst()));
     int overhead = put(2_000_000).getSerializedSize() - 2_000_000;
     int value = LIMITS.messageBytesMax() - overhead;
@@ -132,7 +132,7 @@ class ClientPortTest {
   }
 
   @Test
-  void aStreamOfMessagesIsFollowedAcrossFrames() throws Exception {
+  void oversizedMessageIsRejectedInStreamSpanningManyFrames() throws Exception {
     var ended = new CompletableFuture<Throwable>();
     StreamObserver<WatchRequest> watch =
         WatchGrpc.newStub(channel(port.urls().getFirst())).watch(new Ending(ended));
@@ -145,7 +145,7 @@ class ClientPortTest {
     assertThat(streams.received.get(20, TimeUnit.SECONDS)).isBetween(190, 200);
   }
 
-  /** C-7. */
+  /** Covers C-7. */
   @Test
   void aClientVersionThatIsNotUtf8IsRejected() throws Exception {
     for (byte[] version : new byte[][] {{'3', '.', '7'}, {}, {(byte) 0xc3, (byte) 0xa4}}) {
@@ -166,7 +166,7 @@ class ClientPortTest {
   }
 
   @Test
-  void aPortInUseIsNamed() throws Exception {
+  void listeningOnPortInUseFailsWithUrlInMessage() throws Exception {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       URI url = URI.create("http://127.0.0.1:" + taken.getLocalPort());
 
@@ -178,7 +178,7 @@ class ClientPortTest {
   }
 
   @Test
-  void stoppingEndsOpenStreamsByTheHook() throws Exception {
+  void stopRunsHookThatClosesOpenStreams() throws Exception {
     var ended = new CompletableFuture<Throwable>();
     StreamObserver<WatchRequest> watch =
         WatchGrpc.newStub(channel(port.urls().getFirst())).watch(new Ending(ended));
@@ -193,7 +193,7 @@ class ClientPortTest {
   }
 
   @Test
-  void callsAreCounted() {
+  void callsAreRecordedInMetrics() {
     var kv = KVGrpc.newBlockingStub(channel(port.urls().getFirst()));
     assertThat(kv.put(put(1))).isNotNull();
 
@@ -207,7 +207,7 @@ class ClientPortTest {
     return opened;
   }
 
-  /** A port without services. */
+  /** Opens a port that has no services yet. */
   private ClientPort opening(URI... urls) throws StartException {
     ClientPort opened =
         new ClientPort(
@@ -236,7 +236,7 @@ class ClientPortTest {
     return watch.build();
   }
 
-  /** Answers a put with the size of its value as the revision. */
+  /** A KV service that responds to a put with the size of the value as the revision. */
   private static final class Sizes extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> replies) {
@@ -247,7 +247,7 @@ class ClientPortTest {
     }
   }
 
-  /** Counts what a stream receives until it fails. */
+  /** A watch service that counts the messages that a stream receives before it fails. */
   private static final class Streams extends WatchGrpc.WatchImplBase {
     final CompletableFuture<StreamObserver<WatchResponse>> opened = new CompletableFuture<>();
     final CompletableFuture<Integer> received = new CompletableFuture<>();
@@ -276,7 +276,10 @@ class ClientPortTest {
     }
   }
 
-  /** Completes with the error that ends a stream, or null. */
+  /**
+   * Completes a future with the error that terminates a stream, or with null if the stream
+   * completes normally.
+   */
   private record Ending(CompletableFuture<Throwable> ended)
       implements StreamObserver<WatchResponse> {
     @Override
@@ -294,7 +297,7 @@ class ClientPortTest {
   }
 
   @Test
-  void aMalformedMessageIsAnsweredAsByEtcd() throws Exception {
+  void malformedMessageGetsSameErrorAsInEtcd() throws Exception {
     String method = HealthGrpc.getCheckMethod().getFullMethodName();
     String text = "13 grpc: error unmarshalling request: ";
 

@@ -13,7 +13,7 @@ class ConnectionMemoryTest {
   private final EmbeddedChannel small = new EmbeddedChannel();
 
   @Test
-  void theConnectionThatHoldsTheMostIsCut() {
+  void largestConnectionIsClosedWhenMemoryLimitIsExceeded() {
     ConnectionMemory holdsMost = limit.of(large);
     ConnectionMemory asks = limit.of(small);
     holdsMost.add(9 * MIB);
@@ -32,7 +32,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void aConnectionThatFreesMemoryIsNotCut() {
+  void connectionThatReleasesItsMemoryStaysOpen() {
     ConnectionMemory memory = limit.of(large);
     for (int i = 0; i < 100; i++) {
       memory.add(9 * MIB);
@@ -45,7 +45,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void oneIsCutAfterTheOther() {
+  void connectionsThatExceedLimitInSequenceAreEachClosed() {
     ConnectionMemory first = limit.of(large);
     first.add(11 * MIB);
     run();
@@ -59,7 +59,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void littleIsToldLaterAndForgottenAtTheEnd() {
+  void smallAmountsAreCountedLazilyAndReleasedOnClose() {
     ConnectionMemory memory = limit.of(large);
     memory.add(100);
     assertThat(limit.held()).isZero();
@@ -73,7 +73,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void answersAreCountedWhileTheEventLoopIsStillAtTheRequests() {
+  void pendingResponsesCountTowardsLimitWhileEventLoopIsBusy() {
     ConnectionMemory memory = limit.of(large);
     memory.making(6 << 20);
     assertThat(memory.isCut()).isFalse();
@@ -87,7 +87,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void answersThatReachTheConnectionAreCountedThere() {
+  void pendingResponseBytesAreReleasedOnceEventLoopRuns() {
     ConnectionMemory memory = limit.of(large);
     memory.making(6 << 20);
     run();

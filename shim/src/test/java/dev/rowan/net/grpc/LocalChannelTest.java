@@ -51,7 +51,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void aCallIsAnsweredOnTheCallersThread() throws Exception {
+  void callRunsOnCallersThread() throws Exception {
     RangeResponse answer = KVGrpc.newBlockingStub(inner()).range(RangeRequest.getDefaultInstance());
 
     assertThat(answer.getKvs(0).getKey().toStringUtf8())
@@ -59,7 +59,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void interceptorsOfTheServicesRun() throws Exception {
+  void callPassesThroughServiceInterceptors() throws Exception {
     var token = new Metadata();
     token.put(TOKEN, "own");
 
@@ -70,9 +70,9 @@ class LocalChannelTest {
     assertThat(seen).singleElement().extracting(headers -> headers.get(TOKEN)).isEqualTo("own");
   }
 
-  /** C-9. */
+  /** Covers C-9. */
   @Test
-  void aMessageIsBoundedAsOnThePort() throws Exception {
+  void oversizedMessageIsRejectedAsOnClientPort() throws Exception {
     var stub = KVGrpc.newBlockingStub(inner());
     PutRequest largest = put(MESSAGE_BYTES_MAX);
 
@@ -84,7 +84,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void aStreamThatSendsTooMuchIsOverForItsService() throws Exception {
+  void oversizedMessageOnStreamCancelsServiceCall() throws Exception {
     var ended = new CompletableFuture<Status>();
     StreamObserver<WatchRequest> requests =
         WatchGrpc.newStub(inner()).watch(new Ending<WatchResponse>(ended));
@@ -98,7 +98,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void whatThereIsNotIsRejectedAsOnThePort() throws Exception {
+  void unknownServiceIsRejectedAsOnClientPort() throws Exception {
     var channel = inner();
 
     assertThatThrownBy(() ->
@@ -107,7 +107,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void callsAreFollowedIfTracersAreGiven() throws Exception {
+  void callsAreTracedWhenTracersAreConfigured() throws Exception {
     List<String> methods = new ArrayList<>();
     CallTracers tracers =
         () ->
@@ -127,7 +127,7 @@ class LocalChannelTest {
   }
 
   @Test
-  void closingCutsTheCallsThatRun() throws Exception {
+  void closeCancelsRunningCalls() throws Exception {
     var ended = new CompletableFuture<Status>();
     var _ = WatchGrpc.newStub(inner()).watch(new Ending<WatchResponse>(ended));
 
@@ -160,7 +160,10 @@ class LocalChannelTest {
     return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
   }
 
-  /** A request with this many bytes, four of which are the value's tag and length. */
+  /**
+   * Returns a request of the given serialized size, which includes four bytes for the value's tag
+   * and length.
+   */
   private static PutRequest put(int bytes) {
     PutRequest request = PutRequest.newBuilder().setValue(value(bytes - 4)).build();
     assertThat(request.getSerializedSize()).isEqualTo(bytes);
@@ -171,7 +174,7 @@ class LocalChannelTest {
     return ByteString.copyFrom(new byte[bytes]);
   }
 
-  /** Answers with the name of the thread that runs the call. */
+  /** A KV service that responds to a range with the name of the thread that runs the call. */
   private static final class Kv extends KVGrpc.KVImplBase {
     private int puts;
 
@@ -209,7 +212,7 @@ class LocalChannelTest {
     }
   }
 
-  /** Waits for a call's end. */
+  /** Completes a future with the final status of a call. */
   private record Ending<T>(CompletableFuture<Status> ended) implements StreamObserver<T> {
     @Override
     public void onNext(T message) {}

@@ -19,7 +19,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** Messages of a gRPC stream, split into any frames. */
+/**
+ * Fuzzes the size guard with the messages of a gRPC stream, split into frames at arbitrary points.
+ */
 class MessageSizeGuardFuzzTest extends FuzzContract {
   private static final int MESSAGE_BYTES_MAX = 300;
   private static final int PREFIX_BYTES = 5;
@@ -61,7 +63,7 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
     assertThat(limit.held()).isZero();
   }
 
-  /** Messages with their prefixes. The length in some prefixes is any number. */
+  /** Generates length-prefixed messages. Some of the prefixes contain an arbitrary length. */
   private static byte[] body(Choices choices) {
     List<ByteString> parts = new ArrayList<>();
     int messages = choices.below(8);
@@ -74,7 +76,10 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
     return ByteString.copyFrom(parts).toByteArray();
   }
 
-  /** The end of the first prefix whose message is too large, or -1. */
+  /**
+   * Returns the offset just after the prefix of the first oversized message, or -1 if there is
+   * none.
+   */
   private static int prefixEndOfFirstTooLarge(byte[] body) {
     long at = 0;
     while (at + PREFIX_BYTES <= body.length) {
@@ -88,7 +93,7 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
     return -1;
   }
 
-  /** Records what the guard passes on. */
+  /** Records the frames that the guard lets through. */
   private static final class Passed extends Http2FrameAdapter {
     private ByteString data = ByteString.EMPTY;
     private boolean reset;

@@ -35,17 +35,20 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A port with a KV service that answers every range with an empty response, and with HTTP that
- * answers 404.
+ * A client port for tests. Its KV service returns an empty response to every range, and its HTTP
+ * handler always returns 404.
  */
 final class OpenPort implements AutoCloseable {
   private final EventLoops loops = EventLoops.open();
   private final ClientPort port;
 
-  /** The subject of each call's client, or "none". */
+  /**
+   * The subject of the client certificate of each call: "none" without TLS, and "anybody" with TLS
+   * but no certificate.
+   */
   final List<String> callers = Collections.synchronizedList(new ArrayList<>());
 
-  /** The handlers of the connection that sent the latest HTTP request. */
+  /** The names of the pipeline handlers of the connection that received the latest HTTP request. */
   volatile List<String> httpHandlers = List.of();
 
   OpenPort(Duration waits, @Nullable TlsContexts tls, List<URI> http, URI... urls)
@@ -75,7 +78,9 @@ final class OpenPort implements AutoCloseable {
     return port;
   }
 
-  /** Serves the same HTTP at another URL, and returns it with its port. */
+  /**
+   * Serves the same HTTP handler at an additional URL, and returns that URL with the bound port.
+   */
   URI serve(URI url) throws StartException {
     return port.serve(List.of(url), this::http).getFirst();
   }

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** The first bytes of a connection to a port that serves only HTTP/1.1. */
+/** Fuzzes the first bytes of a connection to a port that serves only HTTP/1.1. */
 class ProtocolDetectionFuzzTest extends FuzzContract {
   private static final ByteString PREFACE =
       ByteString.copyFrom(Http2CodecUtil.connectionPrefaceBuf().nioBuffer());
@@ -28,7 +28,7 @@ class ProtocolDetectionFuzzTest extends FuzzContract {
         new byte[] {22, 3, 1, 0, 5, 1});
   }
 
-  /** What becomes of a connection. */
+  /** The state of a connection after the input has been read. */
   private enum Outcome {
     WAITING,
     SERVED,

@@ -45,7 +45,7 @@ class ProtocolsTest {
   @TempDir Path directory;
 
   @Test
-  void bothAreServedOnOnePort() throws Exception {
+  void grpcAndHttpAreServedOnOnePort() throws Exception {
     try (var port = new OpenPort(LONG, null, List.of(), ANY_PORT)) {
       assertThat(range(port.tcpPort())).isNotNull();
       assertThat(httpStatus(port.port().urls().getFirst())).isEqualTo(404);
@@ -59,7 +59,7 @@ class ProtocolsTest {
   }
 
   @Test
-  void aSlowPrefaceIsWaitedFor() throws Exception {
+  void http2PrefaceSentByteByByteIsAccepted() throws Exception {
     try (var port = new OpenPort(LONG, null, List.of(), ANY_PORT);
         var socket = new Socket(InetAddress.getLoopbackAddress(), port.tcpPort())) {
       for (byte each : PREFACE.getBytes(StandardCharsets.US_ASCII)) {
@@ -73,7 +73,7 @@ class ProtocolsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"\u0000\u0001\u0002", "\u0016\u0003\u0001", "pri", "é", " GET / HTTP/1.1"})
-  void otherFirstBytesEndTheConnectionAtOnce(String bytes) throws Exception {
+  void connectionWithUnknownProtocolIsClosedImmediately(String bytes) throws Exception {
     try (var port = new OpenPort(LONG, null, List.of(), ANY_PORT)) {
       assertThat(isEnded(port.tcpPort(), bytes)).isTrue();
       assertThat(range(port.tcpPort())).isNotNull();
@@ -81,8 +81,9 @@ class ProtocolsTest {
   }
 
   @Test
-  void silenceEndsTheConnectionInTime() throws Exception {
-    // Long enough for the last client to begin, even on a busy machine.
+  void connectionWithoutCompletePrefaceIsClosedAfterTimeout() throws Exception {
+    // The timeout is long enough for the final, well-behaved client to connect, even on a busy
+    // machine.
     var waits = Duration.ofSeconds(3);
     try (var port = new OpenPort(waits, null, List.of(), ANY_PORT);
         var silent = sending(port.tcpPort(), "");
@@ -94,7 +95,7 @@ class ProtocolsTest {
   }
 
   @Test
-  void httpMayHaveUrlsOfItsOwn() throws Exception {
+  void separateHttpAndGrpcUrlsServeOnlyTheirOwnProtocol() throws Exception {
     try (var port = new OpenPort(LONG, null, List.of(ANY_PORT), ANY_PORT)) {
       URI http = port.port().httpUrls().getFirst();
 
@@ -105,9 +106,9 @@ class ProtocolsTest {
     }
   }
 
-  /** CFG-4. */
+  /** Covers CFG-4. */
   @Test
-  void stoppingEndsIdleHttpConnectionsAtOnce() throws Exception {
+  void stopClosesIdleHttpConnectionsImmediately() throws Exception {
     try (var port = new OpenPort(LONG, null, List.of(ANY_PORT), ANY_PORT, ANY_PORT);
         var socket =
             new Socket(
@@ -119,7 +120,8 @@ class ProtocolsTest {
       port.port().stop(Duration.ofSeconds(30), () -> {});
 
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(15));
-      // The stream ends after the rest of the one answer. An open connection would time out.
+      // The rest of the response must be followed by EOF. If the connection stayed open, the read
+      // would time out.
       socket.setSoTimeout((int) LONG.toMillis());
       assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII))
           .isEqualTo("TTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n");
@@ -127,7 +129,7 @@ class ProtocolsTest {
   }
 
   @Test
-  void aUnixSocketServesBothAndIsItsOwnersAlone() throws Exception {
+  void unixSocketServesGrpcAndIsAccessibleOnlyToOwner() throws Exception {
     Path path = directory.resolve("rowan.sock");
     try (var port = new OpenPort(LONG, null, List.of(), URI.create("unix://" + path))) {
       assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(path)))
@@ -139,7 +141,7 @@ class ProtocolsTest {
   }
 
   @Test
-  void aSocketThatIsLeftIsReplacedAndOneInUseIsNot() throws Exception {
+  void staleSocketFileIsReplacedButSocketInUseIsNot() throws Exception {
     Path path = directory.resolve("rowan.sock");
     URI url = URI.create("unix://" + path);
     try (var left = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -197,7 +199,7 @@ class ProtocolsTest {
     }
   }
 
-  /** Whether the server closes a connection after these bytes. */
+  /** Returns whether the server closes the connection after receiving these bytes. */
   private static boolean isEnded(int port, String bytes) throws IOException {
     try (var socket = sending(port, bytes)) {
       return isEnded(socket);

@@ -13,7 +13,10 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
-/** A call with header bytes that no gRPC library would send. It writes the frames itself. */
+/**
+ * Makes a call with header bytes that no gRPC library would send, by writing the HTTP/2 frames
+ * directly.
+ */
 final class RawCall {
   private static final int STREAM = 1;
   private static final int TIMEOUT_MILLIS = 20_000;
@@ -25,7 +28,10 @@ final class RawCall {
 
   private RawCall() {}
 
-  /** Calls a method with one message and returns its status, as in {@code 3 text}. */
+  /**
+   * Calls a method with one message and returns the status code and description, such as {@code 3
+   * text}.
+   */
   static String status(URI url, String method, byte[] message, String header, byte[] value)
       throws Exception {
     try (Socket socket = new Socket(url.getHost(), url.getPort())) {
@@ -64,7 +70,10 @@ final class RawCall {
     return block.toByteArray();
   }
 
-  /** Writes a field without index and compression. A length below 127 takes one byte. */
+  /**
+   * Writes a header field without indexing or compression. A length below 127 is encoded in one
+   * byte.
+   */
   private static void literal(ByteArrayOutputStream block, String name, byte[] value) {
     block.write(0);
     block.write(name.length());

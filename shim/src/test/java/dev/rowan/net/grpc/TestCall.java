@@ -3,14 +3,14 @@ package dev.rowan.net.grpc;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** A call whose client reads everything at once until it cancels. */
+/** A fake server call whose client reads every response immediately, until it cancels the call. */
 public final class TestCall<R> extends ServerCallStreamObserver<R> {
   /** The first response, or the error. */
   public final CompletableFuture<R> answer = new CompletableFuture<>();
 
   private volatile boolean cancelled;
 
-  /** Cancels the call, as the client. */
+  /** Simulates cancellation by the client. */
   public void cancel() {
     cancelled = true;
   }

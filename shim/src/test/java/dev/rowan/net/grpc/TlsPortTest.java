@@ -65,7 +65,7 @@ class TlsPortTest {
   }
 
   @Test
-  void bothProtocolsAreServedOverTls() throws Exception {
+  void grpcAndHttpAreServedOverTls() throws Exception {
     try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, null)).isNotNull();
@@ -76,7 +76,7 @@ class TlsPortTest {
   }
 
   @Test
-  void oneAddressMayServeWithAndWithoutTls() throws Exception {
+  void oneAddressServesBothTlsAndPlaintext() throws Exception {
     int free = Ports.free();
     URI plain = URI.create("http://127.0.0.1:" + free);
     URI secure = URI.create("https://127.0.0.1:" + free);
@@ -92,7 +92,7 @@ class TlsPortTest {
   }
 
   @Test
-  void aClientIsKnownByItsCertificateAndRejectedWithoutOne() throws Exception {
+  void clientIsIdentifiedByCertificateAndRejectedWithoutOne() throws Exception {
     var clients = new TlsConfig.Clients(true, root, null, List.of());
     try (var tls = TlsContexts.open(config(clients, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
@@ -105,7 +105,7 @@ class TlsPortTest {
   }
 
   @Test
-  void aRevokedCertificateIsRejectedOnceTheListSaysSo() throws Exception {
+  void certificateIsRejectedOnceAddedToRevocationList() throws Exception {
     X509Bundle alice = authority.client("alice");
     X509Bundle bob = authority.client("bob");
     Path list = Files.write(directory.resolve("crl"), authority.revoking(bob));
@@ -121,10 +121,13 @@ class TlsPortTest {
     }
   }
 
-  /** Otherwise the client could resume its session for a day without showing its certificate. */
+  /**
+   * Without this check, a client could resume its session for a day without presenting its
+   * certificate again.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
-  void aSessionDoesNotOutliveItsClientsCertificate(String protocol) throws Exception {
+  void sessionCannotBeResumedAfterClientCertificateExpires(String protocol) throws Exception {
     var clients = new TlsConfig.Clients(true, root, null, List.of());
     try (var tls = TlsContexts.open(config(clients, List.of(protocol)));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
@@ -163,7 +166,7 @@ class TlsPortTest {
   }
 
   @Test
-  void aCertificateNeedsOneOfTheAllowedNames() throws Exception {
+  void clientCertificateWithoutAllowedHostnameIsRejected() throws Exception {
     var clients = new TlsConfig.Clients(true, root, null, List.of("a.example", "b.example"));
     try (var tls = TlsContexts.open(config(clients, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
@@ -173,7 +176,7 @@ class TlsPortTest {
   }
 
   @Test
-  void newHandshakesTakeChangedFilesAndOldConnectionsGoOn() throws Exception {
+  void rotatedCertificateAppliesOnlyToNewConnections() throws Exception {
     try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       ManagedChannel before = channel(port, authority, null);
@@ -190,9 +193,9 @@ class TlsPortTest {
     }
   }
 
-  /** As for --listen-metrics-urls. */
+  /** Additional addresses are used for --listen-metrics-urls. */
   @Test
-  void furtherAddressesAskForTheSameCertificates() throws Exception {
+  void additionalAddressesAlsoRequireClientCertificate() throws Exception {
     var clients = new TlsConfig.Clients(true, root, null, List.of());
     SSLContext nobody = authority.clientContext(null);
     int elsewhere;
@@ -209,7 +212,7 @@ class TlsPortTest {
   }
 
   @Test
-  void anOldVersionIsRejected() throws Exception {
+  void tlsVersionBelowMinimumIsRejected() throws Exception {
     try (var tls = TlsContexts.open(config(ANYBODY, List.of("TLSv1.3")));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, null)).isNotNull();
@@ -226,8 +229,9 @@ class TlsPortTest {
   }
 
   @Test
-  void aHandshakeThatDoesNotGoOnIsEnded() throws Exception {
-    // Long enough for the whole handshake of the last client, even on a busy machine.
+  void connectionWithStalledHandshakeIsClosed() throws Exception {
+    // The timeout is long enough for the final client to complete its handshake, even on a busy
+    // machine.
     var waits = Duration.ofSeconds(5);
     try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
         var port = new OpenPort(waits, tls, List.of(), HTTPS);

@@ -31,7 +31,7 @@ class UnixSocketTest {
   }
 
   @Test
-  void aNamedPipeStays() throws Exception {
+  void namedPipeAtSocketPathIsNotRemoved() throws Exception {
     Exec.output("mkfifo", path().toString());
 
     assertThatThrownBy(() -> UnixSocket.removeStale(address()))
@@ -41,10 +41,13 @@ class UnixSocketTest {
     assertThat(path()).exists();
   }
 
-  /** It accepts no connection, although its process runs. */
+  /**
+   * A datagram socket looks stale because it accepts no connections, even though its process is
+   * running.
+   */
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "the test's socket needs Netty's epoll")
-  void aDatagramSocketStays() throws Exception {
+  void datagramSocketInUseIsNotRemoved() throws Exception {
     Epoll.ensureAvailability();
     Socket theirs = Socket.newSocketDomainDgram();
     try {
@@ -60,7 +63,7 @@ class UnixSocketTest {
   }
 
   @Test
-  void aSuccessorsSocketStays() throws Exception {
+  void socketBoundBySuccessorProcessIsNotRemoved() throws Exception {
     try (var successor = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
       successor.bind(UnixDomainSocketAddress.of(path()));
 

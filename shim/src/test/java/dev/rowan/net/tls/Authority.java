@@ -22,7 +22,7 @@ import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** Issues certificates for tests, and revokes them. */
+/** A certificate authority that issues and revokes certificates for tests. */
 public final class Authority {
   private static final CertificateBuilder TEMPLATE = new CertificateBuilder().ecp256();
 
@@ -54,12 +54,15 @@ public final class Authority {
     }
   }
 
-  /** Issues a certificate for a server on this machine. etcd is also a client of itself with it. */
+  /**
+   * Issues a certificate for a server on localhost. It is also valid for client authentication,
+   * because etcd uses it to connect to itself.
+   */
   public X509Bundle server() {
     return serverAt("127.0.0.1");
   }
 
-  /** The same for a server at another address. */
+  /** Issues a server certificate for the given IP address. */
   public X509Bundle serverAt(String ip) {
     return built(() ->
         TEMPLATE
@@ -72,7 +75,7 @@ public final class Authority {
             .buildIssuedBy(root));
   }
 
-  /** Issues a certificate for a client, with alternative names. */
+  /** Issues a client certificate with the given common name and alternative names. */
   public X509Bundle client(String name, String... dns) {
     return built(() -> {
       CertificateBuilder builder =
@@ -84,13 +87,13 @@ public final class Authority {
     });
   }
 
-  /** Issues a certificate for a client, without a name. */
+  /** Issues a client certificate without a common name. */
   public X509Bundle nameless() {
     return built(() ->
         TEMPLATE.copy().subject("O=Rowan").addExtendedKeyUsageClientAuth().buildIssuedBy(root));
   }
 
-  /** Issues a certificate for a client that is valid until this time. */
+  /** Issues a client certificate that expires at the given time. */
   public X509Bundle clientUntil(String name, Instant end) {
     return built(() ->
         TEMPLATE
@@ -106,9 +109,9 @@ public final class Authority {
   }
 
   /**
-   * What a client needs to connect to servers of this authority.
+   * Returns a TLS context for a client that trusts this CA.
    *
-   * @param client its certificate; null for none
+   * @param client the client's certificate; null for none
    */
   public SSLContext clientContext(@Nullable X509Bundle client) throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -147,7 +150,10 @@ public final class Authority {
         replace(directory.resolve(name + ".key"), bundle.getPrivateKeyPEM()));
   }
 
-  /** Writes a key on the curve P-256 as Go, cfssl and older openssl do, as NAME.key. */
+  /**
+   * Writes a P-256 key to NAME.key in the SEC 1 format that Go, cfssl and older versions of openssl
+   * use.
+   */
   public static Path writeSec1(Path directory, String name, X509Bundle bundle) {
     return built(() -> {
       PrivateKeyInfo key =
@@ -162,7 +168,7 @@ public final class Authority {
     });
   }
 
-  /** Replaces a file by a new one, as tools that rotate certificates do. */
+  /** Replaces a file atomically, as tools that rotate certificates do. */
   private static Path replace(Path file, String text) {
     try {
       Path next = Files.writeString(file.resolveSibling(file.getFileName() + ".next"), text);
@@ -172,7 +178,7 @@ public final class Authority {
     }
   }
 
-  /** Writes the root as ca.pem. */
+  /** Writes the root certificate to ca.pem. */
   public Path writeRoot(Path directory) {
     try {
       return Files.writeString(directory.resolve("ca.pem"), root.getCertificatePEM());

@@ -33,7 +33,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void membersOfOneAuthorityTalk() throws Exception {
+  void membersWithCertificatesFromSameCaCanConnect() throws Exception {
     PeerContexts one =
         open(member("one", authority.server()), required(null, List.of()), List.of());
     PeerContexts other =
@@ -44,7 +44,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void strangersAreRejected() throws Exception {
+  void certificateFromAnotherCaIsRejected() throws Exception {
     PeerContexts member =
         open(member("one", authority.server()), required(null, List.of()), List.of());
     Authority elsewhere = new Authority();
@@ -58,7 +58,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void aMemberMustBeWhoWasCalled() throws Exception {
+  void certificateNotValidForDialledHostIsRejected() throws Exception {
     PeerContexts member =
         open(member("one", authority.server()), required(null, List.of()), List.of());
 
@@ -68,7 +68,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void namesAreCheckedOnBothSides() throws Exception {
+  void allowedNamesAreEnforcedInBothDirections() throws Exception {
     List<Path> files = member("one", authority.server());
     PeerContexts anyName = open(files, required(null, List.of()), List.of());
     PeerContexts itsName = open(files, required(null, List.of()), List.of("else", "server"));
@@ -102,7 +102,7 @@ class PeerContextsTest {
 
   /** As in etcd, members may connect without a certificate. */
   @Test
-  void withoutAuthoritiesWhoCallsNeedsNoCertificate() throws Exception {
+  void untrustedCallerIsAcceptedWhenClientAuthIsOff() throws Exception {
     List<Path> files = member("one", authority.server());
     PeerContexts open =
         PeerContexts.open(
@@ -119,7 +119,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void aCertificateForCallingMayBeAnother() throws Exception {
+  void outgoingConnectionsCanUseSeparateCertificate() throws Exception {
     List<Path> serving = member("serving", authority.server());
     List<Path> calling = Authority.write(directory, "calling", authority.client("caller"));
     TlsConfig own =
@@ -137,7 +137,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void selfSignedCertificatesAreTakenAsTheyCome() throws Exception {
+  void selfSignedCertificatesAreAcceptedWithoutVerification() throws Exception {
     PeerContexts one = PeerContexts.open(selfSigned("one"));
     PeerContexts other = PeerContexts.open(selfSigned("other"));
 
@@ -146,7 +146,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void filesThatChangeAreTakenUp() throws Exception {
+  void changedCertificateFilesAreReloaded() throws Exception {
     PeerContexts tls =
         open(member("one", authority.server()), required(null, List.of()), List.of());
     SslContext server = tls.server();
@@ -160,7 +160,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void aStartWithoutUsableFilesNamesTheFile() {
+  void missingCertificateFailsStartupAndNamesTheFile() {
     List<Path> missing = List.of(directory.resolve("no.pem"), directory.resolve("no.key"));
 
     assertThatThrownBy(() -> open(missing, required(null, List.of()), List.of()))
@@ -199,7 +199,7 @@ class PeerContextsTest {
     return new PeerTlsConfig(own, files.get(0), files.get(1), names, Callers.ADDRESS);
   }
 
-  /** Runs a handshake to its end. Throws if either side rejects the other. */
+  /** Runs a handshake to completion. Throws if either side rejects the other. */
   private static void connect(PeerContexts from, PeerContexts to, String host) throws SSLException {
     SSLEngine client = from.client().newEngine(ByteBufAllocator.DEFAULT, host, 2380);
     SSLEngine server = to.server().newEngine(ByteBufAllocator.DEFAULT, "127.0.0.1", 1);

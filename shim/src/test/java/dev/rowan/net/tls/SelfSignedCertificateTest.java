@@ -26,7 +26,7 @@ class SelfSignedCertificateTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"cert.pem", "key.pem"})
-  void halfOfAStrangersPairStays(String name) throws Exception {
+  void existingCertificateOrKeyFromAnotherToolIsNotOverwritten(String name) throws Exception {
     var pair =
         new CertificateBuilder()
             .subject("O=etcd")
@@ -42,7 +42,7 @@ class SelfSignedCertificateTest {
   }
 
   @Test
-  void anInterruptedCreationIsRepeated() throws Exception {
+  void interruptedCertificateGenerationIsRetried() throws Exception {
     Path theirs = Files.writeString(directory.resolve("key.pem.new"), "theirs");
     make();
     Files.delete(directory.resolve("key.pem"));

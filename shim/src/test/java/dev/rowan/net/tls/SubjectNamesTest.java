@@ -9,7 +9,10 @@ import java.util.List;
 import javax.security.auth.x500.X500Principal;
 import org.junit.jupiter.api.Test;
 
-/** the name that Go reads from a certificate, and so etcd. */
+/**
+ * Checks that the common name is read from a certificate in the same way as in Go, and therefore in
+ * etcd (A-12).
+ */
 class SubjectNamesTest {
   private static final int UTF8 = 0x0c;
   private static final int TELETEX = 0x14;
@@ -21,7 +24,7 @@ class SubjectNamesTest {
   }
 
   @Test
-  void theNameOfACertificateIsItsSubjects() throws Exception {
+  void commonNameIsReadFromCertificateSubject() throws Exception {
     var bundle =
         new CertificateBuilder()
             .ecp256()
@@ -33,28 +36,28 @@ class SubjectNamesTest {
         .isEqualTo("alice");
   }
 
-  /** The text of a name has its parts in the opposite order. */
+  /** The string form of a subject lists its components in the reverse of their encoding order. */
   @Test
-  void theLastOfSeveralNamesCounts() {
+  void lastOfSeveralCommonNamesIsUsed() {
     assertThat(nameOf("CN=last,O=Rowan,CN=first")).isEqualTo("last");
     assertThat(nameOf("O=Rowan,CN=last,CN=first")).isEqualTo("last");
   }
 
   @Test
-  void aPartMayHaveSeveralAttributes() {
+  void commonNameIsFoundInComponentWithSeveralAttributes() {
     assertThat(nameOf("CN=alice+O=Rowan")).isEqualTo("alice");
     assertThat(nameOf("O=Rowan+CN=alice,C=CH")).isEqualTo("alice");
     assertThat(nameOf("CN=b+CN=a")).as("a set is in the order of its bytes").isEqualTo("b");
   }
 
   @Test
-  void whoHasNoNameIsNobody() {
+  void subjectWithoutCommonNameYieldsEmptyString() {
     assertThat(nameOf("O=Rowan")).isEmpty();
     assertThat(nameOf("")).isEmpty();
   }
 
   @Test
-  void whatIsSpecialInTextIsOrdinaryInAName() {
+  void specialCharactersInCommonNameArePreserved() {
     assertThat(nameOf("CN=\"a,b+CN=c\",O=CN\\=d")).isEqualTo("a,b+CN=c");
     assertThat(nameOf("O=\\,CN\\=eve,CN=\\#61")).isEqualTo("#61");
     assertThat(nameOf("CN=j\u00fcrg \ud83d\ude00")).isEqualTo("j\u00fcrg \ud83d\ude00");
@@ -62,7 +65,7 @@ class SubjectNamesTest {
   }
 
   @Test
-  void stringsOfEachKindAreRead() {
+  void commonNameIsDecodedFromEachStringType() {
     assertThat(
             SubjectNames.commonName(subject(part(BMP, "bob".getBytes(StandardCharsets.UTF_16BE)))))
         .isEqualTo("bob");
@@ -76,7 +79,7 @@ class SubjectNamesTest {
         .isEqualTo("alice");
   }
 
-  /** Encodes one part of a name: a common name, as a string of this type. */
+  /** Encodes one component of a subject: a common name with the given string type. */
   private static byte[] part(int type, byte[] value) {
     byte[] oid = element(0x06, new byte[] {0x55, 0x04, 0x03});
     return element(0x31, element(0x30, joined(List.of(oid, element(type, value)))));

@@ -27,7 +27,7 @@ class TlsContextsTest {
   @TempDir Path directory;
 
   @Test
-  void filesThatChangeAreTakenUp() throws Exception {
+  void changedCertificateFilesAreReloaded() throws Exception {
     Authority.write(directory, "server", authority.server());
     try (TlsContexts contexts = TlsContexts.open(config(ANYBODY))) {
       SslContext first = contexts.current(true);
@@ -40,7 +40,7 @@ class TlsContextsTest {
   }
 
   @Test
-  void filesThatCannotBeUsedLeaveTheContextAsItIs() throws Exception {
+  void previousContextStaysInUseWhenNewFilesAreInvalid() throws Exception {
     Authority.write(directory, "server", authority.server());
     try (TlsContexts contexts = TlsContexts.open(config(ANYBODY))) {
       SslContext first = contexts.current(true);
@@ -59,7 +59,7 @@ class TlsContextsTest {
   }
 
   @Test
-  void aStartWithoutUsableFilesNamesTheFile() throws Exception {
+  void unusableTlsFileFailsStartupAndIsNamedInError() throws Exception {
     assertThatThrownBy(() -> TlsContexts.open(config(ANYBODY)))
         .isInstanceOf(StartException.class)
         .hasMessage("there is no file " + directory.resolve("server.pem"));
@@ -82,7 +82,7 @@ class TlsContextsTest {
   }
 
   @Test
-  void aSelfSignedCertificateIsMadeOnceAndIsItsOwnersAlone() throws Exception {
+  void selfSignedCertificateIsGeneratedOnceWithOwnerOnlyKeyFile() throws Exception {
     Path certFile = directory.resolve("made/client/cert.pem");
     Path keyFile = directory.resolve("made/client/key.pem");
     var config =

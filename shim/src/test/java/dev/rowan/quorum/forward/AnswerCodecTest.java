@@ -37,7 +37,7 @@ final class AnswerCodecTest {
           .build();
   private static final Command<?> PUT = new Command.Put(PutRequest.getDefaultInstance());
 
-  /** Those that are requests of etcd's. */
+  /** Returns the command fields whose type is one of etcd's requests. */
   static List<FieldDescriptor> requests() {
     return dev.rowan.proto.rowanpb.Command.getDescriptor()
         .getOneofs()
@@ -52,7 +52,7 @@ final class AnswerCodecTest {
     return AnswerCodec.decode(answer, command, HERE, AnswerCodec.ownHeader(HERE));
   }
 
-  /** As etcd's services say which response a request has. */
+  /** Looks up the response type of a request in etcd's service definitions. */
   private static Descriptor response(Descriptor request) {
     for (ServiceDescriptor service : Rpc.getDescriptor().getServices()) {
       for (MethodDescriptor method : service.getMethods()) {
@@ -66,7 +66,7 @@ final class AnswerCodecTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void everyResponseIsReadWithTheHeaderOfTheMemberThatWasAsked(FieldDescriptor field)
+  void everyResponseTypeIsDecodedWithForwardingMembersHeader(FieldDescriptor field)
       throws Exception {
     var wire = dev.rowan.proto.rowanpb.Command.newBuilder();
     wire.setField(field, wire.newBuilderForField(field).build());
@@ -82,7 +82,7 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void whatIsInAResponseStays() throws Exception {
+  void responseBodySurvivesRoundTrip() throws Exception {
     PutResponse.Builder response = PutResponse.newBuilder().setHeader(THERE);
     response.getPrevKvBuilder().setKey(ByteString.copyFromUtf8("k")).setVersion(3);
 
@@ -91,7 +91,7 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void loginsAndRenewalsAreRead() throws Exception {
+  void loginAndTokenRenewalResultsSurviveRoundTrip() throws Exception {
     var loggedIn = new AuthCommand.LoggedIn(THERE, true, 5, "token");
     Command<?> login = new Command.Auth<>(new AuthCommand.Login("u", ByteString.EMPTY, "letters"));
     Command<?> renewal = new Command.Auth<>(new AuthCommand.RenewToken(ByteString.EMPTY));
@@ -103,7 +103,7 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void rejectionsComeBackAsTheyAreButThatTheOtherStops() throws Exception {
+  void errorsSurviveRoundTripExceptStoppedWhichBecomesTimeout() throws Exception {
     for (EtcdError error : EtcdError.values()) {
       EtcdException read = (EtcdException) decode(AnswerCodec.encode(error.exception()), PUT);
 
@@ -113,14 +113,14 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void theRejectionOfANewerVersionIsAnInternalError() throws Exception {
+  void unknownErrorFromNewerVersionBecomesInternalError() throws Exception {
     Answer answer = Answer.newBuilder().setRefusal("NOT_KNOWN_YET").build();
 
     assertThat(((EtcdException) decode(answer, PUT)).error()).isEqualTo(EtcdError.INTERNAL);
   }
 
   @Test
-  void whatIsNoAnswerToTheCommandIsRejected() {
+  void emptyTruncatedOrMismatchedResponseIsRejected() {
     Answer none = Answer.getDefaultInstance();
     Answer torn = Answer.newBuilder().setResponse(ByteString.copyFromUtf8("\n")).build();
     Command<?> renewal = new Command.Auth<>(new AuthCommand.RenewToken(ByteString.EMPTY));

@@ -12,7 +12,7 @@ import dev.rowan.store.request.Command;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Commands on their way to the leader. */
+/** Fuzzes the encoding of commands that are forwarded to the leader. */
 class CommandCodecFuzzTest extends FuzzContract {
   @Override
   protected List<byte[]> samples() throws Exception {
@@ -29,7 +29,7 @@ class CommandCodecFuzzTest extends FuzzContract {
     try {
       var sent = dev.rowan.proto.rowanpb.Command.parseFrom(input);
       if (sent.getDowngrade().getAction() == DowngradeAction.UNRECOGNIZED) {
-        return; // The service rejects it, so no member sends it.
+        return; // The service rejects such a request, so it is never forwarded.
       }
       Command<?> command = CommandCodec.decode(sent);
       Caller caller = CommandCodec.caller(sent);
@@ -37,7 +37,7 @@ class CommandCodecFuzzTest extends FuzzContract {
       assertThat(CommandCodec.decode(again)).isEqualTo(command);
       assertThat(CommandCodec.caller(again)).isEqualTo(caller);
     } catch (InvalidProtocolBufferException | IllegalStateException e) {
-      // No command, or one of a newer version.
+      // The input is not a command, or is a command from a newer version.
     }
   }
 }

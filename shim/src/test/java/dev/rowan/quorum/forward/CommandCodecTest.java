@@ -27,7 +27,7 @@ final class CommandCodecTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void everyCommandOfTheWireIsReadAndWritten(FieldDescriptor field) {
+  void everyCommandTypeSurvivesRoundTrip(FieldDescriptor field) {
     dev.rowan.proto.rowanpb.Command.Builder wire = dev.rowan.proto.rowanpb.Command.newBuilder();
     wire.setField(field, wire.newBuilderForField(field).build());
 
@@ -48,7 +48,7 @@ final class CommandCodecTest {
 
   @ParameterizedTest
   @MethodSource("filled")
-  void commandsKeepWhatIsInThem(Command<?> command) {
+  void commandFieldsSurviveRoundTrip(Command<?> command) {
     assertThat(CommandCodec.decode(CommandCodec.encode(command, Caller.NOBODY))).isEqualTo(command);
   }
 
@@ -63,12 +63,12 @@ final class CommandCodecTest {
 
   @ParameterizedTest
   @MethodSource("callers")
-  void callersAreKept(Caller caller) {
+  void callerSurvivesRoundTrip(Caller caller) {
     assertThat(CommandCodec.caller(CommandCodec.encode(PUT, caller))).isEqualTo(caller);
   }
 
   @Test
-  void whatEachMemberDoesForItselfIsNotHandedOver() {
+  void encodingMemberLocalCommandFails() {
     for (Command<?> command :
         List.of(
             new Command.ExpireLeases(1, Duration.ZERO),
@@ -80,7 +80,7 @@ final class CommandCodecTest {
   }
 
   @Test
-  void commandOfANewerVersionIsRejected() {
+  void commandFromNewerVersionIsRejected() {
     assertThatThrownBy(
             () -> CommandCodec.decode(dev.rowan.proto.rowanpb.Command.getDefaultInstance()))
         .isInstanceOf(IllegalStateException.class)

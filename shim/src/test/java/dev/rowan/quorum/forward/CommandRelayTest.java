@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Calls between members of a quorum as Raft's connections carry them. */
+/** Tests calls between the members of a quorum over Raft's connections. */
 final class CommandRelayTest {
   private static final Duration LONG = Duration.ofSeconds(20);
 
@@ -33,9 +33,12 @@ final class CommandRelayTest {
         carrier.carry(to, ByteString.EMPTY, LONG).get(LONG.toSeconds(), TimeUnit.SECONDS));
   }
 
-  /** Before it serves, and while it doesn't lead, a member carries nothing out, and says so. */
+  /**
+   * A member that isn't serving yet, or isn't the leader, executes nothing and reports this in its
+   * reply.
+   */
   @Test
-  void callsGetThereOrAreKnownNotTo() throws Exception {
+  void callIsDeliveredOrFailsAsDefinitelyNotSent() throws Exception {
     List<Peer> peers = Orderless.peers(1, 2);
     RaftMember one = Orderless.open(1, peers, relay(1), folder);
     RaftMember other = Orderless.open(2, peers, relay(2), folder);
