@@ -13,15 +13,15 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import java.util.stream.Stream;
 
-/** Packages {@link dev.rowan.it.agent} as a jar for the JVMs of servers. */
+/** Packages {@link dev.rowan.it.agent} as a jar that server JVMs can load. */
 public final class AgentJar {
   private AgentJar() {}
 
   /**
-   * Returns the JVM flags that load the agent. Such a JVM can't use the class cache, so the flags
-   * also limit compilation to keep the start fast.
+   * Returns the JVM flags that load the agent. A JVM with an agent can't use the class cache, so
+   * the flags also limit JIT compilation to keep startup fast.
    *
-   * @param dials the file of the agent's {@link dev.rowan.it.agent.FaultSettings}
+   * @param dials the file that contains the agent's {@link dev.rowan.it.agent.FaultSettings}
    */
   public static List<String> flags(Path dials) {
     return List.of("-javaagent:" + Once.JAR + "=" + dials, "-XX:TieredStopAtLevel=1");

@@ -8,12 +8,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The tests of the benchmark and its load generator, which are written in Go. */
+/** Runs the Go tests of the benchmark and its load generator. */
 @Suite.Packages
 final class BenchmarkProgramsIT {
   @Test
-  void theirOwnTestsPass() throws IOException {
-    // With the settings of go/build, the libraries are compiled already.
+  void goTestsOfBenchmarkAndLoadGeneratorPass() throws IOException {
+    // These settings match those of go/build, so that the libraries it has compiled are reused.
     ProcessBuilder command =
         new ProcessBuilder(
                 "go",

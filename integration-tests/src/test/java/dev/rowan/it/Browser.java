@@ -23,8 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Drives a headless Chromium through WebDriver. Methods name elements by CSS selectors, and wait
- * for them to appear. Not thread-safe.
+ * Drives a headless Chromium through WebDriver. The methods identify elements by CSS selector, and
+ * wait for them to appear. Not thread-safe.
  */
 public final class Browser implements AutoCloseable {
   /** WebDriver's key codes. */
@@ -56,10 +56,11 @@ public final class Browser implements AutoCloseable {
   }
 
   /**
-   * The browser and its driver. Prefers installed programs to the distribution's packages.
+   * The browser and driver binaries. Installed binaries are preferred to downloading the
+   * distribution's packages.
    *
-   * @param driver the driver's command; empty if there is no driver, and then the output gives the
-   *     reason
+   * @param driver the command that starts the driver; empty if no driver is available, in which
+   *     case the reason is printed
    */
   private record Programs(List<String> driver, String browser) {
     private static final String FOLDER = "/usr/lib/chromium/";
@@ -87,7 +88,7 @@ public final class Browser implements AutoCloseable {
     }
   }
 
-  /** Opens a window. Ends the calling test if there is no Chromium. */
+  /** Opens a browser window. Aborts the calling test if Chromium is not available. */
   public static Browser open() {
     if (Programs.FOUND.driver.isEmpty()) {
       throw Required.missing(
@@ -170,7 +171,7 @@ public final class Browser implements AutoCloseable {
             "{\"actions\": [{\"type\": \"key\", \"id\": \"keys\", \"actions\": " + actions + "}]}");
   }
 
-  /** The visible text of an element; empty if the element doesn't exist. */
+  /** Returns the visible text of an element, or an empty string if the element doesn't exist. */
   public String text(String selector) {
     return run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
         .getAsString();
@@ -211,7 +212,7 @@ public final class Browser implements AutoCloseable {
     return lines;
   }
 
-  /** The directory for downloads. */
+  /** Returns the download directory. */
   public Path downloads() {
     return folder.resolve("downloads");
   }
@@ -244,7 +245,7 @@ public final class Browser implements AutoCloseable {
     }
   }
 
-  /** The driver rejected a command. A retry may succeed. */
+  /** Thrown when the driver rejects a command. A retry may succeed. */
   private static final class RejectedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

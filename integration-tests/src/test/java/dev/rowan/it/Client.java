@@ -11,7 +11,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** One connection to a server, and its stubs. Thread-safe. */
+/** A connection to a server, with a stub for each service. Thread-safe. */
 public record Client(ManagedChannel channel) implements AutoCloseable {
   /** The deadline of each call. */
   public static final Duration CALL_MAX = Duration.ofSeconds(30);
@@ -25,22 +25,18 @@ public record Client(ManagedChannel channel) implements AutoCloseable {
             .build());
   }
 
-  /** The KV service. */
   public KVGrpc.KVBlockingStub kv() {
     return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
   }
 
-  /** The Lease service. */
   public LeaseGrpc.LeaseBlockingStub lease() {
     return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
   }
 
-  /** The Cluster service. */
   public ClusterGrpc.ClusterBlockingStub cluster() {
     return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
   }
 
-  /** The Maintenance service. */
   public MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
     return MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
   }

@@ -42,7 +42,7 @@ public final class Embedded implements Server.Running {
     return over(MariaDbServer.shared().newDatabase(), flags);
   }
 
-  /** Starts a server on a database that may hold data. */
+  /** Starts a server on a database that may already contain data. */
   public static Server over(String endpoint, String... flags) {
     return start(Server.newFolder("embedded"), endpoint, flags);
   }
@@ -63,7 +63,7 @@ public final class Embedded implements Server.Running {
     return new Server("embedded", running, port, folder, List.of());
   }
 
-  /** Runs a command that is no server, such as {@code rowan copy}, to its end. */
+  /** Runs a subcommand, such as {@code rowan copy}, to completion. */
   public static Exec command(List<String> arguments) {
     var output = new ByteArrayOutputStream();
     var printed = new PrintStream(output, true, UTF_8);

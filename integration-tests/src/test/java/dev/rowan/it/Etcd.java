@@ -12,7 +12,10 @@ import java.util.List;
 
 /** Starts real etcd servers, which the tests use as the reference. */
 public final class Etcd {
-  /** What etcd logs once it handles SIGTERM, which is only after it is ready. */
+  /**
+   * The message that etcd logs once it can handle SIGTERM, which happens only after it has become
+   * ready.
+   */
   private static final String HANDLES_SIGNALS = "notifying init daemon";
 
   private Etcd() {}
@@ -35,7 +38,10 @@ public final class Etcd {
     return new Server("etcd", process.awaitReady(), port, folder);
   }
 
-  /** Stops a server so that it writes all changes to its store. An early SIGTERM would kill it. */
+  /**
+   * Stops a server gracefully, so that it flushes all changes to its store. Waits first until etcd
+   * handles signals, because an earlier SIGTERM would kill it.
+   */
   public static void stop(Server etcd) {
     ServerProcess process = etcd.process();
     await().until(() -> process.lastLog().contains(HANDLES_SIGNALS));
@@ -50,14 +56,15 @@ public final class Etcd {
   }
 
   /**
-   * Starts a cluster member. Returns at once, because the member may need others to become ready.
+   * Starts a cluster member. Returns immediately, because the member may not become ready until
+   * other members have started.
    */
   public static Server member(String name, int peerPort, String cluster, String... flags) {
     return member(name, Ports.free(), peerPort, cluster, Members.url(peerPort), flags);
   }
 
   /**
-   * Starts a cluster member with a new directory. Returns at once.
+   * Starts a cluster member with a new directory, without waiting until it is ready.
    *
    * @param port the client port
    * @param listen the peer port
@@ -91,7 +98,8 @@ public final class Etcd {
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=" + cluster,
                 "--log-outputs=stderr",
-                // No test cuts the power, and other tests share the disk.
+                // Skipping fsync is safe because no test simulates a power failure, and it leaves
+                // more of the shared disk to other tests.
                 "--unsafe-no-fsync"));
     command.addAll(Arrays.asList(flags));
     return ServerProcess.start(command, folder.resolve("log"));

@@ -11,8 +11,8 @@ public final class Etcdctl {
   private Etcdctl() {}
 
   /**
-   * Puts etcdctl on the command's path, and lengthens the timeouts that the command doesn't set.
-   * The defaults are 2 and 5 seconds, which a busy machine of the tests exceeds.
+   * Adds etcdctl to the command's PATH, and raises the timeouts that the command doesn't set
+   * itself. The defaults of 2 and 5 seconds are too short for a busy test machine.
    */
   public static ProcessBuilder prepare(ProcessBuilder command) {
     Map<String, String> environment = command.environment();
@@ -21,7 +21,7 @@ public final class Etcdctl {
     // A snapshot has no timeout by default, and may be large.
     String patience = command.command().contains("snapshot") ? "10m" : "30s";
     TIMEOUTS.forEach((flag, variable) -> {
-      // etcdctl rejects a setting that is both a flag and a variable.
+      // etcdctl rejects a setting that is given both as a flag and as an environment variable.
       if (command.command().stream().noneMatch(word -> word.contains(flag))) {
         environment.put(variable, patience);
       }

@@ -15,7 +15,9 @@ public final class GoBinaries {
 
   private GoBinaries() {}
 
-  /** Returns a program's path. Builds it, or waits for the build that runs in the background. */
+  /**
+   * Returns the path of a program, after building it or waiting for a background build to finish.
+   */
   public static synchronized Path path(GoProgram program) {
     if (!BUILT.contains(program)) {
       build(program);

@@ -1,6 +1,6 @@
 package dev.rowan.it;
 
-/** A program that the script {@code go/build} makes. */
+/** A program that is built by the {@code go/build} script. */
 public enum GoProgram {
   ETCD("etcd"),
   ETCDCTL("etcdctl"),

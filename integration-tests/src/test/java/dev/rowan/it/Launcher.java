@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
- * build during the tests. It therefore runs in a directory that holds the packaged server and no
+ * build during the tests, so it is run in a directory that contains the packaged server but no
  * sources. All test JVMs share that directory and its class caches.
  */
 public final class Launcher {
@@ -42,7 +42,10 @@ public final class Launcher {
     return start(Once.SCRIPT);
   }
 
-  /** Starts a server on a new SQLite file with this script, and waits until it is ready. */
+  /**
+   * Uses the given script to start a server on a new SQLite file, and waits until the server is
+   * ready.
+   */
   public static Server start(Path script) {
     Path folder = Server.newFolder("launcher");
     int port = Ports.free();
@@ -55,7 +58,7 @@ public final class Launcher {
     return new Server("launcher", process.awaitReady(), port, folder);
   }
 
-  /** The script, in the directory that holds the packaged server. */
+  /** Returns the path of the launcher script in the directory that contains the packaged server. */
   public static Path script() {
     return Once.SCRIPT;
   }
@@ -88,7 +91,7 @@ public final class Launcher {
         ROOT.resolve("rowan"), folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
-  /** The command that starts Rowan with additional JVM flags. */
+  /** Returns the command that starts Rowan with additional JVM flags. */
   public static List<String> command(List<String> jvm, List<String> arguments) {
     List<String> command = new ArrayList<>();
     if (!jvm.isEmpty()) {
@@ -125,7 +128,10 @@ public final class Launcher {
       }
     }
 
-    /** When the newest jar or script was modified, so that each change gets its own directory. */
+    /**
+     * Returns the latest modification time of the jars and scripts, so that each build gets its own
+     * directory.
+     */
     private static long built() throws IOException {
       List<Path> parts = new ArrayList<>(List.of(ROOT.resolve("rowan"), ROOT.resolve(JDK_SCRIPT)));
       DIST_FILES.forEach(file -> parts.add(DIST.resolve(file)));
@@ -146,8 +152,8 @@ public final class Launcher {
     }
 
     /**
-     * Trains the class caches that {@code -Drowan.caches} names, and marks the others as failed. So
-     * no training runs during a test. A cache pays off after about 50 starts.
+     * Trains the class caches listed in {@code -Drowan.caches}, and marks the remaining caches as
+     * failed so that no training runs during a test. A cache pays off after about 50 server starts.
      */
     private static void train(Path folder) throws IOException {
       List<String> wanted = List.of(System.getProperty("rowan.caches", "").split(",", -1));

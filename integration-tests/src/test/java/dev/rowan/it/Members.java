@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 public final class Members {
   private Members() {}
 
-  /** Starts one member, and waits until it is ready. Each call has its own thread. */
+  /** Starts one member, and waits until it is ready. Each call runs on its own thread. */
   interface Launch {
     Server member(String name, int peerPort, String cluster);
   }
@@ -38,13 +38,13 @@ public final class Members {
     }
   }
 
-  /** The flags that make a Rowan a member. */
+  /** Returns the flags that configure a Rowan server as a quorum member. */
   static List<String> flags(String name, int peerPort, String cluster) {
     return List.of(
         "--name=" + name, "--listen-peer-urls=" + url(peerPort), "--initial-cluster=" + cluster);
   }
 
-  /** The URL of a port of this machine. */
+  /** Returns the URL of a local port. */
   public static String url(int port) {
     return "http://127.0.0.1:" + port;
   }

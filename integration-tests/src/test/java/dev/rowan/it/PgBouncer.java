@@ -11,8 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A PgBouncer, by default in transaction mode, in front of a local PostgreSQL. It assigns server
- * connections round-robin, so no client keeps one for long. Not thread-safe.
+ * A PgBouncer process in front of a local PostgreSQL server, in transaction mode by default. It
+ * assigns server connections round-robin, so that no client keeps the same connection for long. Not
+ * thread-safe.
  */
 public final class PgBouncer implements AutoCloseable {
   private static final String READY = "process up";
@@ -26,7 +27,7 @@ public final class PgBouncer implements AutoCloseable {
   }
 
   /**
-   * Starts a PgBouncer in front of an endpoint's server, and waits until it is ready. Ends the
+   * Starts PgBouncer in front of the endpoint's server, and waits until it is ready. Aborts the
    * calling test if PgBouncer is unavailable.
    *
    * @param poolSize the maximum number of server connections per database
@@ -35,7 +36,9 @@ public final class PgBouncer implements AutoCloseable {
     return start(endpoint, poolSize, "transaction");
   }
 
-  /** As {@link #before}, but each client keeps its server connection. */
+  /**
+   * Like {@link #before}, but in session mode, in which each client keeps its server connection.
+   */
   public static PgBouncer inSessionMode(String endpoint, int poolSize) {
     return start(endpoint, poolSize, "session");
   }
@@ -63,7 +66,7 @@ public final class PgBouncer implements AutoCloseable {
               .formatted(portOf(endpoint), port, users, mode, poolSize);
       List<String> command = new ArrayList<>();
       if (System.getProperty("user.name").equals("root")) {
-        // Like PostgreSQL, PgBouncer does not run as root.
+        // Like PostgreSQL, PgBouncer refuses to run as root.
         command.addAll(List.of("unshare", "--user"));
       }
       command.addAll(program);
@@ -94,7 +97,7 @@ public final class PgBouncer implements AutoCloseable {
     process.startAgain();
   }
 
-  /** PgBouncer's log. */
+  /** Returns PgBouncer's log. */
   public String log() {
     return process.log();
   }

@@ -11,7 +11,7 @@ import java.util.List;
 
 /**
  * Starts the packaged Rowan as a user does: through its launcher, in a separate JVM. A test that
- * needs no signal, log or JVM flag uses {@link Embedded}, which costs much less.
+ * doesn't need signals, the log or JVM flags should use {@link Embedded}, which is much cheaper.
  */
 public final class Rowan {
   /**
@@ -28,13 +28,16 @@ public final class Rowan {
     return start("rowan-sqlite", folder, "sqlite://" + folder.resolve("rowan.db"), flags);
   }
 
-  /** Starts a server on a new SQLite file with a heap in MiB, and waits until it is ready. */
+  /**
+   * Starts a server on a new SQLite file with the given heap size in MiB, and waits until it is
+   * ready.
+   */
   public static Server withHeap(int megabytes, String... flags) {
     Path folder = Server.newFolder("rowan-heap");
     return withHeap(megabytes, folder, "sqlite://" + folder.resolve("rowan.db"), flags);
   }
 
-  /** Starts a server on a database with a heap in MiB, and waits until it is ready. */
+  /** Starts a server on a database with the given heap size in MiB, and waits until it is ready. */
   public static Server overWithHeap(String endpoint, int megabytes, String... flags) {
     return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint, flags);
   }
@@ -56,14 +59,15 @@ public final class Rowan {
     return over(MariaDbServer.shared().newDatabase(), flags);
   }
 
-  /** Starts a server on a database that may hold data, and waits until it is ready. */
+  /** Starts a server on a database that may already contain data, and waits until it is ready. */
   public static Server over(String endpoint, String... flags) {
     return start("rowan-shared", Server.newFolder("rowan-shared"), endpoint, flags);
   }
 
   /**
-   * The same in a working directory of its own. In the shared one, it would warn of the files that
-   * other tests have left. Needs GNU env.
+   * Starts a server on a database in its own working directory, and waits until it is ready. In the
+   * shared directory, the server would warn about files that other tests have left behind. Requires
+   * GNU env.
    */
   public static Server inOwnDirectory(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-shared");
@@ -82,7 +86,7 @@ public final class Rowan {
     return new Server("rowan-optimised", process.awaitReady(), port, folder);
   }
 
-  /** The endpoint of a new SQLite file. */
+  /** Returns the endpoint of a new SQLite file. */
   public static String newFile() {
     return "sqlite://" + Server.newFolder("rowan-file").resolve("rowan.db");
   }
@@ -94,19 +98,22 @@ public final class Rowan {
     return new Server("rowan-beside", process.awaitReady(), other.port(), folder);
   }
 
-  /** Starts a server on a database that may be unavailable. Returns at once. */
+  /**
+   * Starts a server on a database that may be unavailable, without waiting until the server is
+   * ready.
+   */
   public static Server starting(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-starting");
     int port = Ports.free();
     return new Server("rowan-starting", launch(folder, port, endpoint, flags), port, folder);
   }
 
-  /** Starts a server that is expected to exit by itself. Returns at once. */
+  /** Starts a server that is expected to exit by itself. Returns immediately. */
   public static ServerProcess launch(String endpoint, String... flags) {
     return launch(Server.newFolder("rowan"), Ports.free(), endpoint, flags);
   }
 
-  /** Starts a subcommand, such as {@code rowan copy}. Returns at once. */
+  /** Starts a subcommand, such as {@code rowan copy}, without waiting for it to finish. */
   public static ServerProcess command(List<String> arguments) {
     return ServerProcess.start(
         Launcher.command(List.of(), arguments), Server.newFolder("command").resolve("log"));
@@ -119,14 +126,15 @@ public final class Rowan {
   }
 
   /**
-   * Starts a quorum member. Returns at once, because the member may need others to become ready.
+   * Starts a quorum member. Returns immediately, because the member may not become ready until
+   * other members have started.
    */
   public static Server member(String name, int peerPort, String cluster, String... flags) {
     return member(List.of(), name, Ports.free(), peerPort, cluster, flags);
   }
 
   /**
-   * Starts a quorum member with a new directory. Returns at once.
+   * Starts a quorum member with a new directory, without waiting until it is ready.
    *
    * @param jvm JVM flags
    * @param port the client port
@@ -143,7 +151,9 @@ public final class Rowan {
     return new Server("rowan-member", process, port, folder);
   }
 
-  /** Starts a quorum member whose data is in the given directory. Returns at once. */
+  /**
+   * Starts a quorum member whose data is in the given directory, without waiting until it is ready.
+   */
   public static Server member(Path folder, int port, String... flags) {
     String endpoint = "sqlite://" + folder.resolve("data").resolve("rowan.db");
     return new Server("rowan-member", launch(folder, port, endpoint, flags), port, folder);
@@ -165,7 +175,10 @@ public final class Rowan {
     return ServerProcess.start(Launcher.command(jvm, arguments), folder.resolve("log"));
   }
 
-  /** The flags of a server that shares no local record with those of other tests. */
+  /**
+   * Returns the flags for a server that doesn't share its local state with the servers of other
+   * tests.
+   */
   static List<String> arguments(Path folder, int port, String endpoint, String... flags) {
     List<String> arguments = arguments(port, endpoint, flags);
     if (!endpoint.startsWith("sqlite")) {
@@ -174,7 +187,7 @@ public final class Rowan {
     return arguments;
   }
 
-  /** The flags of a server on this port and database. */
+  /** Returns the flags for a server that uses the given port and database. */
   static List<String> arguments(int port, String endpoint, String... flags) {
     String url = Members.url(port);
     List<String> arguments =

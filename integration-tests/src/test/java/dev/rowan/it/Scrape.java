@@ -25,7 +25,7 @@ public record Scrape(Map<String, Double> series, Map<String, String> types) {
     return parse(ask(port, "/metrics"));
   }
 
-  /** Returns the body of any page on a local port. */
+  /** Fetches a path from a local port and returns the response body. */
   public static String ask(int port, String path) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
@@ -66,7 +66,7 @@ public record Scrape(Map<String, Double> series, Map<String, String> types) {
     return value;
   }
 
-  /** The names of the metrics. */
+  /** Returns the names of the metrics. */
   public Set<String> names() {
     return types.keySet();
   }

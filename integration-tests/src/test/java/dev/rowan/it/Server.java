@@ -18,16 +18,17 @@ import java.util.stream.Stream;
 
 /**
  * A running server and its client port. Closing it stops the server and deletes its data, because
- * each etcd preallocates 128 MB and the tests start hundreds. The log remains below {@code target}.
+ * each etcd server preallocates 128 MB and the tests start hundreds of them. The log is kept under
+ * {@code target}.
  *
- * @param folder holds the data and the log
- * @param others other cluster members, which are closed with this server
+ * @param folder the directory that contains the data and the log
+ * @param others the other cluster members, which are closed together with this server
  */
 public record Server(String name, Running running, int port, Path folder, List<Server> others)
     implements AutoCloseable {
   private static final Duration ELECTED_MAX = Duration.ofSeconds(60);
 
-  /** Where a server runs: in a process of its own, or in this JVM. */
+  /** Controls a server that runs either in its own process or in this JVM. */
   interface Running {
     /** Kills a process, or closes an embedded server. */
     void stop();
@@ -48,12 +49,12 @@ public record Server(String name, Running running, int port, Path folder, List<S
     }
   }
 
-  /** A server in a process of its own, which closes no other members. */
+  /** Creates a server that runs in its own process and has no other members to close. */
   public Server(String name, ServerProcess process, int port, Path folder) {
     this(name, new OwnProcess(process), port, folder, List.of());
   }
 
-  /** The server's process. An {@link Embedded} server has none. */
+  /** Returns the server's process. Fails for an {@link Embedded} server, which has none. */
   public ServerProcess process() {
     if (running instanceof OwnProcess(ServerProcess process)) {
       return process;
@@ -85,7 +86,7 @@ public record Server(String name, Running running, int port, Path folder, List<S
         follower.name + " follower", follower.running, follower.port, follower.folder, others);
   }
 
-  /** Whether this server reports itself as the leader. */
+  /** Returns whether this server reports itself as the leader. */
   public boolean leads() {
     try (Client client = client()) {
       StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());

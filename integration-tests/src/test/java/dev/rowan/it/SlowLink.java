@@ -13,13 +13,15 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.locks.LockSupport;
 
-/** A TCP proxy on loopback that delays all bytes, and doesn't limit their rate. Any thread. */
+/**
+ * A TCP proxy on the loopback interface that adds latency without limiting bandwidth. Thread-safe.
+ */
 public final class SlowLink implements AutoCloseable {
   private final ServerSocket listener;
   private final int target;
   private final long delayNanos;
 
-  /** Bytes in transit; none for the end of the stream. */
+  /** A chunk of bytes in transit. An empty chunk marks the end of the stream. */
   private record Packet(ByteString bytes, long dueNanos) {}
 
   public SlowLink(int target, Duration roundTrip) throws IOException {
@@ -50,7 +52,7 @@ public final class SlowLink implements AutoCloseable {
           try {
             work.run();
           } catch (IOException | InterruptedException e) {
-            // One side has closed.
+            // One side has closed the connection.
           }
         });
   }

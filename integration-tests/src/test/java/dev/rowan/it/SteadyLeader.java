@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Flags that keep an etcd or Rowan leader in place while a busy machine stalls for a second or two.
- * The election timeout is five times the default.
+ * Flags that prevent an etcd or Rowan leader from losing its leadership when a busy machine stalls
+ * for a second or two. The election timeout is five times the default.
  */
 public final class SteadyLeader {
   private static final List<String> TIMING =

@@ -14,11 +14,11 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One bidirectional stream. Queues the responses in order until the caller takes them. One thread
- * may send while another receives.
+ * A bidirectional gRPC stream. Responses are queued in order until the caller retrieves them. One
+ * thread may send while another receives.
  */
 public final class StreamSession<Q, R> implements AutoCloseable {
-  /** Longer than any response takes on a busy machine. */
+  /** The timeout for a response, which is long enough even for a busy machine. */
   private static final Duration NEXT_MAX = Duration.ofSeconds(60);
 
   private final BlockingQueue<Received<R>> received = new LinkedBlockingQueue<>();
@@ -32,10 +32,10 @@ public final class StreamSession<Q, R> implements AutoCloseable {
 
   /** An item from the stream: a message, or the stream's end. */
   public sealed interface Received<R> {
-    /** A message. */
+    /** A response message. */
     record Response<R>(R message) implements Received<R> {}
 
-    /** The end of the stream; OK if the server completed it. */
+    /** The end of the stream. The status is OK if the server completed the stream normally. */
     record End<R>(Status status) implements Received<R> {}
   }
 

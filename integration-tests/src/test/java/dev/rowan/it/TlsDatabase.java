@@ -11,7 +11,7 @@ import java.util.List;
 /**
  * A database that requires a client certificate, and the files that a client needs.
  *
- * @param endpoint in kine's format, without the files
+ * @param endpoint the endpoint in kine's format, without the TLS files
  * @param root the CA certificate that issued the server's and the client's certificates
  * @param key the client's key in SEC1 format, which Go and cfssl write
  */

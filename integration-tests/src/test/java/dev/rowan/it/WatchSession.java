@@ -9,7 +9,7 @@ import dev.rowan.proto.etcdserverpb.WatchResponse;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A raw Watch stream. Requests and responses pass unchanged. */
+/** A raw Watch stream. Requests and responses are passed through unchanged. */
 public record WatchSession(StreamSession<WatchRequest, WatchResponse> stream)
     implements AutoCloseable {
   /** Sends a create request. */

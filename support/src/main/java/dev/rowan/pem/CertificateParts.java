@@ -10,7 +10,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * The fields of a certificate, each in DER. Immutable, if callers don't change the arrays.
+ * The fields of a certificate, each DER-encoded. Immutable, provided that callers don't modify the
+ * arrays.
  *
  * <pre>
  * SEQUENCE
@@ -23,7 +24,7 @@ public final class CertificateParts {
   private static final int VERSION = 0xa0;
   private static final int EXTENSIONS = 0xa3;
 
-  /** Positions in {@link #fields}. */
+  /** Indexes into {@link #fields}. */
   private static final int SERIAL = 0;
 
   private static final int ALGORITHM = 1;
@@ -32,23 +33,23 @@ public final class CertificateParts {
   private static final int SUBJECT = 4;
   private static final int KEY = 5;
 
-  /** 2.5.4.11, the organizational unit. */
+  /** The OID of the organizational unit, 2.5.4.11. */
   private static final byte[] UNIT = HexFormat.of().parseHex("060355040b");
 
   private static final int UTF8 = 0x0c;
 
   private final List<byte[]> outer;
 
-  /** Empty for version 1. */
+  /** The version field, which is empty in a version 1 certificate. */
   private final byte[] version;
 
   /** The signed fields after the version. */
   private final List<byte[]> fields;
 
   /**
-   * Splits an encoded certificate.
+   * Splits an encoded certificate into its fields.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if the bytes are not a certificate
    */
   public CertificateParts(byte[] encoded) {
     outer = Der.children(encoded);
@@ -56,22 +57,22 @@ public final class CertificateParts {
     boolean versioned = !fields.isEmpty() && Der.tag(fields.getFirst()) == VERSION;
     version = versioned ? fields.removeFirst() : new byte[0];
     if (fields.size() <= KEY) {
-      throw new IllegalArgumentException("the encoding lacks fields of a certificate");
+      throw new IllegalArgumentException("the encoding is missing required certificate fields");
     }
   }
 
-  /** Encodes a name that consists of an organizational unit. */
+  /** Encodes a distinguished name that consists only of an organizational unit. */
   public static byte[] name(String unit) {
     byte[] text = Der.element(UTF8, unit.getBytes(StandardCharsets.UTF_8));
     return Der.element(Der.SEQUENCE, Der.element(Der.SET, Der.element(Der.SEQUENCE, UNIT, text)));
   }
 
-  /** The bytes that the issuer signed. */
+  /** Returns the bytes that the issuer signed. */
   byte[] signed() {
     return outer.getFirst();
   }
 
-  /** The algorithm of the signature. */
+  /** Returns the signature algorithm. */
   public byte[] algorithm() {
     return fields.get(ALGORITHM);
   }
@@ -89,7 +90,10 @@ public final class CertificateParts {
     return Der.tag(last) == EXTENSIONS ? Der.children(Der.value(last)) : List.of();
   }
 
-  /** Parses a copy with other fields. The signature doesn't fit the copy. */
+  /**
+   * Builds and parses a copy of the certificate with the given fields replaced. The signature is
+   * not valid for the copy.
+   */
   public X509Certificate copy(
       byte[] issuer, byte[] subject, byte[] algorithm, List<byte[]> extensions)
       throws CertificateException {

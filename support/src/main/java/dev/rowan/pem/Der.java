@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** DER, the encoding of keys and certificates: elements of a tag, a length and a value. */
+/**
+ * Reads and writes DER, the encoding of keys and certificates. Each element consists of a tag, a
+ * length and a value.
+ */
 public final class Der {
   public static final int INTEGER = 0x02;
   public static final int BITS = 0x03;
@@ -18,20 +21,21 @@ public final class Der {
 
   private Der() {}
 
-  /** Whether a buffer goes on with an element of this tag. */
+  /** Returns whether the next element in the buffer has the given tag. */
   static boolean follows(ByteBuffer from, int tag) {
     return from.hasRemaining() && from.get(from.position()) == (byte) tag;
   }
 
   /**
-   * Takes the next element off a buffer and returns its value.
+   * Consumes the next element of a buffer and returns its value.
    *
-   * @throws IllegalArgumentException if it has another tag, or is longer than the buffer
+   * @throws IllegalArgumentException if the element has a different tag, or extends past the end of
+   *     the buffer
    */
   public static ByteBuffer next(ByteBuffer from, int tag) {
     try {
       if (from.get() != (byte) tag) {
-        throw new IllegalArgumentException("the encoding has another element here");
+        throw new IllegalArgumentException("unexpected element in the encoding");
       }
       int length = from.get();
       if (length < 0) {
@@ -45,7 +49,7 @@ public final class Der {
       from.position(from.position() + length);
       return value;
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-      throw new IllegalArgumentException("the encoding ends within an element", e);
+      throw new IllegalArgumentException("the encoding ends in the middle of an element", e);
     }
   }
 
@@ -55,24 +59,24 @@ public final class Der {
     return bytes;
   }
 
-  /** The tag of an encoded element. */
+  /** Returns the tag of an encoded element. */
   public static int tag(byte[] element) {
     return element[0] & 0xff;
   }
 
   /**
-   * The value of an encoded element.
+   * Returns the value of an encoded element.
    *
-   * @throws IllegalArgumentException if the encoding is damaged
+   * @throws IllegalArgumentException if the encoding is malformed
    */
   public static byte[] value(byte[] element) {
     return bytes(next(ByteBuffer.wrap(element), element.length == 0 ? 0 : tag(element)));
   }
 
   /**
-   * The encoded elements within an encoded element.
+   * Returns the encoded children of an encoded element.
    *
-   * @throws IllegalArgumentException if the encoding is damaged
+   * @throws IllegalArgumentException if the encoding is malformed
    */
   public static List<byte[]> children(byte[] element) {
     byte[] value = value(element);
@@ -85,12 +89,12 @@ public final class Der {
     return children;
   }
 
-  /** Encodes an element that holds these elements. */
+  /** Encodes an element that contains the given children. */
   public static byte[] element(int tag, List<byte[]> children) {
     return element(tag, children.toArray(byte[][]::new));
   }
 
-  /** Encodes an element whose value is these parts, one after the other. */
+  /** Encodes an element whose value is the concatenation of the given parts. */
   public static byte[] element(int tag, byte[]... parts) {
     int length = 0;
     for (byte[] part : parts) {

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Set;
 import javax.security.auth.x500.X500Principal;
 
-/** A certificate with the fields of another one. Subclasses say how its signature is verified. */
+/**
+ * A certificate that delegates to another certificate for its fields. Subclasses define how the
+ * signature is verified.
+ */
 public abstract class ForwardingCertificate extends X509Certificate {
   private final X509Certificate fields;
 
@@ -38,13 +41,13 @@ public abstract class ForwardingCertificate extends X509Certificate {
   }
 
   @Override
-  @SuppressWarnings("deprecation") // Abstract in the superclass.
+  @SuppressWarnings("deprecation") // The superclass requires this method.
   public final Principal getIssuerDN() {
     return getIssuerX500Principal();
   }
 
   @Override
-  @SuppressWarnings("deprecation") // Abstract in the superclass.
+  @SuppressWarnings("deprecation") // The superclass requires this method.
   public final Principal getSubjectDN() {
     return getSubjectX500Principal();
   }

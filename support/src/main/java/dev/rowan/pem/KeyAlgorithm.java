@@ -21,8 +21,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The algorithm of a key, with its curve. Reads private and public keys of this algorithm from PEM
- * files, in all forms that openssl writes without a password.
+ * A key algorithm, including its curve. Reads private and public keys of this algorithm from PEM
+ * files, in all the unencrypted formats that openssl writes.
  */
 public enum KeyAlgorithm {
   RSA("RSA", "300d06092a864886f70d0101010500"),
@@ -33,12 +33,12 @@ public enum KeyAlgorithm {
 
   private static final byte[] NO_UNUSED_BITS = {0};
 
-  /** Tag of the public key in a SEC1 key. */
+  /** The tag of the public key within a SEC1 key. */
   private static final int PUBLIC_KEY = 0xa1;
 
   private final String jdkName;
 
-  /** The AlgorithmIdentifier that precedes the key in PKCS#8 and X.509: DER in hex. */
+  /** The AlgorithmIdentifier that precedes the key in PKCS#8 and X.509, as hex-encoded DER. */
   private final String identifier;
 
   KeyAlgorithm(String jdkName, String identifier) {
@@ -50,7 +50,7 @@ public enum KeyAlgorithm {
     return HexFormat.of().parseHex(identifier);
   }
 
-  /** Reads the private key of a PEM text. */
+  /** Reads the private key from PEM data. */
   public PrivateKey privateKey(byte[] pem) throws GeneralSecurityException {
     byte[] pkcs8 = block(pem, "PRIVATE KEY");
     if (pkcs8 == null) {
@@ -64,7 +64,8 @@ public enum KeyAlgorithm {
   }
 
   /**
-   * Reads the public key of a PEM text. If the text has a certificate, reads the key from there.
+   * Reads the public key from PEM data. If the data contains a certificate, the key is taken from
+   * the certificate.
    */
   public PublicKey publicKey(byte[] pem) throws GeneralSecurityException {
     byte[] certificate = block(pem, "CERTIFICATE");
@@ -84,27 +85,30 @@ public enum KeyAlgorithm {
     return framed(NO_UNUSED_BITS, key);
   }
 
-  /** Adds the frame of X.509 to a public key, which is a bit string in parts. */
+  /**
+   * Wraps a public key in the X.509 structure. The key's bit string is the concatenation of the
+   * arguments.
+   */
   private PublicKey framed(byte[]... bits) throws GeneralSecurityException {
     byte[] x509 = Der.element(Der.SEQUENCE, identifier(), Der.element(Der.BITS, bits));
     return KeyFactory.getInstance(jdkName).generatePublic(new X509EncodedKeySpec(x509));
   }
 
-  /** Decodes the first block with a label; null if there is none. */
+  /** Decodes the first block with the given label. Returns null if there is no such block. */
   private static byte @Nullable [] block(byte[] pem, String label) throws GeneralSecurityException {
     List<PemBlock> found = PemBlock.all(pem, label);
     try {
       return found.isEmpty() ? null : found.getFirst().der();
     } catch (IllegalArgumentException e) {
-      throw new GeneralSecurityException("its base64 is damaged", e);
+      throw new GeneralSecurityException("the base64 encoding is invalid", e);
     }
   }
 
   /**
-   * Finds the public key for a private one.
+   * Derives the public key from a private key.
    *
-   * @throws GeneralSecurityException if it is unknown: for elliptic curves, the private key's file
-   *     must contain it
+   * @throws GeneralSecurityException if it cannot be derived: for elliptic curves, the private key
+   *     file must contain the public key
    */
   public PublicKey publicKeyOf(PrivateKey key) throws GeneralSecurityException {
     return switch (key) {
@@ -116,7 +120,10 @@ public enum KeyAlgorithm {
     };
   }
 
-  /** Generates the key pair again. The private key is the random bytes that it was made from. */
+  /**
+   * Regenerates the key pair and returns its public key. This works because an Ed25519 private key
+   * is the random seed from which the pair was generated.
+   */
   private PublicKey generated(byte[] seed) throws GeneralSecurityException {
     KeyPairGenerator generator = KeyPairGenerator.getInstance(jdkName);
     generator.initialize(
@@ -130,7 +137,7 @@ public enum KeyAlgorithm {
     return generator.generateKeyPair().getPublic();
   }
 
-  /** Reads the public key at the end of a SEC1 key, which the PKCS#8 key frames. */
+  /** Reads the public key from the end of the SEC1 key that is wrapped in a PKCS#8 key. */
   private PublicKey storedIn(byte[] pkcs8) throws GeneralSecurityException {
     try {
       ByteBuffer frame = Der.next(ByteBuffer.wrap(pkcs8), Der.SEQUENCE);
@@ -144,7 +151,7 @@ public enum KeyAlgorithm {
       }
       return framed(Der.bytes(Der.next(Der.next(key, PUBLIC_KEY), Der.BITS)));
     } catch (IllegalArgumentException | InvalidKeySpecException e) {
-      throw new GeneralSecurityException("the private key does not hold the public one", e);
+      throw new GeneralSecurityException("the private key does not contain the public key", e);
     }
   }
 }

@@ -17,7 +17,10 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Java's parser of certificates, which also reads a {@link NamelessCertificate}. Any thread. */
+/**
+ * A wrapper around Java's certificate parser that also accepts a {@link NamelessCertificate}.
+ * Thread-safe.
+ */
 public final class LenientCertificates extends CertificateFactorySpi {
   private static final String TYPE = "X.509";
 
@@ -26,27 +29,27 @@ public final class LenientCertificates extends CertificateFactorySpi {
   private LenientCertificates() {}
 
   /**
-   * Makes this the process's parser, because TLS handshakes have no setting for theirs. Further
-   * calls do nothing.
+   * Installs this parser for the whole process, because the parser used in TLS handshakes cannot be
+   * configured separately. Subsequent calls have no effect.
    */
   public static void install() {
     Security.insertProviderAt(new Parsers(), 1);
   }
 
-  /** Java's own parser. */
+  /** Returns Java's built-in certificate parser. */
   static CertificateFactory strict() {
     try {
       return CertificateFactory.getInstance(TYPE, Security.getProvider("SUN"));
     } catch (CertificateException e) {
-      throw new IllegalStateException("Java has no parser of certificates", e);
+      throw new IllegalStateException("Java's X.509 certificate parser is not available", e);
     }
   }
 
-  /** Reads one certificate in DER, or several in PKCS#7. */
+  /** Reads a single DER certificate, or several certificates in PKCS#7 format. */
   static List<X509Certificate> read(byte[] der) throws CertificateException {
     if (der.length == 0 || der[0] != Der.SEQUENCE) {
-      // Java would take it for text, and quote it in its message.
-      throw new CertificateException("it is not DER");
+      // Java would treat the data as text and quote it in the error message.
+      throw new CertificateException("the data is not DER-encoded");
     }
     try {
       return strict().generateCertificates(new ByteArrayInputStream(der)).stream()

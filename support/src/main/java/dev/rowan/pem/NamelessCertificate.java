@@ -15,9 +15,10 @@ import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate with an empty subject or issuer, which Go reads and Java's parser rejects.
- * cert-manager writes one if a self-signed certificate has only DNS names. Java parses a copy with
- * names; the encoding, the names and the signature are the original's. Immutable.
+ * A certificate with an empty subject or issuer, which Go accepts but Java's parser rejects.
+ * cert-manager generates such a certificate if it is self-signed and has only DNS names. Java is
+ * given a copy with placeholder names to parse, while the encoding, the names and the signature
+ * come from the original. Immutable.
  */
 final class NamelessCertificate extends ForwardingCertificate {
   private static final String PSS = "RSASSA-PSS";
@@ -36,7 +37,10 @@ final class NamelessCertificate extends ForwardingCertificate {
     subject = new X500Principal(parts.subject());
   }
 
-  /** Reads an encoding; null if it isn't a certificate with an empty name. */
+  /**
+   * Parses an encoded certificate. Returns null unless it is a certificate with an empty subject or
+   * issuer.
+   */
   static @Nullable NamelessCertificate read(byte[] encoded) throws CertificateException {
     try {
       var parts = new CertificateParts(encoded);
@@ -78,7 +82,7 @@ final class NamelessCertificate extends ForwardingCertificate {
         parameters.init(getSigAlgParams());
         signature.setParameter(parameters.getParameterSpec(PSSParameterSpec.class));
       } catch (IOException | InvalidParameterSpecException | InvalidAlgorithmParameterException e) {
-        throw new SignatureException("the signature's parameters are damaged", e);
+        throw new SignatureException("the signature parameters are invalid", e);
       }
     }
     signature.initVerify(key);

@@ -10,8 +10,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents the certificates of a file as they are, as etcd does. Java's key stores reject a chain
- * that is out of order, and withhold one whose issuer the peer didn't list. Immutable.
+ * A key manager that presents the certificates of a file unchanged, as etcd does. Java's key stores
+ * would reject a chain that is out of order, and would withhold a chain whose issuer the peer
+ * didn't list. Immutable.
  */
 final class OwnCertificate extends X509ExtendedKeyManager {
   private static final String ALIAS = "key";
@@ -22,7 +23,7 @@ final class OwnCertificate extends X509ExtendedKeyManager {
     this.pair = pair;
   }
 
-  /** The only alias, if the key has one of these algorithms. */
+  /** Returns the only alias if the key uses one of the given algorithms, or null otherwise. */
   private @Nullable String alias(String... algorithms) {
     String own = pair.chain().getFirst().getPublicKey().getAlgorithm();
     return Arrays.asList(algorithms).contains(own) ? ALIAS : null;

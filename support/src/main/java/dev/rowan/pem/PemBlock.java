@@ -6,25 +6,25 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * A block of a PEM file, such as a key or a certificate. A file may hold several, and text between
- * them.
+ * One block of a PEM file, such as a key or a certificate. A file may contain several blocks, with
+ * text between them.
  *
  * @param label the kind of content, such as {@code RSA PRIVATE KEY}
- * @param body base64, after some headers if a password protects it
+ * @param body the base64 data, preceded by headers if the block is password-protected
  */
 record PemBlock(String label, String body) {
   private static final String BEGIN = "-----BEGIN ";
 
   /**
-   * What may stand before a block on its line: blanks, a byte order mark, or the end of another
-   * block. Other text, such as {@code #}, turns the block into a comment.
+   * Matches what may precede a block on the same line: blanks, a byte order mark, or the end of
+   * another block. Any other text, such as {@code #}, comments the block out.
    */
   private static final String LINE_START = "(?:^|(?<=-----))(?:\u00ef\u00bb\u00bf)?[ \\t]*+";
 
   /**
-   * Finds the whole blocks with certain labels, in their order.
+   * Returns the complete blocks that have one of the given labels, in file order.
    *
-   * @param labels a regular expression without groups
+   * @param labels a regular expression without capturing groups
    */
   static List<PemBlock> all(byte[] file, String labels) {
     return pattern(labels)
@@ -34,7 +34,9 @@ record PemBlock(String label, String body) {
         .toList();
   }
 
-  /** Counts the blocks with certain labels that begin, whole or not. */
+  /**
+   * Counts the BEGIN lines that have one of the given labels, whether or not the block is complete.
+   */
   static long begun(byte[] file, String labels) {
     return Pattern.compile(LINE_START + BEGIN + "(?:" + labels + ")-----", Pattern.MULTILINE)
         .matcher(text(file))
@@ -54,9 +56,9 @@ record PemBlock(String label, String body) {
   }
 
   /**
-   * Decodes the body, without its headers.
+   * Decodes the body, ignoring its headers.
    *
-   * @throws IllegalArgumentException if it is damaged
+   * @throws IllegalArgumentException if the body is not valid base64
    */
   byte[] der() {
     return Base64.getDecoder().decode(body.replaceAll("(?m)^.*:.*$|\\s", ""));

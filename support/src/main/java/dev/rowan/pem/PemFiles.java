@@ -30,21 +30,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads files of certificates and of revocation lists. Every error names its file.
+ * Reads certificates and revocation lists from files. Every error message includes the file name.
  *
- * <p>A file may hold keys, certificates and text together. Each method reads its part and ignores
- * the rest.
+ * <p>A file may contain a mix of keys, certificates and text. Each method reads the blocks that it
+ * needs and ignores the rest.
  */
 public final class PemFiles {
   private static final Logger LOG = LoggerFactory.getLogger(PemFiles.class);
 
-  /** Signed with a key and verified with a certificate, to see whether they belong together. */
+  /**
+   * Data that is signed with a key and verified with a certificate, to check that the two match.
+   */
   private static final byte[] CHALLENGE = new byte[32];
 
-  /** Labels of blocks that hold certificates. */
+  /** The labels of blocks that contain certificates. */
   private static final String CERTIFICATES = "[A-Z0-9. ]*CERTIFICATE|PKCS7";
 
-  /** Labels of blocks that hold revocation lists. */
+  /** The labels of blocks that contain revocation lists. */
   private static final String LISTS = "[A-Z0-9. ]*CRL|PKCS7";
 
   private PemFiles() {}
@@ -63,14 +65,14 @@ public final class PemFiles {
   }
 
   /**
-   * Reads the certificates of a file in their order, at least one. As in Go, a block that is cut
-   * off or isn't base64 is skipped; the log then has a warning.
+   * Reads the certificates in a file, in order. The file must contain at least one. As in Go, a
+   * block that is truncated or isn't valid base64 is skipped; a warning is logged in that case.
    */
   public static List<X509Certificate> certificates(Path file)
       throws IOException, GeneralSecurityException {
     byte[] content = read(file);
     if (content.length == 0) {
-      throw new CertificateException(file + " holds no certificate");
+      throw new CertificateException(file + " contains no certificate");
     }
     List<byte[]> blocks = decoded(content, CERTIFICATES);
     List<X509Certificate> found = new ArrayList<>();
@@ -85,19 +87,23 @@ public final class PemFiles {
       }
     }
     if (found.isEmpty()) {
-      throw new CertificateException(file + " is no PEM file of certificates, or damaged");
+      throw new CertificateException(file + " is not a PEM certificate file, or is damaged");
     }
     if (blocks.size() < PemBlock.begun(content, CERTIFICATES)) {
       LOG.atWarn()
           .addKeyValue("file", file)
-          .log("skipped a certificate that is damaged or cut off");
+          .log("skipped a damaged or truncated certificate");
     }
     return List.copyOf(found);
   }
 
-  /** Decodes the intact blocks with certain labels. A file in DER is one block. */
+  /**
+   * Decodes the intact blocks that have one of the given labels. A DER file is treated as a single
+   * block.
+   */
   private static List<byte[]> decoded(byte[] content, String labels) {
-    // The second byte is a long length, which no text has after a "0".
+    // DER starts with the byte for "0", followed by a long-form length byte, which never follows a
+    // "0" in text.
     if (content.length > 1 && content[0] == Der.SEQUENCE && content[1] < 0) {
       return List.of(content);
     }
@@ -106,13 +112,16 @@ public final class PemFiles {
       try {
         blocks.add(block.der());
       } catch (IllegalArgumentException e) {
-        // The caller counts the blocks that are missing.
+        // The caller detects skipped blocks by counting.
       }
     }
     return blocks;
   }
 
-  /** Reads the certificate revocation lists of a file, at least one. None may be damaged. */
+  /**
+   * Reads the certificate revocation lists in a file. The file must contain at least one, and all
+   * of them must be intact.
+   */
   public static List<X509CRL> revocationLists(Path file)
       throws IOException, GeneralSecurityException {
     byte[] content = read(file);
@@ -121,26 +130,27 @@ public final class PemFiles {
     List<CRL> found = new ArrayList<>();
     try {
       if (blocks.size() < begun) {
-        throw new CRLException("a block is damaged or cut off");
+        throw new CRLException("a block is damaged or truncated");
       }
       for (byte[] block : begun == 0 ? List.of(content) : blocks) {
         found.addAll(
             CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(block)));
       }
     } catch (GeneralSecurityException e) {
-      // Java's message may quote the file, which may hold a key too.
-      throw new CertificateException(file + " is no certificate revocation list, or damaged");
+      // Java's message is dropped because it may quote the file, which may also contain a private
+      // key.
+      throw new CertificateException(file + " is not a certificate revocation list, or is damaged");
     }
     if (found.isEmpty()) {
-      throw new CertificateException(file + " holds no certificate revocation list");
+      throw new CertificateException(file + " contains no certificate revocation list");
     }
     return found.stream().map(X509CRL.class::cast).toList();
   }
 
   /**
-   * Trusts the certificates that these authorities issued.
+   * Returns a trust manager that trusts the certificates issued by the given CAs.
    *
-   * @param file the authorities' certificates; null for the roots that Java trusts
+   * @param file the CA certificates, or null to use Java's default root certificates
    */
   public static X509ExtendedTrustManager issuers(@Nullable Path file)
       throws IOException, GeneralSecurityException {
@@ -163,9 +173,9 @@ public final class PemFiles {
   }
 
   /**
-   * A certificate and its key.
+   * A certificate and its private key.
    *
-   * @param chain the certificate, then those of its issuers
+   * @param chain the certificate, followed by the certificates of its issuers
    */
   public record KeyPair(PrivateKey key, List<X509Certificate> chain) {
     public KeyPair {
@@ -174,10 +184,12 @@ public final class PemFiles {
   }
 
   /**
-   * Reads a certificate and its key.
+   * Reads a certificate and its private key.
    *
-   * @param keyFile as {@link PemKey} reads it; may be the same file
-   * @throws GeneralSecurityException if one can't be used, or they don't belong together
+   * @param keyFile a key in a format that {@link PemKey} supports; may be the same file as the
+   *     certificate
+   * @throws GeneralSecurityException if the certificate or the key is unusable, or if they don't
+   *     match
    */
   public static KeyPair keyPair(Path certFile, Path keyFile)
       throws IOException, GeneralSecurityException {
@@ -185,7 +197,7 @@ public final class PemFiles {
     PrivateKey key = PemKey.read(keyFile);
     if (!match(key, chain.getFirst().getPublicKey())) {
       throw new CertificateException(
-          "the key in " + keyFile + " is not the certificate's in " + certFile);
+          "the key in " + keyFile + " does not match the certificate in " + certFile);
     }
     return new KeyPair(key, chain);
   }
@@ -211,7 +223,10 @@ public final class PemFiles {
     }
   }
 
-  /** Presents a certificate to peers that ask for one; the files as for {@link #keyPair}. */
+  /**
+   * Returns key managers that present a certificate to peers that request one. The files are the
+   * same as for {@link #keyPair}.
+   */
   public static KeyManager[] keyManagers(Path certFile, Path keyFile)
       throws IOException, GeneralSecurityException {
     return new KeyManager[] {new OwnCertificate(keyPair(certFile, keyFile))};

@@ -13,31 +13,32 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Reads the private key in a PEM file: in PKCS#8, or in the older forms of RSA (PKCS#1) and of
- * elliptic curves (SEC1). Java reads PKCS#8 alone, which is a frame around the older forms: version
- * 0, the algorithm, and the key.
+ * Reads the private key from a PEM file, in PKCS#8 or in the older formats for RSA (PKCS#1) and
+ * elliptic curves (SEC1). Java reads only PKCS#8, which wraps the older formats in a sequence of
+ * version 0, the algorithm and the key.
  */
 public final class PemKey {
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
 
-  /** Every label of a block. */
+  /** Matches any block label. */
   private static final String ANY = "[A-Z0-9 ]+";
 
   private static final byte[] VERSION_0 = {Der.INTEGER, 1, 0};
 
-  /** ecPublicKey, 1.2.840.10045.2.1; the curve follows. */
+  /** The OID ecPublicKey (1.2.840.10045.2.1), which is followed by the curve. */
   private static final byte[] EC = HexFormat.of().parseHex("06072a8648ce3d0201");
 
-  /** Tag of the curve's name in a SEC1 key. */
+  /** The tag of the curve name within a SEC1 key. */
   static final int CURVE = 0xa0;
 
   private PemKey() {}
 
   /**
-   * Reads the first key of a file.
+   * Reads the first private key in a file.
    *
    * @throws IOException if the file cannot be read
-   * @throws GeneralSecurityException if it holds no key that can be used; the message names it
+   * @throws GeneralSecurityException if the file contains no usable key; the message includes the
+   *     file name
    */
   public static PrivateKey read(Path file) throws IOException, GeneralSecurityException {
     byte[] pkcs8 = pkcs8(PemBlock.all(PemFiles.read(file), ANY), file);
@@ -45,18 +46,19 @@ public final class PemKey {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       } catch (InvalidKeySpecException e) {
-        // The key has another algorithm or is damaged; if none fits, it is rejected below.
+        // The key uses another algorithm or is damaged. If no algorithm matches, the key is
+        // rejected below.
       }
     }
     throw new InvalidKeyException(
-        "the key in " + file + " is none of " + String.join(", ", ALGORITHMS) + ", or damaged");
+        "the key in " + file + " is not one of " + String.join(", ", ALGORITHMS) + ", or is damaged");
   }
 
   private static byte[] pkcs8(List<PemBlock> blocks, Path file) throws InvalidKeyException {
     byte[] curve = {};
     for (PemBlock block : blocks) {
       if (block.label().startsWith("ENCRYPTED") || block.body().contains("ENCRYPTED")) {
-        throw new InvalidKeyException("the key in " + file + " has a password; store it without");
+        throw new InvalidKeyException("the key in " + file + " has a password; store it unencrypted");
       }
       try {
         if (block.label().endsWith("PRIVATE KEY")) {
@@ -69,10 +71,13 @@ public final class PemKey {
         throw new InvalidKeyException("the key in " + file + " is damaged", e);
       }
     }
-    throw new InvalidKeyException(file + " holds no private key in PEM form");
+    throw new InvalidKeyException(file + " contains no private key in PEM format");
   }
 
-  /** Converts a key to PKCS#8. As in Go, the content tells the form, whatever the label says. */
+  /**
+   * Converts a key to PKCS#8. As in Go, the format is detected from the content, regardless of the
+   * label.
+   */
   private static byte[] framed(byte[] key, byte[] curve) {
     ByteBuffer fields = Der.next(ByteBuffer.wrap(key), Der.SEQUENCE);
     var _ = Der.next(fields, Der.INTEGER);
@@ -88,7 +93,10 @@ public final class PemKey {
     return Der.element(Der.SEQUENCE, VERSION_0, algorithmIdentifier, Der.element(Der.OCTETS, key));
   }
 
-  /** The curve that a SEC1 key names behind its version and number, or else the given one. */
+  /**
+   * Returns the curve that a SEC1 key specifies after its version and private value, or the given
+   * default if it specifies none.
+   */
   private static byte[] curve(byte[] sec1, byte[] otherwise) {
     ByteBuffer key = Der.next(ByteBuffer.wrap(sec1), Der.SEQUENCE);
     var _ = Der.next(key, Der.INTEGER);

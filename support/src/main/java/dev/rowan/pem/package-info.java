@@ -1,4 +1,4 @@
-/** Keys and certificates in PEM files, for Java's TLS and for tokens. */
+/** Reads keys and certificates from PEM files, for TLS and for signing tokens. */
 @NullMarked
 package dev.rowan.pem;
 

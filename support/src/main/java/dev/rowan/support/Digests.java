@@ -3,7 +3,7 @@ package dev.rowan.support;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The digests that every JDK has. */
+/** Message digests that are available in every JDK. */
 public final class Digests {
   private Digests() {}
 
@@ -11,7 +11,7 @@ public final class Digests {
     return named("SHA-256");
   }
 
-  /** Only for ids, which etcd derives with it too. */
+  /** Returns a SHA-1 digest. Use it only to derive IDs, for which etcd also uses SHA-1. */
   public static MessageDigest sha1() {
     return named("SHA-1");
   }

@@ -15,14 +15,23 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses among the addresses of a host name. The methods block, also on DNS lookups. */
+/**
+ * Chooses one of the addresses that a host name resolves to. The methods may block, including on
+ * DNS lookups.
+ */
 public final class HostAddresses {
-  /** Head start of each address before the next one is tried too, as in RFC 8305. */
+  /**
+   * How long a connection attempt runs before the next address is tried in parallel, as in RFC
+   * 8305.
+   */
   private static final Duration HEAD_START = Duration.ofMillis(100);
 
   private HostAddresses() {}
 
-  /** The address to listen on: the first one that this machine has. Unresolved if unknown. */
+  /**
+   * Returns the address to listen on, which is the first of the name's addresses that belongs to
+   * this host. The result is unresolved if the name is unknown.
+   */
   public static InetSocketAddress local(String host, int port) {
     try {
       for (InetAddress address : InetAddress.getAllByName(host)) {
@@ -38,15 +47,15 @@ public final class HostAddresses {
     return new InetSocketAddress(host, port);
   }
 
-  /** The address to connect to. See {@link #answering(List, int, Duration)}. */
+  /** Returns the address to connect to. See {@link #answering(List, int, Duration)}. */
   public static InetSocketAddress answering(String host, int port, Duration atMost)
       throws IOException {
     return answering(List.of(InetAddress.getAllByName(host)), port, atMost);
   }
 
   /**
-   * The first of several addresses that accepts a connection. If none accepts, returns an address
-   * that didn't refuse. So the caller's connection is refused only if no address has a listener.
+   * Returns the first address that accepts a connection. If none accepts, prefers an address that
+   * didn't refuse, so that the caller's connection is refused only if no address has a listener.
    */
   static InetSocketAddress answering(List<InetAddress> addresses, int port, Duration atMost)
       throws IOException {
@@ -70,7 +79,7 @@ public final class HostAddresses {
           probe.register(selector, SelectionKey.OP_CONNECT, address);
           silent.add(address);
         } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
-          // This machine has no route there, or no IPv6.
+          // This host has no route to the address, or doesn't support IPv6.
         }
         boolean last = address.equals(all.getLast());
         InetSocketAddress found =
@@ -87,7 +96,10 @@ public final class HostAddresses {
     }
   }
 
-  /** Waits until an address accepts; null if all fail or the deadline passes. */
+  /**
+   * Waits until an address accepts the connection. Returns null if all attempts fail or the
+   * deadline passes.
+   */
   private static @Nullable InetSocketAddress accepted(
       Selector selector, List<InetSocketAddress> silent, long endNanos) throws IOException {
     while (!silent.isEmpty()) {

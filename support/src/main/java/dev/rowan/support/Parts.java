@@ -5,7 +5,10 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Parts that must be closed, the newest first. Used by one thread at a time. */
+/**
+ * A collection of resources that are closed in the reverse order of their addition. Not
+ * thread-safe.
+ */
 public final class Parts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Parts.class);
 
@@ -22,7 +25,7 @@ public final class Parts implements AutoCloseable {
       try {
         opened.pop().close();
       } catch (Exception e) {
-        LOG.atError().setCause(e).log("a part of the server did not close");
+        LOG.atError().setCause(e).log("failed to close a server component");
       }
     }
   }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class SocketFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SocketFiles.class);
 
-  /** S_IFMT and S_IFSOCK of stat(2). */
+  /** S_IFMT and S_IFSOCK, as defined in stat(2). */
   private static final int FILE_TYPE = 0xF000;
 
   private static final int SOCKET = 0xC000;
@@ -26,34 +26,40 @@ public final class SocketFiles {
   private SocketFiles() {}
 
   /**
-   * Removes a socket whose process is gone.
+   * Removes a socket file left behind by a process that has exited.
    *
-   * @throws IOException if another process listens there, or if the file is not a socket
+   * @throws IOException if another process is listening on the socket, or if the file is not a
+   *     socket
    */
   public static void removeStale(Path path) throws IOException {
     try {
       if (!isSocket(path)) {
-        throw new IOException("the file is there and is no socket");
+        throw new IOException("the file exists and is not a socket");
       }
       if (isListenedOn(path)) {
-        throw new IOException("another process listens there");
+        throw new IOException("another process is listening on the socket");
       }
       Files.delete(path);
     } catch (NoSuchFileException e) {
-      LOG.atTrace().addKeyValue("socket", path).log("nothing is in the way");
+      LOG.atTrace().addKeyValue("socket", path).log("no stale socket to remove");
     }
   }
 
-  /** Java's own attributes don't distinguish a socket from a pipe or a device. */
+  /**
+   * Checks the unix file mode, because Java's portable file attributes don't distinguish a socket
+   * from a pipe or a device.
+   */
   private static boolean isSocket(Path path) throws IOException {
     int mode = (Integer) Files.getAttribute(path, "unix:mode", LinkOption.NOFOLLOW_LINKS);
     return (mode & FILE_TYPE) == SOCKET;
   }
 
   /**
-   * Only a rejected connection shows that the process is gone.
+   * Returns whether a process is listening on the socket. Only a refused connection proves that the
+   * listener has exited.
    *
-   * @throws IOException for a socket of another user or type, or one whose queue is full
+   * @throws IOException if the socket belongs to another user, is of another type, or has a full
+   *     backlog
    */
   private static boolean isListenedOn(Path path) throws IOException {
     try (var probe = SocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -63,23 +69,23 @@ public final class SocketFiles {
     } catch (ConnectException rejected) {
       return false;
     } catch (SocketException e) {
-      throw new IOException("another process may use the socket: " + e.getMessage());
+      throw new IOException("another process may be using the socket: " + e.getMessage());
     }
   }
 
-  /** Restricts the socket to its owner. */
+  /** Restricts access to the socket to its owner. */
   public static void restrict(Path path) throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-------"));
   }
 
-  /** Removes a closed socket, unless another process has taken its name meanwhile. */
+  /** Removes the file of a closed socket, unless another process has since reused the path. */
   public static void remove(Path path) {
     try {
       if (isSocket(path) && !isListenedOn(path)) {
         Files.delete(path);
       }
     } catch (NoSuchFileException e) {
-      LOG.atTrace().addKeyValue("socket", path).log("the socket is gone already");
+      LOG.atTrace().addKeyValue("socket", path).log("the socket has already been removed");
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("socket", path)

@@ -5,8 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Limits how often something happens, such as a log line that any client can cause. Safe for any
- * thread.
+ * Limits the rate of an action, such as logging a message that any client can trigger. Thread-safe.
  */
 public final class Throttle {
   private final long nanos;
@@ -17,14 +16,17 @@ public final class Throttle {
     this(between, System::nanoTime);
   }
 
-  /** Passes at once, and then once per interval of the given clock. */
+  /**
+   * Creates a throttle that allows the action immediately, and then once per interval of the given
+   * clock.
+   */
   public Throttle(Duration between, LongSupplier nanoTime) {
     nanos = between.toNanos();
     this.nanoTime = nanoTime;
     next = new AtomicLong(nanoTime.getAsLong());
   }
 
-  /** Returns whether it may happen now. If so, the interval starts again. */
+  /** Returns whether the action is allowed now. If it is, a new interval starts. */
   public boolean passes() {
     long now = nanoTime.getAsLong();
     long from = next.get();

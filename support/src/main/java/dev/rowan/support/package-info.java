@@ -1,4 +1,4 @@
-/** Small classes that several modules use. They know nothing of etcd, SQL or Raft. */
+/** Small utilities shared by several modules. They are independent of etcd, SQL and Raft. */
 @NullMarked
 package dev.rowan.support;
 

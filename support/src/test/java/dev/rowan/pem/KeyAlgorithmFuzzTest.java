@@ -8,7 +8,7 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.util.List;
 
-/** Keys that sign tokens. */
+/** Fuzzes the parsing of token-signing keys. */
 class KeyAlgorithmFuzzTest extends FuzzContract {
   @Override
   protected List<byte[]> samples() throws Exception {

@@ -32,10 +32,10 @@ class KeyAlgorithmTest {
     return generator.generateKeyPair();
   }
 
-  /** openssl stores the public key after the private one, in both forms. */
+  /** openssl stores the public key after the private key, in both SEC1 and PKCS#8. */
   @ParameterizedTest
   @CsvSource({"P256,secp256r1", "P384,secp384r1", "P521,secp521r1"})
-  void aCurvesPublicKeyIsFoundInThePrivateOne(KeyAlgorithm algorithm, String curve)
+  void ecPublicKeyIsExtractedFromPrivateKey(KeyAlgorithm algorithm, String curve)
       throws Exception {
     KeyPair pair = curve(curve);
     ECPrivateKey key = (ECPrivateKey) pair.getPrivate();
@@ -54,7 +54,7 @@ class KeyAlgorithmTest {
   }
 
   @Test
-  void aCurvesPublicKeyThatIsNotStoredIsMissed() throws Exception {
+  void extractingEcPublicKeyFailsIfPrivateKeyDoesNotContainIt() throws Exception {
     KeyPair pair = curve("secp256r1");
 
     assertThatThrownBy(() -> KeyAlgorithm.P256.publicKeyOf(pair.getPrivate()))
@@ -62,7 +62,7 @@ class KeyAlgorithmTest {
   }
 
   @Test
-  void keysAreTakenOutOfAFileThatHoldsMore() throws Exception {
+  void keysAreReadFromFileWithMixedContent() throws Exception {
     KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
     byte[] both =
         bytes(
@@ -76,7 +76,7 @@ class KeyAlgorithmTest {
   }
 
   @Test
-  void whatIsNotThereIsNamed() {
+  void missingOrDamagedKeyFailsWithSpecificMessage() {
     byte[] cut = bytes("-----BEGIN PRIVATE KEY-----END PRIVATE KEY-----");
     byte[] damaged = bytes("-----BEGIN PRIVATE KEY-----\nAAAAA\n-----END PRIVATE KEY-----");
 

@@ -45,7 +45,7 @@ class PemFilesTest {
   }
 
   @Test
-  void onlyWhatTheAuthoritiesIssuedIsTrusted() throws Exception {
+  void onlyCertificatesIssuedByConfiguredCasAreTrusted() throws Exception {
     Path both = file("ca.pem", authority("other").getCertificatePEM() + root.getCertificatePEM());
     Path strangers = file("strangers.pem", authority("stranger").getCertificatePEM());
     var chain = issued().getCertificatePath();
@@ -57,7 +57,7 @@ class PemFilesTest {
   }
 
   @Test
-  void aCertificateIsReadWithItsIssuersAndItsKey() throws Exception {
+  void keyPairContainsCertificateChainAndPrivateKey() throws Exception {
     X509Bundle server = issued();
     Path certificate = file("c.pem", server.getCertificatePEM() + root.getCertificatePEM());
     Path key = file("k.pem", server.getPrivateKeyPEM());
@@ -71,7 +71,7 @@ class PemFilesTest {
 
   /** Certificate authorities issue such files, and {@code openssl pkcs12 -nodes} writes them. */
   @Test
-  void eachReaderTakesItsPartOutOfOneFile() throws Exception {
+  void keyAndCertificatesAreReadFromCombinedFile() throws Exception {
     X509Bundle server = issued();
     Path both =
         file(
@@ -91,7 +91,7 @@ class PemFilesTest {
   }
 
   @Test
-  void certificatesInDerAreRead() throws Exception {
+  void derEncodedCertificateIsRead() throws Exception {
     Path der = Files.write(folder.resolve("c.der"), root.getCertificate().getEncoded());
 
     assertThat(PemFiles.certificates(der)).containsExactly(root.getCertificate());
@@ -109,7 +109,7 @@ class PemFilesTest {
   }
 
   @Test
-  void aCertificateThatJavaCannotReadIsNamed() throws Exception {
+  void errorIdentifiesUnparsableCertificate() throws Exception {
     String block = "-----BEGIN CERTIFICATE-----\nMAMCAQA=\n-----END CERTIFICATE-----\n";
     Path file = file("ca.pem", root.getCertificatePEM() + block);
 
@@ -118,7 +118,7 @@ class PemFilesTest {
   }
 
   @Test
-  void aKeyIsNoCertificate() throws Exception {
+  void readingCertificatesFromKeyFileFails() throws Exception {
     Path key = file("k.pem", root.getPrivateKeyPEM());
 
     assertThatThrownBy(() -> PemFiles.certificates(key))
@@ -126,7 +126,7 @@ class PemFilesTest {
   }
 
   @Test
-  void whatCannotBeUsedIsNamed() throws Exception {
+  void errorForUnusableFileIncludesFileName() throws Exception {
     X509Bundle server = issued();
     Path certificate = file("c.pem", server.getCertificatePEM());
     Path others = file("k.pem", root.getPrivateKeyPEM());

@@ -11,9 +11,11 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 
-/** Fuzzes PEM files of keys and certificates. */
+/** Fuzzes the parsing of PEM key and certificate files. */
 class PemFuzzTest extends FileFuzzContract {
-  /** No message may contain this many letters of a key. */
+  /**
+   * An error message must not quote a line of key material that has this many characters or more.
+   */
   private static final int SECRET_LETTERS = 16;
 
   @Override

@@ -27,7 +27,7 @@ class PemKeyTest {
   @ParameterizedTest
   @ValueSource(ints = {2048, 4096})
   @Suite.Clients
-  void rsaKeysAreReadInBothForms(int bits) throws Exception {
+  void rsaKeysAreReadInPkcs1AndPkcs8Formats(int bits) throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(bits);
     PrivateKey key = generator.generateKeyPair().getPrivate();
@@ -43,7 +43,7 @@ class PemKeyTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"secp256r1", "secp384r1", "secp521r1"})
-  void ellipticKeysAreReadInEveryForm(String curve) throws Exception {
+  void ecKeysAreReadInPkcs8AndSec1Formats(String curve) throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
     generator.initialize(new ECGenParameterSpec(curve));
     ECPrivateKey key = (ECPrivateKey) generator.generateKeyPair().getPrivate();
@@ -68,7 +68,7 @@ class PemKeyTest {
   }
 
   @Test
-  void edwardsKeysAreRead() throws Exception {
+  void ed25519KeysAreRead() throws Exception {
     KeyPair pair = KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
 
     assertThat(PemKey.read(pem("PRIVATE KEY", pair.getPrivate().getEncoded())))
@@ -76,7 +76,7 @@ class PemKeyTest {
   }
 
   @Test
-  void anErrorNamesTheFileAndNeverTheKey() throws Exception {
+  void errorsIncludeFileNameButNotKeyMaterial() throws Exception {
     Path encrypted = pem("ENCRYPTED PRIVATE KEY", new byte[] {1, 2, 3});
     assertThatThrownBy(() -> PemKey.read(encrypted))
         .hasMessage("the key in " + encrypted + " has a password; store it without");
@@ -104,9 +104,12 @@ class PemKeyTest {
     assertThatThrownBy(() -> PemKey.read(missing)).hasMessage("there is no file " + missing);
   }
 
-  /** The curve's element claims to be longer than the file. The reader must not allocate that. */
+  /**
+   * The curve element claims to be longer than the file. The reader must not allocate that much
+   * memory.
+   */
   @Test
-  void aLengthBeyondTheKeyIsDamage() throws Exception {
+  void keyWithOversizedElementLengthIsReportedAsDamaged() throws Exception {
     byte[] der = HexFormat.of().parseHex("300c" + "020101" + "040100" + "a0847fffff00");
     Path damaged = pem("EC PRIVATE KEY", der);
 

@@ -17,7 +17,7 @@ class HostAddressesTest {
   private static final InetAddress ALSO_DEAD = InetAddress.ofLiteral("127.0.0.3");
 
   @Test
-  void theAddressThatAnswersIsChosenWhereverItStands() throws IOException {
+  void reachableAddressIsChosenRegardlessOfOrder() throws IOException {
     try (var server = new ServerSocket(0, 50, LIVE)) {
       assertThat(chosen(server, DEAD, ALSO_DEAD, LIVE)).isEqualTo(LIVE);
       assertThat(chosen(server, LIVE, DEAD)).isEqualTo(LIVE);

@@ -8,9 +8,9 @@ public final class Agent {
   private Agent() {}
 
   /**
-   * Redirects clock and disk calls to {@link FaultyCalls}, in all classes outside the JDK.
+   * Redirects clock and disk calls to {@link FaultyCalls} in all classes outside the JDK.
    *
-   * @param file the file of the {@link FaultSettings}
+   * @param file the file that contains the {@link FaultSettings}
    */
   public static void premain(String file, Instrumentation instrumentation) {
     FaultyCalls.install(FaultSettings.open(Path.of(file)));

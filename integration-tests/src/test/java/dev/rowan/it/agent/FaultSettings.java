@@ -28,7 +28,7 @@ public final class FaultSettings {
     this.numbers = numbers;
   }
 
-  /** Maps a file. Creates the file if it is missing. */
+  /** Maps the settings file into memory, creating it if it doesn't exist. */
   public static FaultSettings open(Path file) {
     try (FileChannel channel =
         FileChannel.open(
@@ -49,10 +49,10 @@ public final class FaultSettings {
   }
 
   /**
-   * Sets the delays of the server's disk.
+   * Sets the simulated disk latency of the server.
    *
-   * @param force added to each fsync of a file
-   * @param commit added to each JDBC commit
+   * @param force the delay added to each fsync of a file
+   * @param commit the delay added to each JDBC commit
    */
   public void setDiskDelays(Duration force, Duration commit) {
     numbers.putLong(FORCE_MILLIS, force.toMillis());
@@ -67,7 +67,7 @@ public final class FaultSettings {
     return numbers.getLong(COMMIT_MILLIS);
   }
 
-  /** How often the server has read a skewed clock. */
+  /** Returns how many times the server has read a skewed clock. */
   public long skewedClockReads() {
     return numbers.getLong(CLOCKS);
   }
@@ -76,7 +76,7 @@ public final class FaultSettings {
     numbers.putLong(CLOCKS, skewedClockReads() + 1);
   }
 
-  /** How many of the server's fsyncs were delayed. */
+  /** Returns how many of the server's fsyncs were delayed. */
   public long delayedForces() {
     return numbers.getLong(FORCES);
   }

@@ -12,10 +12,11 @@ import java.time.ZoneOffset;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The skewed clock and the slow disk of a server under test. Redirected classes call these methods.
+ * Simulates a skewed clock and a slow disk in a server under test. Instrumented classes call these
+ * methods instead of the originals.
  */
 public final class FaultyCalls {
-  /** Set before any other class of the server is loaded. */
+  /** The settings, which are installed before any other server class is loaded. */
   private static volatile @Nullable FaultSettings settings;
 
   private FaultyCalls() {}

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.it.Scrape;
 import dev.rowan.it.Server;
 
-/** Waits for a server's backup. */
+/** Helpers that wait for a server's continuous backup to make progress. */
 final class Archived {
   private Archived() {}
 
-  /** Waits until the archive has every write that was acknowledged before the call. */
+  /** Waits until the archive contains every write that was acknowledged before this call. */
   static void awaitBy(Server writer) {
     awaitGeneration(writer);
     long began = System.nanoTime();

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each backend writes an archive, passes its drill, and is filled from the archive. */
+/**
+ * Tests that each backend can write an archive, pass a restore drill, and be restored from the
+ * archive.
+ */
 @Suite.Backup
 final class BackendsBackupIT {
   private static final long LEASE = 7;
@@ -71,7 +74,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void fileIsArchivedUpToItsStopAndExportedForEtcd() {
+  void sqliteBackupIsCompleteAtShutdownAndCanBeExportedToEtcd() {
     Server server = kept(Rowan.overSqlite("--backup-url=" + url(), "--backup-interval=1h"));
     Archived.awaitGeneration(server);
     fill(server, "a");
@@ -95,7 +98,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void storeThatLostItsFlagReportsThatUntilTheBackupIsEnded() {
+  void missingBackupUrlIsReportedUntilBackupIsExplicitlyDisabled() {
     String endpoint = Rowan.newFile();
     try (Server server = Embedded.over(endpoint, flags())) {
       Archived.awaitGeneration(server);
@@ -112,17 +115,17 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void instancesOverPostgresTakeTurnsAndRestoreALostDatabase() {
+  void postgresBackupSurvivesFailoverAndRestoresLostDatabase() {
     instancesTakeTurnsAndRestore(PostgresServer.shared());
   }
 
   @Test
-  void instancesOverMariaDbTakeTurnsAndRestoreALostDatabase() {
+  void mariaDbBackupSurvivesFailoverAndRestoresLostDatabase() {
     instancesTakeTurnsAndRestore(MariaDbServer.shared());
   }
 
   @Test
-  void leaderThatLosesItsDatabaseLeavesTheArchiveToAnotherInstance() throws SQLException {
+  void anotherInstanceContinuesBackupWhenLeaderLosesDatabaseAccess() throws SQLException {
     String endpoint = PostgresServer.shared().newDatabase();
     try (Connection database = PostgresServer.connect(endpoint);
         Statement statement = database.createStatement()) {
@@ -145,7 +148,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void spareDoesNotRestoreWhileTheWritersDatabaseIsDown() {
+  void standbyDoesNotRestoreWhileBackupWriterIsAliveButDatabaseIsDown() {
     try (PostgresServer database = PostgresServer.start();
         Server writer = Rowan.over(database.newDatabase(), flags())) {
       fill(writer, "a");
@@ -184,7 +187,7 @@ final class BackendsBackupIT {
             .toList();
     for (Server each : restored) {
       each.process().awaitReady();
-      // The hash differs, because the restore has compacted the store.
+      // The hash is not compared, because the restore has compacted the store.
       assertThat(content(each).subList(1, expected.size()))
           .isEqualTo(expected.subList(1, expected.size()));
     }
@@ -192,7 +195,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void nextLeaderOfAQuorumContinuesAndANewQuorumIsRestored() {
+  void quorumBackupSurvivesLeaderChangeAndRestoresIntoNewQuorum() {
     List<Server> members = new ArrayList<>(Rowan.quorum(3, flags()));
     servers.addAll(members);
     Server leader = Server.leader(members);
@@ -240,7 +243,7 @@ final class BackendsBackupIT {
     write(server, prefix);
   }
 
-  /** Puts, deletes and compacts. */
+  /** Puts some keys, deletes one and compacts the store. */
   private static void write(Server server, String prefix) {
     try (Client client = server.client()) {
       long revision = 0;
@@ -253,7 +256,10 @@ final class BackendsBackupIT {
     }
   }
 
-  /** The hash of all revisions first, then the keys, the lease and the users. */
+  /**
+   * Returns the hash of all revisions, followed by the keys, the lease's TTL and keys, and the
+   * users.
+   */
   private static List<Object> content(Server server) {
     try (Client client = server.client()) {
       RangeResponse keys = client.kv().range(Requests.all().build());

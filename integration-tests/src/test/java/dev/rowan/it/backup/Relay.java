@@ -11,15 +11,15 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The network between Rowan and an S3 server, on loopback. Any thread. */
+/** A loopback proxy that injects network faults between Rowan and an S3 server. Thread-safe. */
 final class Relay implements AutoCloseable {
   enum Fault {
     NONE,
-    /** Connections close when they carry a request. */
+    /** The connection is closed as soon as a request is sent. */
     RESET,
-    /** Requests arrive, and connections close in place of the answer. */
+    /** The request is delivered, but the connection is closed before the response. */
     NO_ANSWER,
-    /** Requests disappear, and connections stay. */
+    /** Requests are dropped, and connections stay open. */
     SILENCE
   }
 
@@ -47,7 +47,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  /** The lines of all requests that ask for encryption, in lower case. */
+  /** Returns the server-side encryption headers of all requests so far, in lower case. */
   Set<String> encryptionHeaders() {
     return headers;
   }
@@ -60,7 +60,7 @@ final class Relay implements AutoCloseable {
         Thread.startVirtualThread(() -> copy(client, server, true));
         Thread.startVirtualThread(() -> copy(server, client, false));
       } catch (IOException e) {
-        // The relay is closed.
+        // The relay has been closed.
       }
     }
   }

@@ -50,8 +50,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Backups into a real S3 server. {@code -Drowan.backup.rounds=100} lengthens the random run, and
- * {@code -Drowan.seed} repeats its choices.
+ * Tests backups to a real S3 server. {@code -Drowan.backup.rounds=100} makes the randomized test
+ * run longer, and {@code -Drowan.seed} reproduces its random choices.
  */
 @Suite.Ci
 final class S3BackupIT {
@@ -91,7 +91,10 @@ final class S3BackupIT {
     relay.close();
   }
 
-  /** Rowan with dummy keys, and with nothing that could lead it to another address. */
+  /**
+   * Returns a command that runs Rowan with dummy credentials, and disables every AWS configuration
+   * source that could direct it to another address.
+   */
   private List<String> command(String user, List<String> arguments) {
     List<String> command =
         new ArrayList<>(
@@ -148,7 +151,7 @@ final class S3BackupIT {
   }
 
   @Test
-  void kubeApiserverOutlivesTheLossOfTheDisk() throws Exception {
+  void kubeApiserverSurvivesDiskLossAndRestoreFromS3() throws Exception {
     Server server = start("--restore-if-empty");
     try (KubeApiserver apiserver = KubeApiserver.start(server);
         KubernetesApi api = KubernetesApi.connect(apiserver)) {
@@ -188,7 +191,7 @@ final class S3BackupIT {
 
   @Test
   @Suite.Seeds
-  void everyRestoreEqualsTheStoreThroughKillsAndFaults() throws Exception {
+  void restoredDataIsCorrectAfterRandomKillsAndNetworkFaults() throws Exception {
     long seed = Seed.get();
     int rounds = Integer.getInteger("rowan.backup.rounds", 4);
     Random random = new Random(seed);
@@ -221,13 +224,13 @@ final class S3BackupIT {
         rounds + " restores equal the store; it has " + counter.archived + " writes");
   }
 
-  /** Writes transactions whose content follows from their number. */
+  /** Writes numbered transactions whose content is determined by their number. */
   private static final class Counter {
     private static final int KEYS = 17;
 
     final AtomicLong acknowledged = new AtomicLong();
 
-    /** The archive has at least this transaction. */
+    /** The number of the last transaction that is known to be in the archive. */
     long archived;
 
     private final Map<Long, Long> revisions = new ConcurrentHashMap<>();
@@ -278,7 +281,7 @@ final class S3BackupIT {
           .as(description)
           .isGreaterThan(revisions.values().stream().mapToLong(each -> each).max().orElse(0));
       if (count != null) {
-        // The last transaction may have been archived without its answer.
+        // The last transaction may have been archived even though its response never arrived.
         revisions.putIfAbsent(restored, count.getModRevision());
         assertThat(count.getVersion()).as(description).isEqualTo(restored);
       }
@@ -300,7 +303,7 @@ final class S3BackupIT {
 
   @Test
   @Suite.Backup
-  void emptyServerWaitsForItsBucketAndAFullOneDoesNot() throws Exception {
+  void startupWaitsForUnreachableBucketOnlyIfStoreIsEmpty() throws Exception {
     relay.set(Relay.Fault.RESET);
     Server server = launch(S3Server.ADMIN, "--restore-if-empty");
     awaitLog(server, "the start waits");
@@ -324,7 +327,7 @@ final class S3BackupIT {
 
   @Test
   @Suite.Backup
-  void missingPermissionsAndWrongSettingsAreNamed() {
+  void errorsIdentifyMissingPermissionsAndWrongSettings() {
     awaitLog(launch(S3Server.READER), "lack the permission s3:PutObject on " + url);
     awaitLog(launch(S3Server.WRITER), "lack the permission s3:ListBucket on " + url);
     servers.forEach(server -> assertThat(server.process().log()).doesNotContain(S3Server.SECRET));
@@ -337,7 +340,7 @@ final class S3BackupIT {
 
   @Test
   @Suite.Backup
-  void largeEncryptedArchiveGoesOverTlsInParts() throws Exception {
+  void largeEncryptedArchiveIsUploadedOverTlsAndRestored() throws Exception {
     Random random = new Random(1);
     byte[] bytes = new byte[1 << 20];
     random.nextBytes(bytes);
@@ -376,7 +379,7 @@ final class S3BackupIT {
 
   @Test
   @Suite.Backup
-  void uploadThatACrashInterruptedIsAborted() {
+  void uploadInterruptedByCrashIsAbortedAfterRestart() {
     Server server = start();
     Archived.awaitBy(server);
     server.process().kill();
@@ -397,10 +400,10 @@ final class S3BackupIT {
     assertThat(s3.curl("?uploads=").output()).doesNotContain(generation);
   }
 
-  /** This S3 server has no KMS, so the test reads the request. */
+  /** This S3 server has no KMS, so the test inspects the request headers instead. */
   @Test
   @Suite.Backup
-  void kmsKeyIsSentToTheServer() {
+  void kmsKeyIdIsSentInUploadHeaders() {
     var _ = start("--backup-s3-kms-key-id=alias/rowan");
 
     await()

@@ -1,4 +1,7 @@
-/** The continuous backup of the packaged server, on every backend and into a real S3 server. */
+/**
+ * Tests the continuous backup of the packaged server, on every backend and against a real S3
+ * server.
+ */
 @NullMarked
 package dev.rowan.it.backup;
 

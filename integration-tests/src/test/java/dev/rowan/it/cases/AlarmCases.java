@@ -29,9 +29,15 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 
-/** M-1, M-2, M-11 and M-12: alarms, and what they forbid. Every case disarms what it raised. */
+/**
+ * Cases for alarms and the requests that they block (M-1, M-2, M-11 and M-12). Every case disarms
+ * the alarms that it raised.
+ */
 public final class AlarmCases {
-  /** Not the server's own: an alarm counts whoever raised it. */
+  /**
+   * A member ID other than the server's own, because an alarm takes effect regardless of which
+   * member raised it.
+   */
   private static final long MEMBER = 5;
 
   private static final int UNKNOWN_TYPE = 7;
@@ -39,7 +45,6 @@ public final class AlarmCases {
 
   private AlarmCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("M-2 alarms are raised, listed and disarmed", AlarmCases::lifecycle),
@@ -56,7 +61,10 @@ public final class AlarmCases {
     alarm(s, AlarmRequest.newBuilder().setAction(action).setMemberID(member).setAlarm(type));
   }
 
-  /** Writes down the alarms in one order: a list of all has none in etcd. */
+  /**
+   * Sends an alarm request and records the response with its alarms sorted, because etcd lists all
+   * alarms in no particular order.
+   */
   private static void alarm(Side s, AlarmRequest.Builder request) {
     AlarmResponse answer = s.unary(MaintenanceGrpc.getAlarmMethod(), request.build());
     List<AlarmMember> sorted =
@@ -123,7 +131,10 @@ public final class AlarmCases {
     errors(s);
   }
 
-  /** How many blanks there are between two fields differs from build to build of etcd. */
+  /**
+   * Records the errors in the status response. Whitespace is normalized because the number of
+   * spaces between two fields varies between etcd builds.
+   */
   private static void errors(Side s) {
     StatusResponse status =
         s.unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
@@ -168,7 +179,7 @@ public final class AlarmCases {
     s.put(put("leased", "1").setLease(41));
   }
 
-  /** Every kind of request that writes, and some that don't. */
+  /** Sends every kind of write request, and some read-only requests. */
   private static void writes(Side s) {
     s.put(put("a", "2"));
     s.put(put("new", "1"));

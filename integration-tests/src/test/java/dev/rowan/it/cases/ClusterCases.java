@@ -36,16 +36,16 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * CL-1 to CL-6, C-7, M-1 and X-6: what one server says of itself, compared by its shape, and which
- * members it rejects. Not compared, as docs/compatibility.md has it: peer URLs, and members that
- * etcd takes in.
+ * Cases for what a server reports about itself, and for the membership changes that it rejects
+ * (CL-1 to CL-6, C-7, M-1 and X-6). Responses are compared by structure rather than by value. As
+ * described in docs/compatibility.md, peer URLs and the member additions that etcd accepts are not
+ * compared.
  */
 public final class ClusterCases {
   private static final Pattern VERSION = Pattern.compile("3\\.7\\.[0-9]+");
 
   private ClusterCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("CL-1 CL-2 C-6 the list of members", ClusterCases::members),
@@ -58,7 +58,7 @@ public final class ClusterCases {
         new Case("C-12 an unknown method or service is unimplemented", ClusterCases::unknown));
   }
 
-  /** The cases of a cluster of one member. */
+  /** Returns the cases that require a single-member cluster. */
   public static List<Case> casesOfOneMember() {
     return List.of(
         new Case("CL-4 CL-6 the only member stays and is a voter", ClusterCases::onlyMember),

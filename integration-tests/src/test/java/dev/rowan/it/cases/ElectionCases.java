@@ -22,11 +22,10 @@ import dev.rowan.proto.v3electionpb.ResignRequest;
 import dev.rowan.proto.v3electionpb.ResignResponse;
 import java.util.List;
 
-/** EL-1 and EL-2: the Election service. */
+/** Cases for the Election service (EL-1 and EL-2). */
 public final class ElectionCases {
   private ElectionCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("EL-1 a candidate's key, value and revision", ElectionCases::campaigns),
@@ -253,7 +252,7 @@ public final class ElectionCases {
         CampaignResponse.getDefaultInstance());
   }
 
-  /** A campaign whose key is there, and which was not answered. */
+  /** Starts a campaign, waits until its key exists, and checks that the call is still blocked. */
   private static Pending<CampaignRequest, CampaignResponse> campaigning(
       Side s, String name, long leaseId, String value) {
     var call = s.begin(ElectionGrpc.getCampaignMethod(), candidate(name, leaseId, value));

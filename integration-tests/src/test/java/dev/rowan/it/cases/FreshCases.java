@@ -14,11 +14,13 @@ import dev.rowan.it.conformance.Side;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import java.util.List;
 
-/** What shows only in a store that nobody has written to: each case has servers of its own. */
+/**
+ * Cases for behavior that is only visible in a store that has never been written to. Each case runs
+ * against its own servers.
+ */
 public final class FreshCases {
   private FreshCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("C-1 a fresh store is at revision 1", FreshCases::revisionOne),

@@ -16,9 +16,10 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * M-5: the hash of the key space, which depends on all that a store ever held; so each case has
- * servers of its own. Not compared: revision 0 compacted, of which etcd keeps a hash that it
- * answers to every later request for the newest.
+ * Cases for the hash of the key space (M-5). The hash depends on everything that a store has ever
+ * contained, so each case runs against its own servers. Compaction at revision 0 is not compared,
+ * because etcd caches the hash of that compaction and returns it for every later request for the
+ * latest revision.
  */
 public final class HashCases {
   private static final int RANDOM_OPS = 400;
@@ -26,7 +27,6 @@ public final class HashCases {
 
   private HashCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("M-5 the golden vector", HashCases::golden),
@@ -130,7 +130,8 @@ public final class HashCases {
   }
 
   /**
-   * Whether a history has the answers of etcd does not depend on the seeds, which may be changed.
+   * Runs a random sequence of operations. The responses must match etcd's for any seed, so the
+   * seeds may be changed freely.
    */
   private static void random(Side s, long seed) {
     Random random = new Random(seed);
@@ -149,7 +150,10 @@ public final class HashCases {
     compact(s, random, compacted);
   }
 
-  /** Compacts at a revision after the last, and hashes what can be hashed before and after it. */
+  /**
+   * Compacts at a random revision after the previous compaction, and requests hashes before and
+   * after doing so. Returns the new compact revision.
+   */
   private static long compact(Side s, Random random, long compacted) {
     long newest = s.range(get("z")).getHeader().getRevision();
     if (newest == compacted) {

@@ -18,14 +18,14 @@ import java.util.List;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
-/** tokens that are JSON web tokens, on servers that share a secret. */
+/** Cases for JSON Web Tokens on servers that share a secret. */
 public final class JwtCases {
   private static final byte[] SECRET =
       "a secret of at least thirty-two bytes".getBytes(StandardCharsets.UTF_8);
 
   private JwtCases() {}
 
-  /** What the servers are to be started with. */
+  /** Returns the flag with which the servers must be started. */
   public static String flag() {
     try {
       Path file = Files.createTempFile("rowan-jwt", ".secret");
@@ -37,14 +37,17 @@ public final class JwtCases {
     }
   }
 
-  /** The cases; each needs servers of its own. */
+  /** Returns the cases, each of which needs its own servers. */
   public static List<Case> cases() {
     return List.of(
         new Case("A-10 a token is of one auth revision", JwtCases::revisions),
         new Case("A-10 tokens made by others", JwtCases::foreign));
   }
 
-  /** What etcd doesn't look at a token's revision for is left out: Rowan does. */
+  /**
+   * Requests for which etcd doesn't check the token's auth revision are omitted, because Rowan does
+   * check it.
+   */
   private static void revisions(Side s) {
     Session nobody = Session.nobody(s);
     Session root = AuthCases.enabled(s);

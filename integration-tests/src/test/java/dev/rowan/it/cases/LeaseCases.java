@@ -13,13 +13,12 @@ import dev.rowan.it.conformance.Case;
 import dev.rowan.it.conformance.Side;
 import java.util.List;
 
-/** L-1 to L-7: leases. */
+/** Cases for leases (L-1 to L-7). */
 public final class LeaseCases {
   private static final long TTL_MAX = 9_000_000_000L;
 
   private LeaseCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("L-1 a grant's id and time", LeaseCases::grants),
@@ -33,8 +32,9 @@ public final class LeaseCases {
   }
 
   /**
-   * The cases of a cluster of one member. A follower lists leases in no order, and the tests of
-   * quorums set an election timeout, from which the shortest time follows.
+   * Returns the cases that require a single-member cluster. They don't work on a quorum because a
+   * follower lists leases in no particular order, and because the quorum tests set an election
+   * timeout, which determines the minimum TTL.
    */
   public static List<Case> casesOfOneMember() {
     return List.of(

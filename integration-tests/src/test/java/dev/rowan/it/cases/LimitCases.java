@@ -16,23 +16,23 @@ import dev.rowan.proto.etcdserverpb.Compare.CompareTarget;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import java.util.List;
 
-/** C-9: the sizes of requests at their limits. */
+/** Cases for requests at the size limits (C-9). */
 public final class LimitCases {
-  /** etcd's default of --max-request-bytes. */
+  /** etcd's default for --max-request-bytes. */
   private static final int REQUEST_BYTES_MAX = 1_572_864;
 
-  /** The transport's limit: 512 KiB above. */
+  /** The transport's message size limit, which is 512 KiB above the request limit. */
   private static final int MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
 
   /**
-   * etcd measures a put with a header of its own, whose length varies by a few bytes from server to
-   * server; nearer to the limit than this, two etcds differ.
+   * The margin for an internal header that etcd includes in the size of a put. The header's length
+   * varies by a few bytes between servers, so even two etcd servers can disagree about a request
+   * that is closer to the limit than this.
    */
   private static final int HEADER_BYTES_MAX = 40;
 
   private LimitCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("C-9 a put at the limit of a request", LimitCases::requests),
@@ -41,7 +41,7 @@ public final class LimitCases {
         new Case("C-9 the order of checks of a large request", LimitCases::order));
   }
 
-  /** A put whose message has this size. */
+  /** Returns a put request with the given serialized size. */
   private static PutRequest.Builder ofSize(int bytes) {
     PutRequest.Builder put = put("k", "");
     int value = bytes - put.build().getSerializedSize() - 1;

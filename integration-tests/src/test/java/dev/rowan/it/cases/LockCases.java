@@ -22,11 +22,10 @@ import dev.rowan.proto.v3lockpb.UnlockRequest;
 import dev.rowan.proto.v3lockpb.UnlockResponse;
 import java.util.List;
 
-/** LK-1 and LK-2: the Lock service. */
+/** Cases for the Lock service (LK-1 and LK-2). */
 public final class LockCases {
   private LockCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("LK-1 a lock's key is its name and its lease", LockCases::keys),
@@ -252,7 +251,7 @@ public final class LockCases {
     return s.begin(LockGrpc.getLockMethod(), request(name, leaseId));
   }
 
-  /** A lock call whose key is there, and which was not answered. */
+  /** Starts a lock call, waits until its key exists, and checks that the call is still blocked. */
   private static Pending<LockRequest, LockResponse> waiting(Side s, String name, long leaseId) {
     var call = begin(s, name, leaseId);
     awaitCount(s, name + "/" + Long.toString(leaseId, 16), 1);
@@ -264,7 +263,7 @@ public final class LockCases {
     return LockRequest.newBuilder().setName(bytes(name)).setLease(leaseId).build();
   }
 
-  /** Until there are so many keys of that name. */
+  /** Waits until a range request for the key returns the given count. */
   static void awaitCount(Side s, String key, long count) {
     await()
         .atMost(Client.CALL_MAX)

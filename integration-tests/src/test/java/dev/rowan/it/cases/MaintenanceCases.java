@@ -25,26 +25,28 @@ import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
 
-/** M-3, M-4, M-7 and M-8. */
+/** Cases for defragmentation, Hash, MoveLeader and downgrades (M-3, M-4, M-7 and M-8). */
 public final class MaintenanceCases {
   private static final int UNKNOWN_ACTION = 9;
 
   private MaintenanceCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("M-3 defragmenting keeps everything", MaintenanceCases::defragment),
         new Case("M-4 a hash of everything stays and changes with it", MaintenanceCases::hash));
   }
 
-  /** The cases of a cluster of one member, which leads. */
+  /**
+   * Returns the cases that require a single-member cluster, in which the server is always the
+   * leader.
+   */
   public static List<Case> casesOfOneMember() {
     return List.of(
         new Case("M-7 the leader is moved to itself or not at all", MaintenanceCases::moveLeader));
   }
 
-  /** Cases that leave traces. */
+  /** Returns the cases that need their own servers because they leave state behind. */
   public static List<Case> freshCases() {
     return List.of(
         new Case("M-8 targets of a downgrade", MaintenanceCases::downgradeTargets),
@@ -94,7 +96,10 @@ public final class MaintenanceCases {
     answer(s, "to itself", MaintenanceGrpc.getMoveLeaderMethod(), itself);
   }
 
-  /** Makes a call of which only the answer is written down: the request has an id of its own. */
+  /**
+   * Makes a call and records only the response, because the request contains an ID that differs
+   * between servers.
+   */
   static <Q extends Message, R extends Message> void answer(
       Side s, String request, MethodDescriptor<Q, R> method, Q message) {
     try {
@@ -113,7 +118,9 @@ public final class MaintenanceCases {
     s.call(MaintenanceGrpc.getDowngradeMethod(), request, DowngradeResponse.getDefaultInstance());
   }
 
-  /** An etcd that has just started may not know the version of its cluster yet. */
+  /**
+   * Waits until the server knows its cluster version, which etcd may not know just after startup.
+   */
   private static void awaitVersion(Side s) {
     DowngradeRequest request = DowngradeRequest.newBuilder().setVersion("3.6").build();
     await()
@@ -161,8 +168,9 @@ public final class MaintenanceCases {
   }
 
   /**
-   * An etcd looks every five seconds whether its cluster is to change its version, and then the
-   * answers change too; so what was asked while it did is asked again.
+   * etcd checks every five seconds whether its cluster version should change, and such a change
+   * also affects the responses. If that happens during the sequence of requests, the sequence is
+   * repeated.
    */
   private static void downgradeJob(Side s) {
     List<String> answers;

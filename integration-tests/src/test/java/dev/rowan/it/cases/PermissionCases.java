@@ -46,13 +46,16 @@ import dev.rowan.proto.etcdserverpb.MoveLeaderRequest;
 import dev.rowan.proto.etcdserverpb.MoveLeaderResponse;
 import java.util.List;
 
-/** C-11, L-9, W-5: what users may do, and what is said if they may not. */
+/**
+ * Cases for what users are permitted to do, and for the errors returned when permission is denied
+ * (A-11, A-13, A-14, C-11, L-9, W-5).
+ */
 public final class PermissionCases {
   private static final int TOO_LARGE_BYTES = 1_600_000;
 
   private PermissionCases() {}
 
-  /** The cases. They leave users behind. */
+  /** Returns the cases. They do not delete the users that they create. */
   public static List<Case> cases() {
     return List.of(
         new Case("A-13 points, unions and open ends", PermissionCases::ranges),

@@ -34,30 +34,30 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * M-10: the quota, on servers that have a small one. How many puts fit differs between databases,
- * so answers are written down without their revisions.
+ * Cases for servers with a small storage quota (M-10). The number of puts that fit differs between
+ * databases, so responses are recorded without their revisions.
  */
 public final class QuotaCases {
-  /** Bytes. */
+  /** The quota in bytes. */
   public static final long QUOTA = 16L << 20;
 
   private static final int PUT_BYTES = 1 << 20;
 
-  /** Twenty times what fits. */
+  /** An upper limit on the number of puts: twenty times as many as fit in the quota. */
   private static final int PUTS_MAX = 320;
 
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
   private QuotaCases() {}
 
-  /** The cases; each needs a store of its own. */
+  /** Returns the cases, each of which needs its own store. */
   public static List<Case> cases() {
     return List.of(
         new Case("M-10 M-11 a full store takes no puts until it is made room in", QuotaCases::full),
         new Case("M-10 a put, a transaction and a lease count", QuotaCases::costs));
   }
 
-  /** No database can compress it. */
+  /** Returns random bytes, so that the database cannot compress the value. */
   private static ByteString noise(long seed) {
     byte[] bytes = new byte[PUT_BYTES];
     new Random(seed).nextBytes(bytes);
@@ -68,7 +68,7 @@ public final class QuotaCases {
     return put(key, "").setValue(noise(seed)).build();
   }
 
-  /** Puts until it is rejected, and writes down how. */
+  /** Puts large values until a put is rejected, and records the error. */
   private static void fill(Side s) {
     for (int i = 0; i < PUTS_MAX; i++) {
       try {
@@ -100,7 +100,10 @@ public final class QuotaCases {
     alarms(s);
   }
 
-  /** What is rejected, whatever room there is: the alarm is raised. */
+  /**
+   * Sends the requests that are rejected while the alarm is raised, regardless of how much space is
+   * free.
+   */
   private static void rejected(Side s) {
     outcome(s, "put", () -> s.unary(KVGrpc.getPutMethod(), put("a", "2").build()));
     outcome(s, "lease", () -> s.unary(LeaseGrpc.getLeaseGrantMethod(), lease(8)));
@@ -121,7 +124,7 @@ public final class QuotaCases {
         KVGrpc.getCompactMethod(),
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
     s.unary(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
-    // A server may measure its database now and then only.
+    // A server may only measure the size of its database periodically.
     await().atMost(WAIT_MAX).until(() -> status(s).getDbSizeInUse() < QUOTA / 4);
   }
 
@@ -137,7 +140,7 @@ public final class QuotaCases {
     }
   }
 
-  /** A request that alone exceeds the quota is rejected before anything else is looked at. */
+  /** A request whose own size would exceed the quota is rejected before any other check. */
   private static void costs(Side s) {
     RequestOp[] twenty = new RequestOp[20];
     for (int i = 0; i < twenty.length; i++) {
@@ -146,7 +149,8 @@ public final class QuotaCases {
     outcome(s, "fits", () -> s.unary(KVGrpc.getTxnMethod(), then(twenty).build()));
     fill(s);
     disarm(s);
-    // Larger than the put that filled the store, whose next measurement may be a little lower.
+    // This value is larger than the one that filled the store, because the next size measurement
+    // may be slightly lower.
     ByteString larger = noise(1).concat(noise(2).substring(0, PUT_BYTES * 2 / 5));
     PutRequest withoutKey = put("", "").setValue(larger).build();
     outcome(s, "put without key", () -> s.unary(KVGrpc.getPutMethod(), withoutKey));
@@ -167,7 +171,7 @@ public final class QuotaCases {
     return txn().addSuccess(op(get("k1"))).addFailure(op(dear.toBuilder())).build();
   }
 
-  /** What may be done. */
+  /** A request whose outcome is recorded. */
   private interface Call {
     void make();
   }

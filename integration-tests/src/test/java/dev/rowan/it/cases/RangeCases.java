@@ -14,7 +14,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortOrder;
 import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 import java.util.List;
 
-/** KV-1 to KV-12: Range. */
+/** Cases for Range (KV-1 to KV-12). */
 public final class RangeCases {
   private static final List<SortOrder> ORDERS =
       List.of(SortOrder.NONE, SortOrder.ASCEND, SortOrder.DESCEND);
@@ -25,7 +25,6 @@ public final class RangeCases {
 
   private RangeCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("KV-1 a range without a key or of an unknown order is refused", RangeCases::bad),
@@ -40,7 +39,10 @@ public final class RangeCases {
         new Case("KV-11 a missing key is no error", RangeCases::missing));
   }
 
-  /** Keys whose orders by each target differ, one with a lease, one deleted. */
+  /**
+   * Creates keys that sort differently for each sort target. One key has a lease, and one is
+   * deleted.
+   */
   private static void seed(Side s) {
     s.grant(1000, 5);
     for (String key : new String[] {"e", "b", "d", "a", "c", "x"}) {

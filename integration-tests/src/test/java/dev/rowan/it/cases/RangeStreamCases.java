@@ -15,11 +15,10 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 
-/** KV-20 to KV-22: RangeStream. */
+/** Cases for RangeStream (KV-20 to KV-22). */
 public final class RangeStreamCases {
   private RangeStreamCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("KV-20 a stream has no custom order and no filters", RangeStreamCases::rejected),

@@ -28,7 +28,10 @@ import io.grpc.stub.MetadataUtils;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** C-1 to C-7: the store's revision, key values, ranges, headers and metadata. */
+/**
+ * Cases for the store's revision, key-value pairs, key ranges, response headers and request
+ * metadata (C-1 to C-7).
+ */
 public final class StoreCases {
   private static final String[] KEYS = {
     "\0", "\0\0", "a", "a\0", "a\u00ff", "aa", "b", "\u00fe", "\u00ff", "\u00ff\0", "\u00ff\u00ff"
@@ -54,7 +57,6 @@ public final class StoreCases {
 
   private StoreCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("C-1 each change of the store adds one revision", StoreCases::revisions),
@@ -192,7 +194,7 @@ public final class StoreCases {
         RangeResponse.getDefaultInstance());
   }
 
-  /** Sends bytes that are not ASCII too. */
+  /** A metadata marshaller that can also send non-ASCII bytes. */
   private static final class RawAscii implements InternalMetadata.TrustedAsciiMarshaller<String> {
     @Override
     public byte[] toAsciiString(String value) {

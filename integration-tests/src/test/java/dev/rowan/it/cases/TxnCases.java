@@ -22,11 +22,10 @@ import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 
-/** KV-53 to KV-58: the checks and the execution of a transaction. */
+/** Cases for the validation and execution of transactions (KV-53 to KV-58). */
 public final class TxnCases {
   private TxnCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("KV-53 as many operations as allowed, and one more", TxnCases::operations),

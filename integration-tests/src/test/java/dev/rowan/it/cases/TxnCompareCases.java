@@ -20,13 +20,12 @@ import dev.rowan.proto.etcdserverpb.Compare.CompareTarget;
 import java.util.ArrayList;
 import java.util.List;
 
-/** KV-50 to KV-52: the compares of a transaction. */
+/** Cases for the comparisons in a transaction (KV-50 to KV-52). */
 public final class TxnCompareCases {
   private static final int UNKNOWN = 9;
 
   private TxnCompareCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("KV-50 KV-51 each result and target with each union", TxnCompareCases::matrix),

@@ -17,14 +17,19 @@ import dev.rowan.proto.etcdserverpb.WatchCreateRequest.FilterType;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import java.util.List;
 
-/** W-1 to W-15: live watchers, their creation, their end and their progress. */
+/**
+ * Cases for watchers of live events, including their creation, cancellation and progress
+ * notifications (W-1 to W-15).
+ */
 public final class WatchCases {
-  /** Fewer than the responses that etcd buffers for a stream. */
+  /**
+   * The number of concurrent writes, which is lower than the number of responses that etcd buffers
+   * for a stream.
+   */
   private static final int WRITES = 60;
 
   private WatchCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("W-1 a stream outlives its half-close", WatchCases::halfClose),
@@ -260,7 +265,7 @@ public final class WatchCases {
     for (int i = 0; i < WRITES; i++) {
       var _ = stub.put(put("a", "same").build());
     }
-    // Rowan may put revisions that were committed together into one response.
+    // Rowan may combine revisions that were committed together into one response.
     watches.events(WRITES);
   }
 

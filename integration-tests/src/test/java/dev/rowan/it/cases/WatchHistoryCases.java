@@ -13,14 +13,14 @@ import dev.rowan.proto.etcdserverpb.WatchResponse;
 import java.util.List;
 
 /**
- * W-4 to W-20: watchers of the past, of large events, behind compactions, and periodic progress.
+ * Cases for watches from past or compacted revisions, large events, and periodic progress
+ * notifications (W-4 to W-20).
  */
 public final class WatchHistoryCases {
   private static final int REVISIONS = 2500;
 
   private WatchHistoryCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("W-4 a past revision replays history", WatchHistoryCases::past),
@@ -105,7 +105,10 @@ public final class WatchHistoryCases {
     awaitProgress(s, watches);
   }
 
-  /** Ticks at an old revision may come first. */
+  /**
+   * Waits for a progress notification at the current revision, skipping any for older revisions
+   * that arrive first.
+   */
   private static void awaitProgress(Side s, dev.rowan.it.conformance.Watches watches) {
     long revision = s.put(put("c", "")).getHeader().getRevision();
     WatchResponse response;

@@ -16,11 +16,10 @@ import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import java.util.List;
 
-/** KV-30 to KV-40 and KV-60 to KV-63: Put, DeleteRange, Compact. */
+/** Cases for Put, DeleteRange and Compact (KV-30 to KV-40 and KV-60 to KV-63). */
 public final class WriteCases {
   private WriteCases() {}
 
-  /** The cases. */
   public static List<Case> cases() {
     return List.of(
         new Case("KV-30 a put without a key or with a contradiction is refused", WriteCases::bad),

@@ -1,4 +1,7 @@
-/** The fixed cases: each rule of etcd's contract as requests whose answers must be equal. */
+/**
+ * The fixed conformance cases. They express each rule of etcd's contract as requests to which Rowan
+ * and etcd must respond identically.
+ */
 @NullMarked
 package dev.rowan.it.cases;
 

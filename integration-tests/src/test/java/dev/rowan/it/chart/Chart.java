@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The chart, as Helm reads it. */
+/** Runs Helm commands on Rowan's chart. */
 final class Chart {
   static final Path FOLDER = Path.of("../charts/rowan").toAbsolutePath().normalize();
 
@@ -21,7 +21,7 @@ final class Chart {
 
   private Chart() {}
 
-  /** The values that are tried, by the names of their files. */
+  /** Returns the names of the values files with which the chart is tested. */
   static Stream<String> values() {
     try (Stream<Path> files = Files.list(FOLDER.resolve("ci"))) {
       return files.map(file -> file.getFileName().toString()).sorted().toList().stream();
@@ -34,12 +34,17 @@ final class Chart {
     return helm("lint", FOLDER.toString(), "--strict", "--values", file(values));
   }
 
-  /** What is rendered with values, and with some that count before them: {@code a.b=c}. */
+  /**
+   * Runs {@code helm template} with a values file and optional overrides of the form {@code a.b=c}.
+   */
   static Exec template(String values, String... set) {
     return release("template", values, set);
   }
 
-  /** Likewise, with what an installation ends with: nothing is installed. */
+  /**
+   * Runs {@code helm install} as a dry run, so that the output includes the post-installation
+   * notes.
+   */
   static Exec notes(String values, String... set) {
     return release("install", values, set);
   }
@@ -60,14 +65,14 @@ final class Chart {
     return helm(arguments.toArray(String[]::new));
   }
 
-  /** Likewise, taken apart. */
+  /** Renders the chart and parses the output into objects. */
   static List<Rendered> render(String values, String... set) {
     Exec rendered = template(values, set);
     assertThat(rendered.status()).as(rendered.output()).isZero();
     return Rendered.all(rendered.output());
   }
 
-  /** Likewise, the one of a kind. */
+  /** Returns the only rendered object of the given kind. */
   static Rendered one(List<Rendered> rendered, String kind) {
     List<Rendered> found = rendered.stream().filter(each -> each.kind().equals(kind)).toList();
     assertThat(found).as(kind).hasSize(1);

@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The Helm chart makes what Helm, Kubernetes and Rowan take, and says what is wrong with values.
+ * Tests that Helm, Kubernetes and Rowan accept what the Helm chart renders, and that invalid values
+ * produce clear errors.
  */
 @Suite.Packages
 final class ChartIT {
@@ -40,7 +41,10 @@ final class ChartIT {
     "backup.s3.kmsKeyId=alias/rowan"
   };
 
-  /** Kinds of operators that a bare kube-apiserver doesn't know. */
+  /**
+   * Custom resource kinds that are defined by operators, and are therefore unknown to a bare
+   * kube-apiserver.
+   */
   private static final List<String> OPERATORS =
       List.of(
           "cert-manager.io/v1 Certificate",
@@ -49,7 +53,7 @@ final class ChartIT {
 
   @ParameterizedTest
   @MethodSource(VALUES)
-  void helmHasNothingToSay(String values) {
+  void helmLintReportsNoWarningsOrErrors(String values) {
     Exec lint = Chart.lint(values);
 
     assertThat(lint.status()).as(lint.output()).isZero();
@@ -72,7 +76,7 @@ final class ChartIT {
         "service.port=70000 | port | maximum",
         "image.digest=latest | digest | pattern",
       })
-  void whatTheSchemaDoesNotKnowIsRejected(String set, String name, String expected) {
+  void valuesThatViolateSchemaAreRejected(String set, String name, String expected) {
     Exec rejected = Chart.template(DATABASE, set);
 
     assertThat(rejected.status()).as(rejected.output()).isNotZero();
@@ -96,7 +100,7 @@ final class ChartIT {
         "fullnameOverride=1rowan | the name 1rowan can't be that of a Service",
         "extraArgs[0]=--force-new-cluster | extraArgs has --force-new-cluster",
       })
-  void valuesThatContradictEachOtherAreNamed(String set, String message) {
+  void conflictingValuesAreRejectedWithExplanation(String set, String message) {
     Exec rejected = Chart.template(DATABASE, set);
 
     assertThat(rejected.status()).as(rejected.output()).isNotZero();
@@ -104,7 +108,7 @@ final class ChartIT {
   }
 
   @Test
-  void addressesOfVersionSixStandInBrackets() {
+  void ipv6AddressesAreEnclosedInBrackets() {
     Exec rendered = Chart.template(DATABASE, "listenAddress=[::]");
 
     assertThat(rendered.status()).as(rendered.output()).isZero();
@@ -114,7 +118,7 @@ final class ChartIT {
   }
 
   @Test
-  void backupGetsItsFlagsAndSecrets() {
+  void backupValuesAreRenderedAsFlagsAndSecretMounts() {
     Rendered deployment = Chart.one(Chart.render(DATABASE, BACKUP), "Deployment");
 
     assertThat(new Container(deployment).flags())
@@ -134,7 +138,7 @@ final class ChartIT {
   }
 
   @Test
-  void equalInstancesServeOneDatabase() {
+  void databaseModeRendersDeploymentOfIdenticalInstances() {
     List<Rendered> rendered = Chart.render(DATABASE);
 
     assertThat(names(rendered))
@@ -156,7 +160,7 @@ final class ChartIT {
   }
 
   @Test
-  void whatIsAskedForBesideIsMade() {
+  void optionalResourcesAreRenderedWhenEnabled() {
     List<Rendered> rendered = Chart.render(DATABASE_TLS);
 
     List<String> expected =
@@ -185,7 +189,7 @@ final class ChartIT {
   }
 
   @Test
-  void membersKnowEachOtherByTheirNames() {
+  void quorumMembersAddressEachOtherThroughHeadlessService() {
     List<Rendered> rendered = Chart.render(QUORUM);
 
     assertThat(names(rendered))
@@ -219,7 +223,7 @@ final class ChartIT {
   }
 
   @Test
-  void certManagerIssuesForClientsAndForMembers() {
+  void certManagerCertificatesAreRenderedForClientAndPeerTls() {
     List<Rendered> certificates =
         Chart.render(QUORUM_TLS).stream()
             .filter(each -> each.kind().equals("Certificate"))
@@ -234,7 +238,7 @@ final class ChartIT {
   }
 
   @Test
-  void notesSayWhatIsMissing() {
+  void installationNotesWarnAboutIncompleteConfiguration() {
     Exec notes = Chart.notes(QUORUM, "replicas=4");
 
     assertThat(notes.status()).as(notes.output()).isZero();
@@ -250,9 +254,12 @@ final class ChartIT {
         .contains("METRICS: networkPolicy lets in");
   }
 
-  /** One kube-apiserver, whose only store is Rowan, is asked about what all values make. */
+  /**
+   * Submits the objects rendered from every values file to one kube-apiserver, which uses Rowan as
+   * its only store.
+   */
   @Test
-  void kubernetesTakesWhatIsRendered() throws Exception {
+  void kubeApiserverAcceptsRenderedObjects() throws Exception {
     List<String> types = new ArrayList<>();
     try (Server store = Embedded.overSqlite();
         KubeApiserver apiserver = KubeApiserver.start(store);
@@ -280,7 +287,10 @@ final class ChartIT {
     assertThat(types).contains("apps/v1 Deployment", "apps/v1 StatefulSet");
   }
 
-  /** What there isn't is rejected, and what isn't restricted is warned of. */
+  /**
+   * Asserts that the API server rejects unknown fields and warns about pods that violate the
+   * restricted policy.
+   */
   private static void assertIsStrict(Kubernetes kubernetes) throws Exception {
     Rendered deployment = Chart.one(Chart.render(DATABASE), "Deployment");
     String wrong = deployment.text().replace("imagePullPolicy:", "imagePullPolice:");
@@ -293,7 +303,7 @@ final class ChartIT {
 
   @ParameterizedTest
   @MethodSource(VALUES)
-  void rowanServesWithTheFlagsAndAnswersTheProbes(String values) throws Exception {
+  void rowanStartsWithRenderedFlagsAndPassesProbes(String values) throws Exception {
     try (Pods pods = Pods.start(workload(values))) {
       for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
         assertThat(pods.probed(probe)).as(probe).isNotEmpty().containsOnly(200);

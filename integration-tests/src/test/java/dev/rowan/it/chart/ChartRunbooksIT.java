@@ -27,8 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Follows the quorum's runbooks in the chart's README, with the flags that Helm renders. The test
- * stands in for Kubernetes: it does to its {@link Pods} what each command of kubectl would do.
+ * Executes the quorum runbooks in the chart's README, with the flags that Helm renders. The test
+ * simulates Kubernetes by applying the effect of each kubectl command to its {@link Pods}.
  */
 @Suite.Packages
 final class ChartRunbooksIT {
@@ -41,10 +41,13 @@ final class ChartRunbooksIT {
   private final List<KeyValue> written = new ArrayList<>();
   private final Pods pods;
 
-  /** Kubernetes deletes a claimed volume together with its pod. */
+  /**
+   * The ordinals whose volume claims have been deleted. Kubernetes deletes such a volume only when
+   * its pod is deleted.
+   */
   private final Set<Integer> deletedClaims = new HashSet<>();
 
-  /** The pod that etcdctl reaches. */
+  /** The ordinal of the pod that etcdctl connects to. */
   private int forwarded = 2;
 
   private String listed = "";
@@ -60,7 +63,7 @@ final class ChartRunbooksIT {
   }
 
   @Test
-  void everyRunbookEndsWithThreeMembersAndAllData() throws IOException {
+  void everyRunbookLeavesThreeMembersWithAllData() throws IOException {
     assertWhole();
     follow("After the first start");
     assertWhole();
@@ -88,14 +91,17 @@ final class ChartRunbooksIT {
         Chart.render("quorum-values.yaml", values.toArray(String[]::new)), "StatefulSet");
   }
 
-  /** Runs the blocks between this bold beginning of a paragraph and the next one. */
+  /**
+   * Runs the shell blocks between the paragraph that starts with the given bold title and the next
+   * such paragraph.
+   */
   private void follow(String title) throws IOException {
     String page = Files.readString(Chart.FOLDER.resolve("README.md"));
     int start = page.indexOf("\n**" + title);
     String section = page.substring(start, page.indexOf("\n**", start + 1));
     for (String block : BLOCK.matcher(section).results().map(each -> each.group(1)).toList()) {
       String joined = block.replace("\\\n", " ").replace("&&\n", "&& ");
-      // The page shows the restore of one member, for all.
+      // The README shows the restore for one member only, so it is repeated for all three.
       for (int i = 0; i < (block.contains("restore-0") ? 3 : 1); i++) {
         for (String line : joined.replaceAll("(rowan|restore)-0", "$1-" + i).lines().toList()) {
           run(line.replace("NAMESPACE", Chart.NAMESPACE).replace("TOKEN", "restored-1"));
@@ -178,7 +184,10 @@ final class ChartRunbooksIT {
     return Exec.output(Etcdctl.prepare(shell));
   }
 
-  /** Asserts that the quorum has three started members, and that each has all keys and adds one. */
+  /**
+   * Asserts that the quorum has three started members, and that each member has all keys and
+   * accepts a new one.
+   */
   private void assertWhole() {
     for (Server server : pods.servers()) {
       try (Client client = server.client()) {

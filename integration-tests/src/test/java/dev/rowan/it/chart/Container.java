@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** What Kubernetes makes of a workload's container: its variables, and directories for its volumes. */
+/**
+ * Simulates how Kubernetes sets up a workload's container: resolves its environment variables and
+ * creates directories for its volumes.
+ */
 record Container(Rendered workload) {
   private static final Object[] POD = {"spec", "template", "spec"};
 
@@ -22,26 +25,26 @@ record Container(Rendered workload) {
     return path(Stream.concat(Stream.of("containers", 0), Stream.of(more)).toArray());
   }
 
-  /** Its arguments as they were rendered. */
+  /** Returns the container's arguments as rendered. */
   List<String> flags() {
     return workload.list(own("args")).stream().map(Object::toString).toList();
   }
 
-  /** The number of one of its ports. */
+  /** Returns the number of the container port with the given name. */
   String port(String name) {
     return String.valueOf(Rendered.named(workload.list(own("ports")), name).get("containerPort"));
   }
 
-  /** The page and the port that a probe asks. */
+  /** Returns a field of a probe's HTTP request, such as its path or port. */
   String probe(String probe, String what) {
     return workload.text(own(probe, "httpGet", what));
   }
 
   /**
-   * Its variables.
+   * Returns the container's environment variables.
    *
-   * @param fields of its pod, by their paths
-   * @param secret what every key of a Secret has
+   * @param fields the pod's fields, keyed by field path
+   * @param secret the value to use for every key of a Secret
    */
   Map<String, String> variables(Map<String, String> fields, String secret) {
     Map<String, String> variables = new LinkedHashMap<>();
@@ -65,10 +68,10 @@ record Container(Rendered workload) {
   }
 
   /**
-   * Makes a directory for each of its volumes, with the files of those that are Secrets, and says
-   * where it is mounted.
+   * Creates a directory for each of the container's volumes, writes the files of Secret volumes,
+   * and returns the directories keyed by mount path.
    *
-   * @param secret the files of every Secret
+   * @param secret the files that every Secret is assumed to contain
    */
   Map<String, Path> mounts(Path folder, Map<String, String> secret) throws IOException {
     List<Object> volumes = new ArrayList<>(workload.list(path("volumes")));
@@ -97,7 +100,7 @@ record Container(Rendered workload) {
     return Map.of("name", Objects.requireNonNull(((Map<?, ?>) metadata).get("name")));
   }
 
-  /** The keys of a Secret that a volume has, each with the file that it becomes. */
+  /** Maps each Secret key that a volume exposes to the name of its file. */
   private static Map<String, String> items(Rendered volume, Map<String, String> secret) {
     Map<String, String> items = new LinkedHashMap<>();
     if (volume.find("secret", "items").isEmpty()) {

@@ -7,9 +7,9 @@ import java.net.http.HttpResponse;
 import java.security.GeneralSecurityException;
 import java.util.Map;
 
-/** What a kube-apiserver says of objects. */
+/** Validates rendered objects against a kube-apiserver. */
 final class Kubernetes implements AutoCloseable {
-  /** The kinds that it knows of those that the chart makes, by what their paths begin with. */
+  /** The API path template for each built-in kind that the chart renders. */
   private static final Map<String, String> PATHS =
       Map.of(
           "v1 Service", "/api/v1/namespaces/%s/services/%s",
@@ -27,12 +27,15 @@ final class Kubernetes implements AutoCloseable {
     this.api = api;
   }
 
-  /** Waits until it is ready. */
+  /** Connects to the API server and waits until it is ready. */
   static Kubernetes connect(KubeApiserver apiserver) throws IOException, GeneralSecurityException {
     return new Kubernetes(KubernetesApi.connect(apiserver));
   }
 
-  /** Whether a bare kube-apiserver has the object's kind: it hasn't those of operators. */
+  /**
+   * Returns whether a bare kube-apiserver knows the object's kind, which is not the case for custom
+   * resources of operators.
+   */
   static boolean knows(Rendered object) {
     return PATHS.containsKey(type(object));
   }
@@ -41,7 +44,7 @@ final class Kubernetes implements AutoCloseable {
     return object.apiVersion() + " " + object.kind();
   }
 
-  /** Applies an object: what becomes of it is told, and forgotten. */
+  /** Applies an object as a dry run, so that the result is returned but nothing is stored. */
   HttpResponse<String> dryRun(Rendered object) throws IOException, InterruptedException {
     String path = PATHS.getOrDefault(type(object), "");
     String namespace = object.text("metadata", "namespace");
@@ -51,7 +54,9 @@ final class Kubernetes implements AutoCloseable {
         object.text());
   }
 
-  /** Makes a namespace in which pods that aren't restricted in every way are warned of. */
+  /**
+   * Creates a namespace that warns about pods that violate the restricted Pod Security Standard.
+   */
   HttpResponse<String> warnedNamespace(String name) throws IOException, InterruptedException {
     return api.apply(
         "/api/v1/namespaces/" + name + "?fieldManager=chart",

@@ -24,9 +24,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * The pods of a Deployment or StatefulSet as processes of this machine: the packaged server with
- * the flags, variables and volumes that were rendered; addresses and directories alone are this
- * machine's. Of a Deployment's pods the first, over a SQLite file.
+ * Runs the pods of a Deployment or StatefulSet as local processes. Each process is the packaged
+ * server with the rendered flags, variables and volumes; only addresses and directories are
+ * replaced with local ones. For a Deployment, only the first pod is started, and it uses a SQLite
+ * file.
  */
 final class Pods implements AutoCloseable {
   private static final Duration START_MAX = Duration.ofSeconds(90);
@@ -40,9 +41,9 @@ final class Pods implements AutoCloseable {
   private final List<Pod> pods;
   private final List<Server> servers = new ArrayList<>();
 
-  /** Where a pod is reached, and what its volumes are. */
+  /** A pod's local ports and the directory that contains its volumes. */
   private record Pod(String name, int client, int peer, int metrics, Path folder) {
-    /** The ports of a container by the numbers that they have in the chart. */
+    /** Returns the local address that corresponds to a container port in the chart. */
     String of(String port) {
       return "127.0.0.1:"
           + switch (port) {
@@ -74,7 +75,7 @@ final class Pods implements AutoCloseable {
     return Integer.parseInt(workload.text("spec", "replicas"));
   }
 
-  /** Starts them; returns when all serve. */
+  /** Starts the pods, and waits until all of them are ready. */
   static Pods start(Rendered workload) throws IOException {
     Pods started = new Pods(workload);
     try {
@@ -89,12 +90,18 @@ final class Pods implements AutoCloseable {
     return started;
   }
 
-  /** Waits for the readiness probes. The log's level may have been rendered too high for that. */
+  /**
+   * Waits until the readiness probes succeed. The log can't be used for this, because the rendered
+   * log level may hide the ready message.
+   */
   void awaitReady() {
     await().atMost(START_MAX).pollInterval(POLL).until(this::ready);
   }
 
-  /** Applies a changed workload: starts the pods that are down, or else restarts one at a time. */
+  /**
+   * Applies a changed workload. Restarts the pods one at a time if all are running, and all
+   * together otherwise.
+   */
   void update(Rendered changed) throws IOException {
     workload = changed;
     container = new Container(changed);
@@ -108,7 +115,10 @@ final class Pods implements AutoCloseable {
     awaitReady();
   }
 
-  /** Stops a pod if it runs, and starts it with its volume. Returns at once. */
+  /**
+   * Stops a pod if it is running, and starts it again with the same volume, without waiting until
+   * it is ready.
+   */
   void restart(int ordinal) throws IOException {
     servers.get(ordinal).process().terminate();
     servers.set(ordinal, launch(pods.get(ordinal)));
@@ -118,12 +128,12 @@ final class Pods implements AutoCloseable {
     return servers;
   }
 
-  /** The directory of a StatefulSet's volume. */
+  /** Returns the directory that backs the data volume of a StatefulSet pod. */
   Path volume(int ordinal) {
     return pods.get(ordinal).folder().resolve("data");
   }
 
-  /** Replaces the pods' host names and ports in a text with those of this machine. */
+  /** Replaces the pods' host names and ports in a string with local addresses. */
   String withLocalHosts(String text) {
     String here = text;
     for (String port : List.of("2379", "2380", "2381")) {
@@ -150,7 +160,7 @@ final class Pods implements AutoCloseable {
     return new Server("chart", process, pod.client(), pod.folder());
   }
 
-  /** As Kubernetes does with variables in arguments. */
+  /** Expands variable references in an argument, as Kubernetes does. */
   private static String expanded(String flag, Map<String, String> variables) {
     return VARIABLE
         .matcher(flag)
@@ -178,7 +188,7 @@ final class Pods implements AutoCloseable {
     return "%s.%s.%s.svc.cluster.local".formatted(pod.name(), service, Chart.NAMESPACE);
   }
 
-  /** The files of a Secret of certificates: all pods', of clients' and members' ports. */
+  /** Returns the files of a TLS Secret that all pods use for both their client and peer ports. */
   private static Map<String, String> secret() {
     Authority authority = new Authority();
     X509Bundle server = authority.server();
@@ -204,7 +214,7 @@ final class Pods implements AutoCloseable {
     }
   }
 
-  /** The statuses with which a probe is answered by each pod. */
+  /** Sends a probe to each pod and returns the HTTP status codes. */
   List<Integer> probed(String probe) throws IOException, InterruptedException {
     List<Integer> statuses = new ArrayList<>();
     String path = container.probe(probe, "path");

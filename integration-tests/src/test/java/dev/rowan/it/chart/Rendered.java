@@ -10,15 +10,15 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * An object that the chart makes.
+ * A Kubernetes object rendered by the chart.
  *
- * @param text as it was rendered
- * @param fields what the text says
+ * @param text the rendered YAML
+ * @param fields the parsed YAML
  */
 record Rendered(String text, Map<?, ?> fields) {
   private static final Pattern DOCUMENTS = Pattern.compile("(?m)^---\\s*$");
 
-  /** The objects of Helm's output, in its order. */
+  /** Parses Helm's output into objects, in order. */
   static List<Rendered> all(String output) {
     List<Rendered> all = new ArrayList<>();
     for (String text : DOCUMENTS.split(output, -1)) {
@@ -44,12 +44,12 @@ record Rendered(String text, Map<?, ?> fields) {
     return text("metadata", "name");
   }
 
-  /** The text at the end of a path, which must be there. */
+  /** Returns the value at a path as a string. Fails if the path doesn't exist. */
   String text(Object... path) {
     return at(path).toString();
   }
 
-  /** The one of a list of objects that has a name. */
+  /** Returns the object in the list that has the given name. */
   static Map<?, ?> named(List<?> objects, String name) {
     return objects.stream()
         .map(Map.class::cast)
@@ -62,7 +62,9 @@ record Rendered(String text, Map<?, ?> fields) {
     return (List<?>) at(path);
   }
 
-  /** What is at the end of a path of names, and of places in lists; it must be there. */
+  /**
+   * Returns the value at a path of field names and list indexes. Fails if the path doesn't exist.
+   */
   Object at(Object... path) {
     return find(path)
         .orElseThrow(() -> new AssertionError(List.of(path) + " is missing in\n" + text));

@@ -1,4 +1,7 @@
-/** The Helm chart: by Helm itself, a kube-apiserver over Rowan, and the packaged server. */
+/**
+ * Tests the Helm chart with Helm itself, with a kube-apiserver backed by Rowan, and with the
+ * packaged server.
+ */
 @NullMarked
 package dev.rowan.it.chart;
 

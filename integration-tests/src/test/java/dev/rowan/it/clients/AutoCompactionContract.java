@@ -15,14 +15,17 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** CFG-3 on running servers, as many as the database allows. */
+/**
+ * Tests automatic compaction (CFG-3) on running servers, with several instances if the database
+ * supports that.
+ */
 abstract class AutoCompactionContract {
   private static final Duration RETENTION = Duration.ofSeconds(2);
   private static final Duration LONG = Duration.ofSeconds(60);
 
   private final List<Server> servers = new ArrayList<>();
 
-  /** Starts the servers over one empty store. */
+  /** Starts the servers, which share one empty store. */
   abstract List<Server> start(String... flags);
 
   @AfterEach
@@ -31,7 +34,7 @@ abstract class AutoCompactionContract {
   }
 
   @Test
-  void whatIsOlderThanTheRetentionIsForgottenAndNothingElse() {
+  void onlyRevisionsOlderThanRetentionAreCompacted() {
     servers.addAll(start("--auto-compaction-retention=" + RETENTION.toSeconds() + "s"));
     try (Client client = servers.getFirst().client()) {
       for (int round = 0; round < 3; round++) {

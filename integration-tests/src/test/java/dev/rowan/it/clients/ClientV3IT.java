@@ -9,13 +9,13 @@ import dev.rowan.it.Server;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** etcd's Go client against Rowan: every check that holds on etcd. */
+/** Runs etcd's Go client against Rowan. Every check that passes on etcd must also pass here. */
 @Suite.Ci
 final class ClientV3IT {
   private static final String PROGRESS_INTERVAL = "1s";
 
   @Test
-  void everyCheckHolds() {
+  void allGoClientChecksPass() {
     try (Server server =
         Embedded.overSqlite("--watch-progress-notify-interval=" + PROGRESS_INTERVAL)) {
       List<String> arguments =

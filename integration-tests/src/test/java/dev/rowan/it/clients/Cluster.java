@@ -22,9 +22,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A kube-apiserver with its controllers, and a shell that has kubectl, helm and rowan. */
+/**
+ * A kube-apiserver with its controllers, and a shell in which kubectl, helm and rowan are
+ * available.
+ */
 final class Cluster implements AutoCloseable {
-  /** The newest that conda-forge has. Building them would take five minutes. */
+  /**
+   * The latest Kubernetes version on conda-forge. Building the binaries from source would take five
+   * minutes.
+   */
   private static final String VERSION = "1.34.3";
 
   private static final Duration READY_MAX = Duration.ofMinutes(3);
@@ -42,13 +48,13 @@ final class Cluster implements AutoCloseable {
   /** The result of a command. */
   record Output(int status, String out, String err) {}
 
-  /** Starts kube-apiserver, and returns at once. */
+  /** Starts kube-apiserver without waiting until it is ready. */
   Cluster(Server store, String... flags) throws IOException {
     this.store = store;
     this.apiserver = KubeApiserver.start(GoProgram.KUBE_APISERVER, store, flags);
   }
 
-  /** Starts the controllers, and waits until they work. */
+  /** Starts the controllers, and waits until they are running. */
   void start() throws IOException {
     Files.writeString(
         kubeconfig(),
@@ -87,14 +93,14 @@ final class Cluster implements AutoCloseable {
     return apiserver.folder().resolve("kubeconfig");
   }
 
-  /** Runs a command of the shell, which must succeed. Returns its standard output. */
+  /** Runs a shell command that must succeed, and returns its standard output. */
   String run(String command) throws IOException {
     Output output = attempt(command);
     assertThat(output.status).as("%s%n%s", command, output.err).isZero();
     return output.out;
   }
 
-  /** Runs a command of the shell. */
+  /** Runs a shell command that is allowed to fail. */
   Output attempt(String command) throws IOException {
     Path errors = apiserver.folder().resolve("errors");
     String rowan = "rowan() { '" + Launcher.script() + "' \"$@\"; }; ";
@@ -109,7 +115,9 @@ final class Cluster implements AutoCloseable {
     return new Output(process.onExit().join().exitValue(), out, Files.readString(errors));
   }
 
-  /** All objects of a namespace, and the namespace itself, by "Kind namespace/name". */
+  /**
+   * Returns all objects in a namespace, and the namespace itself, keyed by "Kind namespace/name".
+   */
   Map<String, JsonObject> objects(String namespace) throws IOException {
     String kinds =
         run("kubectl api-resources --namespaced --verbs=list -o name").strip().replace('\n', ',');

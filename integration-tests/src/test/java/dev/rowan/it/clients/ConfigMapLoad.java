@@ -22,9 +22,9 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * Writers that each count up in a ConfigMap of their own, through a load balancer. Each write names
- * the resource version of the last one. So a lost or a repeated write makes the next one fail.
- * Thread-safe.
+ * A set of writers that each increment a counter in their own ConfigMap, through a simulated load
+ * balancer. Each write specifies the resource version of the previous write, so a lost or repeated
+ * write causes the next one to fail. Thread-safe.
  */
 final class ConfigMapLoad implements AutoCloseable {
   static final String PATH = "/api/v1/namespaces/default/configmaps";
@@ -35,7 +35,10 @@ final class ConfigMapLoad implements AutoCloseable {
   /** The resource versions of the acknowledged writes. */
   final NavigableSet<Long> versions = new ConcurrentSkipListSet<>();
 
-  /** Has a kube-apiserver while it takes requests. Writers hold the read lock for a request. */
+  /**
+   * The kube-apiservers that currently accept requests. Writers hold the read lock for the duration
+   * of each request.
+   */
   private final Map<Integer, KubernetesApi> ready = new ConcurrentHashMap<>();
 
   private final ReadWriteLock requests = new ReentrantReadWriteLock(true);
@@ -50,7 +53,10 @@ final class ConfigMapLoad implements AutoCloseable {
     ready.put(number, apiserver);
   }
 
-  /** Removes a kube-apiserver, and waits for its requests. */
+  /**
+   * Removes a kube-apiserver from the load balancer, after waiting for in-flight requests to
+   * finish.
+   */
   KubernetesApi drain(int number) {
     requests.writeLock().lock();
     try {
@@ -116,7 +122,7 @@ final class ConfigMapLoad implements AutoCloseable {
     return object.getAsJsonObject("metadata").get("resourceVersion").getAsString();
   }
 
-  /** Describes the writes since the last call. */
+  /** Returns a summary of the writes since the last call. */
   synchronized String report() {
     long now = System.nanoTime();
     int writes = versions.size();

@@ -25,8 +25,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A control-plane node of kubeadm's in a directory, with a loopback address of its own. It runs the
- * commands of a runbook, and then does what kubelet and systemd would do. Not thread-safe.
+ * Simulates a kubeadm control-plane node in a directory, with its own loopback address. It runs the
+ * commands of a runbook, and then does what kubelet and systemd would do in response. Not
+ * thread-safe.
  */
 final class ControlPlaneNode implements AutoCloseable {
   private static final Pattern OF_NODE = Pattern.compile("(?<![\\w/])/(etc|var|root|run|opt)\\b");
@@ -42,9 +43,9 @@ final class ControlPlaneNode implements AutoCloseable {
   private @Nullable ServerProcess rowan;
 
   /**
-   * Makes the node's directories and certificates.
+   * Creates the node's directories and certificates.
    *
-   * @param network stands for {@code 10.0.0.} of the runbook
+   * @param network the address prefix that replaces {@code 10.0.0.} in the runbook
    */
   ControlPlaneNode(int number, String network, Authority authority) throws Exception {
     this.network = network;
@@ -71,7 +72,10 @@ final class ControlPlaneNode implements AutoCloseable {
     Files.move(Authority.write(folder, name, bundle).getFirst(), folder.resolve(name + ".crt"));
   }
 
-  /** Writes the manifest of etcd, as kubeadm does. Members talk without verifying their callers. */
+  /**
+   * Writes etcd's static pod manifest, as kubeadm does. The members don't verify the peers that
+   * connect to them.
+   */
   void addEtcd(String peers) throws IOException {
     String pki = root + "/etc/kubernetes/pki/etcd/";
     manifest(
@@ -122,7 +126,7 @@ final class ControlPlaneNode implements AutoCloseable {
     Files.write(manifest(pod), command.stream().map(word -> "    - " + word).toList());
   }
 
-  /** Runs commands of the runbook in a shell, and returns what they printed. */
+  /** Runs runbook commands in a shell, and returns their output. */
   String run(String commands) throws IOException, InterruptedException {
     String here =
         OF_NODE
@@ -139,7 +143,7 @@ final class ControlPlaneNode implements AutoCloseable {
     return printed;
   }
 
-  /** Starts, restarts and stops the processes that the manifests and the unit ask for. */
+  /** Starts, restarts and stops processes so that they match the manifests and the systemd unit. */
   void reconcile() throws IOException {
     for (String pod : List.of(ETCD, APISERVER)) {
       List<String> wanted =

@@ -22,7 +22,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What Kamaji and K3s ask of their store, except what kube-apiserver does. */
+/**
+ * Tests the operations that Kamaji and K3s perform on their store, other than those of
+ * kube-apiserver.
+ */
 @Suite.Ci
 final class ControlPlanesIT {
   private static final List<String> TENANTS = List.of("blue", "green");
@@ -54,9 +57,11 @@ final class ControlPlanesIT {
     assertThat(done.output()).as(command).contains("permission denied");
   }
 
-  /** Kamaji, driver etcd: users by certificate, a prefix each. */
+  /**
+   * Kamaji's etcd driver authenticates users by certificate, and gives each tenant its own prefix.
+   */
   @Test
-  void tenantsHaveAPrefixEach() {
+  void kamajiTenantsCanOnlyAccessTheirOwnPrefix() {
     Path ca = authority.writeRoot(files);
     List<Path> pair = Authority.write(files, "server", authority.server());
     String url = "https://127.0.0.1:" + Ports.free();
@@ -91,7 +96,7 @@ final class ControlPlanesIT {
         denied(url, ca, own, "user list");
       }
 
-      // The end of a tenant.
+      // Remove one tenant, and check that the other is unaffected.
       ok(url, ca, root, "del --prefix /blue/");
       ok(url, ca, root, "user delete blue");
       ok(url, ca, root, "role delete blue");
@@ -104,9 +109,12 @@ final class ControlPlanesIT {
     return "role grant-permission " + tenant + " --prefix=true readwrite /" + tenant + "/";
   }
 
-  /** K3s: the cluster's certificates, created once, read by prefix, replaced by comparing. */
+  /**
+   * K3s creates the cluster's certificates once, reads them by prefix, and replaces them with
+   * compare-and-swap.
+   */
   @Test
-  void bootstrapDataIsCreatedOnceAndReplacedByComparing() {
+  void k3sBootstrapDataIsCreatedOnceAndUpdatedByCompareAndSwap() {
     String key = "/bootstrap/5f1d";
     try (Server server = Embedded.overSqlite();
         Client client = server.client()) {

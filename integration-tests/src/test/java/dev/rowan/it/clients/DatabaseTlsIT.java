@@ -17,14 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Rowan over databases that ask for certificates. */
+/** Tests Rowan against databases that require client certificates. */
 @Suite.Databases
 final class DatabaseTlsIT {
   @TempDir private Path folder;
 
   @ParameterizedTest
   @EnumSource
-  void certificatesAreShownAndVerified(TlsDatabase.Product product) throws IOException {
+  void clientCertificateIsPresentedAndServerCertificateIsVerified(TlsDatabase.Product product) throws IOException {
     try (TlsDatabase database = TlsDatabase.start(product, folder)) {
       String verified = database.endpoint() + "?sslmode=verify-full&sslrootcert=";
       String shown = "&sslcert=" + database.certificate() + "&sslkey=" + database.key();

@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 
-/** Proves what the suite expects. */
+/** Runs the TLS contract against etcd, to confirm that its expectations are correct. */
 @Suite.Etcd
 final class EtcdTlsIT extends TlsContract {
   @Override

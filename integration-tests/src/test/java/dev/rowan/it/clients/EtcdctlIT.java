@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
-/** etcdctl against one Rowan: what it prints is what it prints with etcd. */
+/** Tests that etcdctl prints the same output with a single Rowan server as it does with etcd. */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Ci
 final class EtcdctlIT {
@@ -35,7 +35,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void putGetAndDelete() {
+  void putGetAndDeletePrintExpectedOutput() {
     assertThat(etcdctl("put", "kv/a", "1")).isEqualTo("OK\n");
     assertThat(etcdctl("put", "kv/a", "2", "--prev-kv")).isEqualTo("OK\nkv/a\n1\n");
     assertThat(etcdctl("put", "kv/b", "3")).isEqualTo("OK\n");
@@ -49,7 +49,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void txnTakesTheBranchThatItsComparesChoose() {
+  void txnExecutesBranchSelectedByComparisons() {
     String txn = "create(\"txn\") = \"0\"\n\nput txn first\nget txn\n\nget txn\n\n";
 
     assertThat(run(txn, "txn").output()).isEqualTo("SUCCESS\n\nOK\n\ntxn\nfirst\n");
@@ -57,7 +57,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void watchReplaysAndThenFollows() throws IOException {
+  void watchReplaysHistoryAndThenStreamsNewEvents() throws IOException {
     etcdctl("put", "watched", "1");
     long revision = modRevision("watched");
     Process watch =
@@ -84,7 +84,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void leaseIsGrantedListedKeptAndRevoked() {
+  void leaseIsGrantedListedRenewedAndRevoked() {
     String lease = etcdctl("lease", "grant", "100").split(" ", -1)[1];
     etcdctl("put", "leased", "v", "--lease=" + lease);
 
@@ -99,7 +99,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void endOfALeaseDeletesItsKeys() {
+  void leaseExpiryDeletesAttachedKeys() {
     String lease = etcdctl("lease", "grant", "10").split(" ", -1)[1];
     etcdctl("put", "short", "v", "--lease=" + lease);
 
@@ -107,7 +107,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void compactionForgetsWhatIsOlder() {
+  void compactionMakesOlderRevisionsUnreadable() {
     etcdctl("put", "compacted", "1");
     long first = modRevision("compacted");
     etcdctl("put", "compacted", "2");
@@ -123,7 +123,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void statusAndMembersAreOfOneMember() {
+  void statusAndMemberListDescribeSingleMember() {
     assertThat(etcdctl("endpoint", "status", "--write-out=fields"))
         .contains("\"Version\" : \"3.7.")
         .contains("\"IsLearner\" : false");
@@ -132,16 +132,17 @@ final class EtcdctlIT {
         .contains("http://127.0.0.1:" + server.port());
   }
 
-  /** X-7: a linearizable read, and no alarm. */
+  /** The health check requires a successful linearizable read and no active alarm (X-7). */
   @Test
-  void healthIsGood() {
+  void endpointIsReportedHealthy() {
     assertThat(etcdctl("endpoint", "health")).contains("is healthy");
     assertThat(etcdctl("alarm", "list")).isEmpty();
   }
 
   @Test
-  void alarmIsListedUntilItIsDisarmed() {
-    // Disarming lists the alarms and names each; raising has no command of its own.
+  void alarmDisarmAndListPrintNothingWithoutAlarms() {
+    // etcdctl has no command to raise an alarm. Its disarm command lists the alarms and then
+    // disarms each one.
     assertThat(etcdctl("alarm", "disarm")).isEmpty();
     assertThat(etcdctl("alarm", "list")).isEmpty();
   }
@@ -168,7 +169,8 @@ final class EtcdctlIT {
   }
 
   /**
-   * It does not use the Lock service but lays its keys out alike, so that both exclude each other.
+   * etcdctl doesn't use the Lock service, but it uses the same key layout, so the two kinds of lock
+   * exclude each other.
    */
   @Test
   void lockIsHeldWhileItsCommandRuns() {
@@ -180,7 +182,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void electionIsWonAndListenedTo() throws IOException {
+  void electionWinnerIsReportedToListener() throws IOException {
     Process leader =
         Program.start(GoProgram.ETCDCTL, List.of(endpoint(), "elect", "vote", "first"));
     try (BufferedReader lines = leader.inputReader()) {
@@ -199,9 +201,12 @@ final class EtcdctlIT {
     }
   }
 
-  /** On a server of its own: while auth is on, nothing goes without a user. */
+  /**
+   * This test uses its own server, because every request needs a user while authentication is
+   * enabled.
+   */
   @Test
-  void usersMayDoWhatTheirRolesSay() {
+  void userAccessIsLimitedByRolePermissions() {
     try (Server own = Embedded.overSqlite()) {
       String endpoint = "--endpoints=http://127.0.0.1:" + own.port();
       assertThat(ok(endpoint, "user", "add", "root:secret")).isEqualTo("User root created\n");

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * etcdctl prints with Rowan what it prints with etcd: the commands of etcdctl.md against a new
- * server. Write a new section without output: each command then fails with what it printed, ready
- * to be checked and filled in.
+ * Runs the commands in etcdctl.md against a new server, to check that etcdctl prints the same
+ * output with Rowan as with etcd. To add a section, write it without output: each command then
+ * fails and shows its actual output, which you can review and paste in.
  */
 @Suite.Clients
 class EtcdctlPageIT {
@@ -26,7 +26,7 @@ class EtcdctlPageIT {
   private static final String INTERRUPT = "^C";
   private static final Pattern HERE_DOCUMENT = Pattern.compile("<<(\\w+)$");
 
-  /** A command, and the lines that follow it. */
+  /** A command and the lines that follow it in the document. */
   private record Step(String command, List<String> lines) {
     boolean interrupted() {
       return !lines.isEmpty() && lines.getLast().equals(INTERRUPT);
@@ -38,7 +38,7 @@ class EtcdctlPageIT {
   }
 
   @Test
-  void everyCommandPrintsWhatThePageSays() throws IOException {
+  void everyCommandPrintsItsDocumentedOutput() throws IOException {
     List<Step> steps = steps(Files.readAllLines(PAGE));
     assertThat(steps).hasSizeGreaterThan(50);
     try (Server server = Embedded.overSqlite()) {

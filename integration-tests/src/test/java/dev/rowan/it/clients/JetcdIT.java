@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
-/** jetcd, a Java client of etcd, against Rowan. */
+/** Tests jetcd, a Java client for etcd, against Rowan. */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Ci
 final class JetcdIT {
@@ -85,9 +85,9 @@ final class JetcdIT {
         .hasRootCauseMessage("INVALID_ARGUMENT: etcdserver: key is not provided");
   }
 
-  /** On a server of its own: auth is of the whole store. */
+  /** This test uses its own server, because enabling authentication affects the whole store. */
   @Test
-  void usersDoWhatTheirRolesAllow() throws Exception {
+  void userAccessIsLimitedByRolePermissions() throws Exception {
     try (Server own = Embedded.overSqlite();
         Client nobody = client(own).build();
         Client root = client(own).user(bytes("root")).password(bytes("secret")).build();
@@ -123,7 +123,7 @@ final class JetcdIT {
   }
 
   @Test
-  void transactionsChooseABranch() throws Exception {
+  void transactionExecutesBranchSelectedByComparison() throws Exception {
     Cmp missing = new Cmp(bytes("txn"), Cmp.Op.EQUAL, CmpTarget.version(0));
 
     assertThat(await(createOrGet(missing)).isSucceeded()).isTrue();
@@ -144,7 +144,7 @@ final class JetcdIT {
   }
 
   @Test
-  void watchesFollowFromARevision() throws Exception {
+  void watchDeliversEventsFromStartRevision() throws Exception {
     KV kv = client.getKVClient();
     long first = await(kv.put(bytes("watched"), bytes("1"))).getHeader().getRevision();
     BlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
@@ -180,7 +180,7 @@ final class JetcdIT {
   }
 
   @Test
-  void locksExcludeEachOther() throws Exception {
+  void secondLockWaitsUntilFirstIsReleased() throws Exception {
     long first = await(client.getLeaseClient().grant(100)).getID();
     long second = await(client.getLeaseClient().grant(100)).getID();
     var lock = client.getLockClient();
@@ -198,7 +198,7 @@ final class JetcdIT {
   }
 
   @Test
-  void electionsHaveOneLeaderAtATime() throws Exception {
+  void electionReportsLeaderUntilItResigns() throws Exception {
     long lease = await(client.getLeaseClient().grant(100)).getID();
     Election election = client.getElectionClient();
     ByteSequence name = bytes("election");
@@ -220,7 +220,7 @@ final class JetcdIT {
   }
 
   @Test
-  void statusIsOfALeader() throws Exception {
+  void statusReportsSingleMemberAsLeader() throws Exception {
     var status =
         await(client.getMaintenanceClient().statusMember("http://127.0.0.1:" + server.port()));
 

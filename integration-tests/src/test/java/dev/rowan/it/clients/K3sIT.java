@@ -24,7 +24,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** K3s reaches its datastore through kine's packages. */
+/** Tests access through kine's Go packages, which K3s uses to connect to its datastore. */
 @Suite.Clients
 final class K3sIT {
   @TempDir Path files;
@@ -35,14 +35,14 @@ final class K3sIT {
   }
 
   @Test
-  void itIsReachedOverHttp() {
+  void kineClientConnectsOverHttp() {
     try (Server server = Embedded.overSqlite()) {
       check("-endpoint", "http://127.0.0.1:" + server.port());
     }
   }
 
   @Test
-  void itIsReachedOverHttpsWithACertificate() {
+  void kineClientConnectsOverHttpsWithClientCertificate() {
     Authority authority = new Authority();
     Path ca = authority.writeRoot(files);
     List<Path> own = Authority.write(files, "server", authority.server());
@@ -67,9 +67,9 @@ final class K3sIT {
     }
   }
 
-  /** As in place of a stopped kine: the same flags, and the data that it wrote. */
+  /** Rowan replaces a stopped kine server, using the same flags and the data that kine wrote. */
   @Test
-  void whatARealKineWroteIsServed() {
+  void dataWrittenByKineIsServedByRowan() {
     int port = Ports.free();
     List<String> flags =
         List.of(
@@ -121,7 +121,7 @@ final class K3sIT {
   }
 
   @Test
-  void itIsReachedOverAUnixSocket() {
+  void kineClientConnectsOverUnixSocket() {
     String url = "unix://" + files.resolve("s");
     try (Server _ = Embedded.overSqlite("--listen-client-urls=" + url)) {
       check("-endpoint", url);

@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Rowan takes kine's place while kube-apiserver and a watch of it keep running. */
+/** Tests replacing kine with Rowan while kube-apiserver and one of its watches keep running. */
 @Suite.Clients
 final class KineSwapIT {
   private static final String MAPS = "/api/v1/namespaces/kube-system/configmaps";
@@ -41,7 +41,7 @@ final class KineSwapIT {
   }
 
   @Test
-  void kubeApiserverGoesOnCompactingAndWatching() throws Exception {
+  void kubeApiserverKeepsCompactingAndWatchingAfterKineIsReplaced() throws Exception {
     ServerProcess process =
         ServerProcess.start(
             command(GoBinaries.path(GoProgram.KINE).toString()), folder.resolve("kine.log"));
@@ -77,7 +77,10 @@ final class KineSwapIT {
     await().atMost(Duration.ofMinutes(1)).until(() -> compactions() >= count);
   }
 
-  /** kube-apiserver writes this key before each compaction. */
+  /**
+   * Counts the compactions by reading the version of a key that kube-apiserver writes before each
+   * one.
+   */
   private long compactions() {
     try (Client client = Client.connect(port)) {
       return client.kv().range(Requests.get("compact_rev_key").build()).getKvsList().stream()
@@ -86,9 +89,12 @@ final class KineSwapIT {
     }
   }
 
-  /** Runs the manual's rollback to kine, after a stray start of kine has failed. */
+  /**
+   * Checks that accidentally starting kine on Rowan's file fails, and then performs the rollback to
+   * kine that the manual describes.
+   */
   @Test
-  void kineFailsOnRowansFileAndServesItsKeptData() throws Exception {
+  void kineFailsOnRowanFileButServesOriginalDataAfterRollback() throws Exception {
     List<String> kine = command(GoBinaries.path(GoProgram.KINE).toString());
     try (ServerProcess process = ServerProcess.start(kine, folder.resolve("first.log"))) {
       await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> createKey("/a/before"));
@@ -117,7 +123,10 @@ final class KineSwapIT {
     }
   }
 
-  /** Returns false if the key exists. kine supports only kube-apiserver's transactions. */
+  /**
+   * Creates a key, or returns false if it already exists. The transaction imitates
+   * kube-apiserver's, because kine supports no others.
+   */
   private boolean createKey(String key) {
     Compare missing =
         Compare.newBuilder()

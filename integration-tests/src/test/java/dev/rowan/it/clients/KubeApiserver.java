@@ -13,20 +13,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A kube-apiserver without any other part of Kubernetes. Closing it kills the process.
+ * A kube-apiserver process that runs without any other Kubernetes component. Closing it kills the
+ * process.
  *
- * @param folder its certificate, and what {@code kubecheck -phase prepare} writes
+ * @param folder the directory that contains its certificate and the files written by {@code
+ *     kubecheck -phase prepare}
  */
 public record KubeApiserver(ServerProcess process, Path folder, int port) implements AutoCloseable {
-  /** How long it keeps events. */
+  /** How long kube-apiserver retains events. */
   static final String EVENT_TTL = "10s";
 
-  /** Starts one whose only store is the server; returns at once. */
+  /**
+   * Starts a kube-apiserver that uses the given server as its only store, without waiting until it
+   * is ready.
+   */
   public static KubeApiserver start(Server store) throws IOException {
     return start(GoProgram.KUBE_APISERVER, store);
   }
 
-  /** Starts one of another version. */
+  /** Starts a kube-apiserver of the given version. */
   static KubeApiserver start(GoProgram version, Server store, String... flags) throws IOException {
     Path folder = prepare(store.folder());
     int port = Ports.free();
@@ -37,7 +42,7 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
     return new KubeApiserver(process, folder, port);
   }
 
-  /** Makes the directory of one, within another directory. */
+  /** Creates and prepares a directory for a kube-apiserver inside the given parent directory. */
   static Path prepare(Path parent) throws IOException {
     Path folder = Files.createDirectory(parent.resolve("kubernetes"));
     Program prepared = kubecheck(folder, "prepare");
@@ -47,7 +52,10 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
     return folder;
   }
 
-  /** The flags are those that kubecheck's comment gives. */
+  /**
+   * Returns the kube-apiserver command line, with the flags that are documented in kubecheck's
+   * source.
+   */
   static List<String> command(GoProgram version, String store, Path folder, int port) {
     String key = folder.resolve("service-account.key").toString();
     return List.of(
@@ -69,18 +77,18 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
         "--delete-collection-workers=8");
   }
 
-  /** Where it is reached, with the certificate {@code apiserver.crt} of its directory. */
+  /** Returns the API server's URL. Its certificate is {@code apiserver.crt} in its directory. */
   public String url() {
     return "https://127.0.0.1:" + port;
   }
 
-  /** The token of an administrator. */
+  /** Returns an administrator's bearer token. */
   public String token() throws IOException {
     String line = Files.readString(folder.resolve("tokens.csv"));
     return line.substring(0, line.indexOf(','));
   }
 
-  /** Runs a phase of kubecheck's against it. */
+  /** Runs one phase of kubecheck against this API server. */
   Program check(String phase, String... more) {
     List<String> arguments = new ArrayList<>(List.of("-server", url()));
     arguments.addAll(List.of(more));

@@ -26,8 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the commands of docs/takeover.md with three etcds and two kube-apiservers under load:
- * follow, move, switch, and go back. {@code -Drowan.takeover.rate} sets the writes a second.
+ * Runs the commands in docs/takeover.md against three etcd members and two kube-apiservers under
+ * load: mirror etcd, move the clients, switch, and roll back. {@code -Drowan.takeover.rate} sets
+ * the number of writes per second.
  */
 @Suite.Follow
 final class KubeadmTakeoverIT {
@@ -38,7 +39,10 @@ final class KubeadmTakeoverIT {
   private static final Duration AWAIT_MAX = Duration.ofMinutes(2);
   private static final int APISERVERS = 2;
 
-  /** Loopback addresses that no other test has, named after a port that none has. */
+  /**
+   * A range of loopback addresses that no other test uses, because it is derived from a port that
+   * no other test uses.
+   */
   private final String network = network(Ports.free());
 
   private final List<ControlPlaneNode> nodes = new ArrayList<>();
@@ -61,7 +65,7 @@ final class KubeadmTakeoverIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aClusterMovesToRowanAndBackWithoutAFailedRequest(int instances) throws Exception {
+  void clusterMigratesToRowanAndBackWithoutFailedRequests(int instances) throws Exception {
     String database = instances == 1 ? "" : PostgresServer.shared().newDatabase();
     startCluster();
     List<ControlPlaneNode> rowans = nodes.subList(0, instances);
@@ -186,7 +190,9 @@ final class KubeadmTakeoverIT {
     assertThat(load.failures).isEmpty();
   }
 
-  /** How often each kube-apiserver has filled a watch cache with a list. */
+  /**
+   * Returns how many times each kube-apiserver has initialized a watch cache with a list request.
+   */
   private List<Long> lists() throws Exception {
     List<Long> counts = new ArrayList<>();
     for (KubernetesApi api : apis) {
@@ -211,7 +217,7 @@ final class KubeadmTakeoverIT {
         .until(() -> apis.getLast().get(EVENTS + "/moved").statusCode() == 404);
   }
 
-  /** One watch of the load's ConfigMaps, which is never opened again. */
+  /** A single watch on the ConfigMaps that the load generator writes. It is never reopened. */
   private final class Watched implements AutoCloseable {
     private final long from = load.versions.last();
     private final List<Long> versions = Collections.synchronizedList(new ArrayList<>());
@@ -230,7 +236,10 @@ final class KubeadmTakeoverIT {
               task -> Thread.ofVirtual().start(task));
     }
 
-    /** The watch has each acknowledged write once, in order, and nothing else. */
+    /**
+     * Checks that the watch has received each acknowledged write exactly once, in order, and
+     * nothing else.
+     */
     void check() {
       long to = load.versions.last();
       await()

@@ -13,21 +13,22 @@ import java.util.Objects;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Does what kubectl does with manifests. */
+/** Applies manifests in the same way as kubectl. */
 record Kubectl(KubernetesApi api) {
   static final String UNKNOWN_KIND = "no matches for kind";
 
   /**
-   * Applies a file as {@code kubectl apply --server-side -f} does. It looks up all kinds before it
-   * applies anything, so a definition and its resources in one file need two runs.
+   * Applies a file as {@code kubectl apply --server-side -f} does. All kinds are looked up before
+   * anything is applied, so a file that contains both a CustomResourceDefinition and its resources
+   * must be applied twice.
    *
-   * @return the errors, after which it goes on
+   * @return the errors; an error doesn't prevent the remaining objects from being applied
    */
   List<String> apply(String file) throws IOException, InterruptedException {
     List<String> errors = new ArrayList<>();
     Map<String, String> paths = new LinkedHashMap<>();
     for (String document : file.split("(?m)^---$", -1)) {
-      if (document.contains("apiVersion:")) { // the others are comments
+      if (document.contains("apiVersion:")) { // The other documents contain only comments.
         String path = path(object(document));
         if (path.isEmpty()) {
           errors.add(UNKNOWN_KIND + " of" + document);
@@ -47,7 +48,7 @@ record Kubectl(KubernetesApi api) {
     return errors;
   }
 
-  /** The path of an object, or "" if its kind isn't served. */
+  /** Returns the API path of an object, or "" if its kind isn't served. */
   String path(KubernetesObject object) throws IOException, InterruptedException {
     return api.path(object.apiVersion(), object.kind(), object.namespace(), object.name());
   }

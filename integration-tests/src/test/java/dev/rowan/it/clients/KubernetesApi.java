@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** The API of a kube-apiserver, as an administrator. */
+/** An HTTP client for a kube-apiserver, authenticated as an administrator. */
 public final class KubernetesApi implements AutoCloseable {
   private static final Duration READY_MAX = Duration.ofMinutes(2);
 
@@ -34,7 +34,7 @@ public final class KubernetesApi implements AutoCloseable {
   private final String url;
   private final String token;
 
-  /** Paths of the kinds that were asked for, by version and kind. */
+  /** The API paths of the kinds discovered so far, keyed by version and kind. */
   private final Map<String, String> kinds = new HashMap<>();
 
   private KubernetesApi(HttpClient http, String url, String token) {
@@ -43,7 +43,7 @@ public final class KubernetesApi implements AutoCloseable {
     this.token = token;
   }
 
-  /** Waits until it is ready. */
+  /** Connects to the API server and waits until it is ready. */
   public static KubernetesApi connect(KubeApiserver apiserver)
       throws IOException, GeneralSecurityException {
     Path certificate = apiserver.folder().resolve("apiserver.crt");
@@ -74,7 +74,7 @@ public final class KubernetesApi implements AutoCloseable {
     return tls;
   }
 
-  /** The path of an object, or "" if its kind isn't served. */
+  /** Returns the API path of an object, or "" if its kind isn't served. */
   public String path(String apiVersion, String kind, String namespace, String name)
       throws IOException, InterruptedException {
     String version = (apiVersion.contains("/") ? "/apis/" : "/api/") + apiVersion;
@@ -102,7 +102,7 @@ public final class KubernetesApi implements AutoCloseable {
     }
   }
 
-  /** Reads. */
+  /** Sends a GET request. */
   public HttpResponse<String> get(String path) throws IOException, InterruptedException {
     return http.send(request(path).build(), BodyHandlers.ofString());
   }
@@ -113,7 +113,7 @@ public final class KubernetesApi implements AutoCloseable {
     return http.send(request, BodyHandlers.ofLines()).body();
   }
 
-  /** Makes or changes an object as {@code kubectl apply --server-side} does. */
+  /** Creates or updates an object as {@code kubectl apply --server-side} does. */
   public HttpResponse<String> apply(String path, String yaml)
       throws IOException, InterruptedException {
     return send("PATCH", path, "application/apply-patch+yaml", yaml);

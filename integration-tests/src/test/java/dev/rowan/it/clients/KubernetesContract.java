@@ -12,12 +12,12 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A real kube-apiserver whose only store is Rowan. */
+/** Tests a real kube-apiserver that uses Rowan as its only store. */
 abstract class KubernetesContract {
-  /** kube-apiserver starts, and kubecheck makes its first objects. */
+  /** The time allowed for kube-apiserver to start and for kubecheck to create its first objects. */
   private static final Duration READY_MAX = Duration.ofMinutes(5);
 
-  /** Starts a server over an empty store. */
+  /** Starts a server with an empty store. */
   abstract Server start();
 
   KubeApiserver startApiserver(Server store) throws IOException {
@@ -29,7 +29,7 @@ abstract class KubernetesContract {
   }
 
   @Test
-  void kubernetesRunsOnRowanThroughItsDeath() throws IOException {
+  void kubeApiserverKeepsWorkingWhenRowanIsKilledAndRestarted() throws IOException {
     try (Server server = start();
         KubeApiserver apiserver = startApiserver(server)) {
       assertOk(apiserver.check("basics", "-event-ttl", KubeApiserver.EVENT_TTL));

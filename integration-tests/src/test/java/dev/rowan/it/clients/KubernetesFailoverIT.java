@@ -44,8 +44,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * kube-apiserver writes through two instances while a lagging standby is promoted. In every third
- * failover an instance is killed too. The test prints what was lost, and the longest pause.
+ * Tests a kube-apiserver that writes through two instances while a lagging database standby is
+ * promoted. In every third failover, one instance is also killed. The test prints the number of
+ * lost writes and the longest pause.
  *
  * <p>{@code -Drowan.failovers} sets the number of failovers on PostgreSQL.
  */
@@ -67,7 +68,7 @@ final class KubernetesFailoverIT {
   private final AtomicLong lastWriteNanos = new AtomicLong(System.nanoTime());
   private final LongAccumulator longestPauseNanos = new LongAccumulator(Math::max, 0);
 
-  /** Writers hold the read lock for a request. */
+  /** Writers hold the read lock for the duration of each request. */
   private final ReadWriteLock writing = new ReentrantReadWriteLock(true);
 
   private final CountDownLatch stop = new CountDownLatch(1);
@@ -76,7 +77,7 @@ final class KubernetesFailoverIT {
   private final Set<Integer> succeeded = ConcurrentHashMap.newKeySet();
 
   @Test
-  void clusterStaysConsistentOnPostgres() throws Exception {
+  void clusterStaysConsistentAcrossPostgresFailovers() throws Exception {
     try (ReplicatedDatabase database = ReplicatedDatabase.postgres()) {
       run(database, IntStream.range(0, FAILOVERS).mapToObj(i -> i % 3 == 2).toList());
     }
@@ -84,14 +85,16 @@ final class KubernetesFailoverIT {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void clusterStaysConsistentOnMariaDb(boolean kills) throws Exception {
+  void clusterStaysConsistentAcrossMariaDbFailover(boolean kills) throws Exception {
     try (ReplicatedDatabase database = ReplicatedDatabase.mariaDb()) {
       run(database, List.of(kills));
     }
   }
 
   /**
-   * @param kills for each failover, whether an instance is killed too
+   * Runs a series of failovers under load.
+   *
+   * @param kills for each failover, whether an instance is also killed
    */
   private void run(ReplicatedDatabase database, List<Boolean> kills) throws Exception {
     try (Server a = Rowan.over(database.endpoint());
@@ -165,7 +168,10 @@ final class KubernetesFailoverIT {
     }
   }
 
-  /** Until then, a failover would have to assume that the killed instance has written. */
+  /**
+   * Waits until the killed instance is unregistered. Until then, the next failover would have to
+   * assume that this instance has made writes.
+   */
   private static void awaitRemovalOfKilledInstance(ReplicatedDatabase database) {
     await().until(() -> database.registeredInstances(database.standby()) == 2);
   }
@@ -181,7 +187,10 @@ final class KubernetesFailoverIT {
     return Long.parseLong(count.group(1));
   }
 
-  /** Pauses the writers, and compares the watch cache with a consistent list and the instances. */
+  /**
+   * Pauses the writers, and compares the watch cache with a consistent list and with the contents
+   * of each instance.
+   */
   private void assertListsEqualStore(KubernetesApi api, List<Server> instances) {
     writing.writeLock().lock();
     try {
@@ -224,8 +233,9 @@ final class KubernetesFailoverIT {
   }
 
   /**
-   * Counts up in a ConfigMap, with the resource version of the last write. After a failure it reads
-   * the ConfigMap again, and a count below the acknowledged one shows lost writes.
+   * Repeatedly increments a counter in a ConfigMap, using the resource version of the previous
+   * write. After a failure, the ConfigMap is read again; a stored count below the acknowledged
+   * count indicates lost writes.
    */
   private void write(KubernetesApi api, int writer) {
     long periodNanos = Duration.ofSeconds(WRITERS).toNanos() / WRITES_PER_SECOND;
@@ -251,7 +261,9 @@ final class KubernetesFailoverIT {
     private final int writer;
     private long count;
 
-    /** Empty before the first write, and null after a failure. */
+    /**
+     * The latest resource version. It is empty before the first write, and null after a failure.
+     */
     private @Nullable String version = "";
 
     Counter(KubernetesApi api, int writer) {

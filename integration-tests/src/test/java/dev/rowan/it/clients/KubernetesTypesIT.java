@@ -17,11 +17,14 @@ import java.util.Objects;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
-/** Rowan decodes every kind of the newest Kubernetes as Kubernetes' own types do. */
+/**
+ * Tests that Rowan decodes every kind in the latest Kubernetes release in the same way as
+ * Kubernetes' own types do.
+ */
 @Suite.Clients
 final class KubernetesTypesIT {
   @Test
-  void tableOfTypesIsThatOfKubernetes() throws IOException {
+  void bundledTypeTableMatchesKubernetesTypes() throws IOException {
     try (InputStream table = KubernetesObject.class.getResourceAsStream("types.txt")) {
       assertThat(new String(table.readAllBytes(), StandardCharsets.UTF_8))
           .as(
@@ -32,7 +35,7 @@ final class KubernetesTypesIT {
   }
 
   @Test
-  void everyKindIsPrintedAsByKubectl() {
+  void yamlOfEveryKindMatchesKubectlOutput() {
     SoftAssertions all = new SoftAssertions();
     List<String> samples = kubetypes("-samples").lines().toList();
     for (String line : samples) {

@@ -30,13 +30,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The Lock service with more waiters than a server has threads. */
+/** Tests the Lock service with more waiters than the server has threads. */
 @Suite.Clients
 final class LockIT {
   private static final int WAITERS = 1_500;
   private static final int THREADS_MAX = 100;
 
-  /** Each turn waits for the disk, which may be slow. */
+  /** The timeout is long because each lock handover waits for the disk, which may be slow. */
   private static final Duration LONG = Duration.ofMinutes(10);
 
   private final int metricsPort = Ports.free();
@@ -63,7 +63,7 @@ final class LockIT {
   }
 
   @Test
-  void waitersTakeTurnsInTheOrderTheyCameAndHoldNoThreads() throws Exception {
+  void waitersAcquireLockInArrivalOrderWithoutOccupyingThreads() throws Exception {
     try (Client client = server.client()) {
       Queue<Long> createRevisions = new ConcurrentLinkedQueue<>();
       AtomicInteger holders = new AtomicInteger();
@@ -96,7 +96,7 @@ final class LockIT {
   }
 
   @Test
-  void waitersWhoseClientGoesAwayLeaveNothing() {
+  void waiterKeysAndWatchersAreRemovedWhenClientDisconnects() {
     try (Client client = server.client()) {
       for (int lease = 2; lease <= WAITERS + 1; lease++) {
         LockGrpc.newStub(client.channel()).lock(lock(lease), new Answered<>(locked -> {}));
@@ -126,7 +126,10 @@ final class LockIT {
         .unlock(UnlockRequest.newBuilder().setKey(key).build(), new Answered<>(ignored -> {}));
   }
 
-  /** What follows an answer; a failure shows as its missing. */
+  /**
+   * Runs a callback for each response. Errors are ignored, so a failure shows up as a callback that
+   * never runs.
+   */
   private record Answered<R>(Consumer<R> then) implements StreamObserver<R> {
     @Override
     public void onNext(R answer) {

@@ -57,10 +57,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * kube-apiserver and the holder of many leases use a follower of three distant etcd members, which
- * a maintenance job keeps busy. The follower is given only the first member, which is replaced.
+ * Tests a mirror of a three-member etcd cluster over a slow link while a maintenance job runs
+ * against that cluster. The mirror serves kube-apiserver and a client that holds many leases. It is
+ * configured with only the first member, which the job replaces.
  *
- * <p>{@code -Drowan.maintenance.minutes} repeats the job for that long.
+ * <p>{@code -Drowan.maintenance.minutes} repeats the job for the given number of minutes.
  */
 @Suite.Follow
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
@@ -74,7 +75,7 @@ final class MaintainedSourceIT {
   private static final int LEASE_SECONDS = 10;
   private static final int DELETED_KEYS = 10_000;
 
-  /** The oldest is first. */
+  /** The etcd members, oldest first. */
   private final Deque<Member> members = new ArrayDeque<>();
 
   private final AtomicLong acknowledged = new AtomicLong();
@@ -126,7 +127,7 @@ final class MaintainedSourceIT {
   }
 
   @Test
-  void followerOutlastsMaintenanceAndNoLeaseExpires() throws Exception {
+  void mirrorSurvivesSourceMaintenanceWithoutLeaseExpiry() throws Exception {
     startCluster();
     try (Server rowan =
             Rowan.overSqlite("--follow=" + Members.url(members.getFirst().link.port()));
@@ -165,7 +166,8 @@ final class MaintainedSourceIT {
           Scrape.of(rowan.port()).value("rowan_follow_recopies_total"),
           Set.copyOf(failures));
       assertThat(expired).isZero();
-      // Only writes on their way to a member that is removed, or to its leader, may fail.
+      // A write may fail only if it is in flight to a member that is being removed, or to that
+      // member's leader.
       assertThat(failures).hasSizeLessThanOrEqualTo(jobs * WRITERS);
       assertThat(
               Embedded.output(
@@ -201,7 +203,10 @@ final class MaintainedSourceIT {
     return true;
   }
 
-  /** The usual cure for a full etcd, and the replacement of its oldest member. */
+  /**
+   * Applies the usual remedy for a full etcd cluster (delete, compact, defragment and disarm the
+   * alarms), and then replaces the oldest member.
+   */
   private void maintain() throws IOException {
     try (Client etcd = members.getLast().server.client()) {
       for (int first = 0; first < DELETED_KEYS; first += 100) {
@@ -237,7 +242,10 @@ final class MaintainedSourceIT {
     }
   }
 
-  /** etcd refuses a change of members unless the others have been connected for five seconds. */
+  /**
+   * Replaces the oldest member. The calls are retried, because etcd refuses a membership change
+   * unless the other members have been connected for five seconds.
+   */
   private void replaceOldest(Client etcd) throws IOException {
     Member oldest = members.getFirst();
     await()
@@ -269,7 +277,8 @@ final class MaintainedSourceIT {
   }
 
   /**
-   * Renews all its leases on one stream, and opens another if that fails, as etcd's client does.
+   * Renews all of its leases on one stream, and opens a new stream if that one fails, as etcd's
+   * client does.
    */
   private static final class LeaseHolder {
     private final Client client;

@@ -33,12 +33,15 @@ import java.util.regex.Pattern;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
-/** A real kube-apiserver serves what Rowan prints, and takes Rowan's manifests. */
+/**
+ * Tests that the objects Rowan prints match those that a real kube-apiserver serves, and that
+ * kube-apiserver accepts Rowan's manifests.
+ */
 @Suite.Clients
 final class ManifestsIT {
   private static final Duration DEFINED_MAX = Duration.ofSeconds(30);
 
-  /** The page, and its commands that bring a namespace back. */
+  /** The manual page, and patterns that match its commands for restoring a namespace. */
   private static final Path PAGE = Path.of("../docs/history.md");
 
   private static final Pattern DELETED =
@@ -47,7 +50,7 @@ final class ManifestsIT {
   private static final Pattern SHOW = Pattern.compile("`rowan (show --namespace shop --at [^`]*)`");
 
   @Test
-  void kubernetesTakesTheManifestsOfWhatItStored() throws Exception {
+  void kubeApiserverAcceptsManifestsGeneratedFromStoredObjects() throws Exception {
     try (Server server = Embedded.overSqlite();
         KubeApiserver apiserver = KubeApiserver.start(server);
         KubernetesApi api = KubernetesApi.connect(apiserver);
@@ -70,16 +73,19 @@ final class ManifestsIT {
     }
   }
 
-  /** As docs/history.md says, after a compaction: in its last state, then in an earlier one. */
+  /**
+   * Follows docs/history.md to restore a namespace after a compaction, first to its last state and
+   * then to an earlier one.
+   */
   @Test
-  void deletedNamespaceComesBack() throws Exception {
+  void deletedNamespaceIsRestoredFromHistory() throws Exception {
     try (Server server = Embedded.overSqlite("--history-retention=24h");
         KubeApiserver apiserver = KubeApiserver.start(server);
         KubernetesApi api = KubernetesApi.connect(apiserver);
         Client client = server.client()) {
       Kubectl kubectl = new Kubectl(api);
       String shop = resource("shop.yaml");
-      // Without the webhook, which kube-apiserver would call for each deletion.
+      // The webhook is omitted, because kube-apiserver would call it for each deletion.
       applyWithDefinition(kubectl, shop.substring(0, shop.lastIndexOf("---\n")));
       List<String> before = manifests(stored(client), ManifestsIT::isInShop);
       assertThat(before)
@@ -106,7 +112,10 @@ final class ManifestsIT {
     }
   }
 
-  /** Whether the history dates a new write after the moment. It stores one time a second. */
+  /**
+   * Returns whether the history timestamps a new write later than the given time. The history
+   * stores only one timestamp per second.
+   */
   private static boolean isAfter(Instant moment, Server server, Client client) {
     String value = "written at " + System.nanoTime();
     client.kv().put(Requests.put("/tick", value).build());
@@ -136,7 +145,10 @@ final class ManifestsIT {
         || (object.kind().equals("Namespace") && object.name().equals("shop"));
   }
 
-  /** Another object, which exists beside the first: what only one may have must not be in it. */
+  /**
+   * Renames a manifest to create a second object alongside the original. This works only if the
+   * manifest contains no values that must be unique.
+   */
   private static String twin(String manifest) {
     return manifest.replace("shop", "twin").replace("Shop", "Twin");
   }
@@ -183,16 +195,20 @@ final class ManifestsIT {
             .compact(CompactionRequest.newBuilder().setRevision(newest).setPhysical(true).build());
   }
 
-  /** The same object in JSON, printed by the same printer. */
+  /**
+   * Compares a stored object with the JSON that kube-apiserver serves for it, after formatting both
+   * with the same YAML printer.
+   */
   private static void compareWithServed(
       Kubectl kubectl, KubernetesObject object, SoftAssertions all)
       throws IOException, InterruptedException {
     String path = kubectl.path(object);
-    // kube-apiserver renews its lease, and doesn't serve what it keeps for itself.
+    // These objects can't be compared, because kube-apiserver keeps renewing its lease and doesn't
+    // serve its internal objects.
     if (path.isEmpty() || object.name().isEmpty() || object.kind().equals("Lease")) {
       return;
     }
-    // Its own events may have expired since the store was read.
+    // kube-apiserver's own events may have expired since the store was read.
     if (object.kind().equals("Event") && object.name().startsWith("kubernetes.")) {
       return;
     }
@@ -204,13 +220,19 @@ final class ManifestsIT {
         .isEqualTo(Objects.requireNonNull(same).toYaml(true));
   }
 
-  /** Applies a file that has a definition and one resource of it, for which it's applied again. */
+  /**
+   * Applies a file that contains a CustomResourceDefinition and one resource of that kind. The
+   * resource is only accepted when the file is applied again.
+   */
   private static void applyWithDefinition(Kubectl kubectl, String file) throws Exception {
     assertThat(kubectl.apply(file)).singleElement().asString().startsWith(Kubectl.UNKNOWN_KIND);
     await().atMost(DEFINED_MAX).untilAsserted(() -> assertThat(kubectl.apply(file)).isEmpty());
   }
 
-  /** Deletes the namespace, and then does the work of the controllers, kubelets and operators. */
+  /**
+   * Deletes the namespace, and then does the cleanup that controllers, kubelets and operators would
+   * normally do.
+   */
   private static void deleteShop(Kubectl kubectl, List<KubernetesObject> stored) throws Exception {
     String namespace = "/api/v1/namespaces/shop";
     assertOk(kubectl.api().send("DELETE", namespace, "application/json", ""));
@@ -229,7 +251,7 @@ final class ManifestsIT {
   private static void delete(KubernetesApi api, String path, boolean isPod) throws Exception {
     String merge = "application/merge-patch+json";
     assertOk(api.send("DELETE", path + "?propagationPolicy=Background", "application/json", ""));
-    // A pod that has no node is gone at once.
+    // A pod that isn't assigned to a node is removed immediately, and needs no further steps.
     if (isPod && api.get(path).statusCode() == 200) {
       assertOk(api.send("PATCH", path + "/status", merge, "{\"status\": {\"phase\": \"Failed\"}}"));
       assertOk(api.send("DELETE", path + "?gracePeriodSeconds=0", "application/json", ""));
@@ -243,14 +265,14 @@ final class ManifestsIT {
     assertThat(answer.statusCode()).as(answer.body()).isBetween(200, 202);
   }
 
-  /** The arguments of one of the page's commands. */
+  /** Returns the arguments of the command in the manual page that matches the pattern. */
   private static String command(Pattern wanted) throws IOException {
     Matcher command = wanted.matcher(Files.readString(PAGE));
     assertThat(command.find()).isTrue();
     return command.group(1);
   }
 
-  /** Runs a command of Rowan, and returns what it prints. */
+  /** Runs a Rowan command and returns its output. */
   private static String run(Server server, String arguments) throws IOException {
     ProcessBuilder rowan = new ProcessBuilder(Launcher.script().toString());
     rowan.command().addAll(List.of(arguments.split(" ", -1)));

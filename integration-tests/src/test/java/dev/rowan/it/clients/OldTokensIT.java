@@ -47,7 +47,10 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** what becomes of calls whose token has ended, or is older than the auth store. */
+/**
+ * Tests calls whose token has been invalidated, or is older than the auth store's revision (A-3,
+ * A-10).
+ */
 @Suite.Ci
 final class OldTokensIT {
   private static Channel bearing(Client client, String token) {
@@ -71,7 +74,7 @@ final class OldTokensIT {
   }
 
   @Test
-  void anAdministratorWhosePasswordWasChangedMustLogInAgain() {
+  void adminMustLogInAgainAfterPasswordChange() {
     try (Server server = Embedded.overSqlite("--bcrypt-cost=4", JwtCases.flag());
         Client client = server.client()) {
       var auth = AuthGrpc.newBlockingStub(client.channel());
@@ -105,9 +108,12 @@ final class OldTokensIT {
     }
   }
 
-  /** LK-1, EL-1: the caller can't prove any more who it is, and leaves nothing all the same. */
+  /**
+   * The waiter's key must be removed even though the caller can't authenticate any more (LK-1,
+   * EL-1).
+   */
   @Test
-  void whoeverWaitsWithATokenThatEndsLeavesNoKeyBehind() throws Exception {
+  void waiterWhoseTokenIsInvalidatedLeavesNoKeyBehind() throws Exception {
     int metrics = Ports.free();
     try (Server server =
             Embedded.overSqlite(
@@ -129,7 +135,7 @@ final class OldTokensIT {
       var campaigning =
           ElectionGrpc.newFutureStub(alice)
               .campaign(CampaignRequest.newBuilder().setName(bytes("l")).setLease(3).build());
-      // It joins the queue last, so that no other contender waits for its key.
+      // The next caller joins the queue last, so that no other contender waits for its key.
       awaitKeys(root, 3);
       var leaving = LockGrpc.newFutureStub(alice).lock(lock(4));
       awaitKeys(root, 4);

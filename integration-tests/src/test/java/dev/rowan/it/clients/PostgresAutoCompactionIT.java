@@ -7,7 +7,7 @@ import dev.rowan.it.Server;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two instances of Rowan over one PostgreSQL database. */
+/** Runs the auto-compaction tests with two Rowan instances that share one PostgreSQL database. */
 @Suite.Ci
 final class PostgresAutoCompactionIT extends AutoCompactionContract {
   @Override

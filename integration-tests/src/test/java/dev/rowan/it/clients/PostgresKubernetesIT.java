@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over PostgreSQL. */
+/** Runs the Kubernetes tests with Rowan on PostgreSQL. */
 @Suite.Ci
 final class PostgresKubernetesIT extends KubernetesContract {
   @Override

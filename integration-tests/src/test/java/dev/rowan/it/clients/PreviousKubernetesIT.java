@@ -7,7 +7,8 @@ import dev.rowan.it.Server;
 import java.io.IOException;
 
 /**
- * Kubernetes 1.36, which reads lists in pages. Today's kube-apiserver emulates it; {@code
+ * Runs the Kubernetes tests with Kubernetes 1.36, which paginates lists instead of streaming them.
+ * By default, the current kube-apiserver emulates that version; {@code
  * -Drowan.kubernetes.previous=true} builds and runs the real one.
  */
 @Suite.Clients

@@ -8,15 +8,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A run of a client program to its end. */
+/** The exit status and output of a client program that has finished. */
 public record Program(int status, String output) {
-  /** Runs it; output and errors are one text. */
+  /** Runs a program to completion. Standard output and standard error are merged. */
   public static Program run(GoProgram program, String input, List<String> arguments) {
     Exec ended = Exec.run(command(program, arguments), input);
     return new Program(ended.status(), ended.output());
   }
 
-  /** Starts it. */
+  /** Starts a program without waiting for it to finish. */
   public static Process start(GoProgram program, List<String> arguments) throws IOException {
     return command(program, arguments).redirectErrorStream(true).start();
   }

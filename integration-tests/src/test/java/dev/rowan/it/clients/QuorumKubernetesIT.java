@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** A follower of a quorum of three. */
+/** Runs the Kubernetes tests against a follower in a three-member quorum. */
 @Suite.Clients
 final class QuorumKubernetesIT extends KubernetesContract {
   private static final int MEMBERS = 3;

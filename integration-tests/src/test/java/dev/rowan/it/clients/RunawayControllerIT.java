@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A custom resource with finalizers floods the store of a real control plane. */
+/** Tests a real control plane whose store is flooded with custom resources that have finalizers. */
 @Suite.Clients
 final class RunawayControllerIT {
   private static final String DEFINITION =
@@ -41,7 +41,7 @@ final class RunawayControllerIT {
   @TempDir Path folder;
 
   @Test
-  void clusterKeepsWorkingAndTheNamespaceOfTheFloodCanBeDeleted() throws IOException {
+  void clusterKeepsWorkingAndFloodedNamespaceCanBeDeleted() throws IOException {
     Path definition = Files.writeString(folder.resolve("definition.yaml"), DEFINITION);
     Path report = Files.writeString(folder.resolve("report.json"), REPORT);
     Path flood = Files.writeString(folder.resolve("flood.json"), REPORT.repeat(100));
@@ -80,7 +80,10 @@ final class RunawayControllerIT {
     }
   }
 
-  /** The API server is ready, and the controllers turn a Deployment into pods. */
+  /**
+   * Asserts that the API server is ready, and that the controllers create the pods of a new
+   * Deployment.
+   */
   private static void assertWorks(Cluster cluster, String name) throws IOException {
     assertThat(cluster.run("kubectl get --raw /readyz")).isEqualTo("ok");
     cluster.run("kubectl create deployment " + name + " --image=nginx --replicas=3");

@@ -27,7 +27,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
-/** A-9 on two instances over one database: what one issues and ends, the other knows at once. */
+/**
+ * Tests that when two instances share a database, a token that is issued or invalidated on one
+ * takes effect immediately on the other (A-9).
+ */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Ci
 final class SharedTokensIT {
@@ -79,7 +82,7 @@ final class SharedTokensIT {
   }
 
   @Test
-  void eachTokenIsGoodEverywhereAtOnceAndEndsEverywhere() {
+  void tokenIsValidAndThenInvalidatedOnAllInstances() {
     String password = "0";
     RangeRequest stale = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
     PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
@@ -112,9 +115,12 @@ final class SharedTokensIT {
         .hasMessage("UNAUTHENTICATED: etcdserver: invalid auth token");
   }
 
-  /** A token with a number from the far future is as wrong as any, and nobody waits for it. */
+  /**
+   * A token whose index lies far in the future is rejected like any other invalid token, and the
+   * server doesn't wait to reach that index.
+   */
   @Test
-  void aMadeUpTokenIsInvalid() {
+  void forgedTokenIsRejected() {
     String madeUp = "abcdefghijklmnop." + Long.MAX_VALUE;
 
     assertThatThrownBy(

@@ -5,7 +5,7 @@ import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import java.util.List;
 
-/** Rowan over SQLite. */
+/** Runs the auto-compaction tests with Rowan on SQLite. */
 @Suite.Ci
 final class SqliteAutoCompactionIT extends AutoCompactionContract {
   @Override

@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite. */
+/** Runs the Kubernetes tests with Rowan on SQLite. */
 @Suite.Ci
 final class SqliteKubernetesIT extends KubernetesContract {
   @Override

@@ -16,11 +16,12 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A shell in which etcdctl is of the tests and finds one server. Knows which ids of a document the
- * server has drawn otherwise: those that stood where it put its own. Not thread-safe.
+ * A shell in which the tests' build of etcdctl is configured to use one server. Because the server
+ * generates its own random IDs, this class maps each ID in a document to the ID that the server
+ * printed at the same position. Not thread-safe.
  */
 final class Terminal {
-  /** Longer than any command takes on a busy machine. */
+  /** The timeout for a command, which is long enough even for a busy machine. */
   private static final Duration COMMAND_MAX = Duration.ofSeconds(60);
 
   private static final Pattern ID = Pattern.compile("\\b(?:[0-9a-f]{11,16}|\\d{17,20})\\b");
@@ -36,14 +37,14 @@ final class Terminal {
     this.server = server;
   }
 
-  /** Runs a command, with the server's ids for the document's, to its end. */
+  /** Runs a command to completion, after replacing the document's IDs with the server's. */
   String run(String command) throws IOException {
     Process shell = start(command);
     CompletableFuture<Process> _ = kill(shell);
     return output(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
   }
 
-  /** Runs a command until it has printed so many lines, and interrupts it. */
+  /** Runs a command until it has printed the given number of lines, and then interrupts it. */
   String interrupt(String command, long lines) throws IOException {
     Process shell = start("exec " + command);
     CompletableFuture<Process> _ = kill(shell);
@@ -87,7 +88,7 @@ final class Terminal {
     return String.join("\n", lines).replace("127.0.0.1:" + server.port(), "127.0.0.1:" + PORT);
   }
 
-  /** Takes the ids of an output for those that the document has at its places. */
+  /** Maps each ID in the documented output to the ID at the same position in the actual output. */
   void learn(String documented, String output) {
     List<String> here = ids(documented);
     List<String> there = ids(output);
@@ -100,13 +101,16 @@ final class Terminal {
     return ID.matcher(text).results().map(MatchResult::group).toList();
   }
 
-  /** The document's output, with what differs from run to run masked, and the server's ids. */
+  /**
+   * Returns the documented output with the server's IDs substituted, and with times and sizes
+   * masked.
+   */
   String expected(String documented) {
     return masked(
         ID.matcher(documented).replaceAll(id -> ids.getOrDefault(id.group(), id.group())));
   }
 
-  /** An output with what differs from run to run masked. */
+  /** Masks the times and sizes in an output, because they differ from run to run. */
   static String masked(String text) {
     return SIZE.matcher(TIME.matcher(text).replaceAll("(time)")).replaceAll("(size)");
   }

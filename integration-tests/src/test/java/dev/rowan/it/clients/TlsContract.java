@@ -24,16 +24,21 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** etcdctl over TLS and over unix sockets: who is let in is the same with etcd and with Rowan. */
+/**
+ * Tests etcdctl over TLS and unix sockets. etcd and Rowan must accept and reject the same clients.
+ */
 abstract class TlsContract {
-  /** For what is to be rejected: etcdctl tries again until its time is over. */
+  /**
+   * Short timeouts for calls that are expected to be rejected, because etcdctl retries until its
+   * timeout expires.
+   */
   private static final List<String> IMPATIENT =
       List.of("--dial-timeout=2s", "--command-timeout=3s");
 
   private final Authority authority = new Authority();
   @TempDir Path files;
 
-  /** Starts a server with further flags, whose URLs replace its own. */
+  /** Starts a server with additional flags. URLs in these flags replace the default ones. */
   abstract Server start(String... flags);
 
   @Test
@@ -60,14 +65,14 @@ abstract class TlsContract {
           .isEqualTo(new Program(0, "k\nv\n"));
       assertRejected(https, "get", "k");
       assertRejected(http.replace("http:", "https:"), ca, "get", "k");
-      // etcd ends with the signal's number, Rowan with 0.
+      // etcd's exit status is derived from the signal number, whereas Rowan exits with 0.
       assertThat(server.process().terminate()).isIn(0, 143);
       assertThat(socket).doesNotExist();
     }
   }
 
   @Test
-  void clientsAreLetInByTheirCertificates() throws IOException {
+  void onlyClientsWithValidAllowedCertificatesAreAccepted() throws IOException {
     X509Bundle bob = authority.client("bob", "client.example");
     Path list = Files.write(files.resolve("crl"), authority.revoking(bob));
     Path ca = authority.writeRoot(files);
@@ -97,9 +102,12 @@ abstract class TlsContract {
     }
   }
 
-  /** A-12. */
+  /**
+   * The common name of a client certificate identifies the user, except in requests to the HTTP
+   * gateway (A-12).
+   */
   @Test
-  void certificatesNameUsersButNotOverTheGateway() throws Exception {
+  void clientCertificateIdentifiesUserExceptOverHttpGateway() throws Exception {
     Path ca = authority.writeRoot(files);
     List<Path> pair = Authority.write(files, "server", authority.server());
     String url = "https://127.0.0.1:" + Ports.free();
@@ -167,7 +175,7 @@ abstract class TlsContract {
         client.toKeyManagerFactory().getKeyManagers(),
         authority.root().toTrustManagerFactory().getTrustManagers(),
         null);
-    // Without the header, etcd takes the name in its own certificate for the user.
+    // Without the Accept header, etcd uses the name in its own certificate as the user.
     var request =
         HttpRequest.newBuilder(URI.create(url + path))
             .header("Accept", "*/*")
@@ -210,7 +218,7 @@ abstract class TlsContract {
   }
 
   @Test
-  void aCertificateIsMadeOnceAndKept() {
+  void autoTlsCertificateIsGeneratedOnceAndReusedAfterRestart() {
     String url = "https://localhost:" + Ports.free();
     try (Server server =
         start("--listen-client-urls=" + url, "--advertise-client-urls=" + url, "--auto-tls")) {
@@ -249,7 +257,7 @@ abstract class TlsContract {
     return etcdctl(url, showing(ca, client, command));
   }
 
-  /** A command with a client's certificate. */
+  /** Returns the command's arguments, preceded by the flags that present a client certificate. */
   private String[] showing(Path ca, X509Bundle client, String... command) {
     List<Path> pair = Authority.write(files, "client", client);
     return Stream.concat(

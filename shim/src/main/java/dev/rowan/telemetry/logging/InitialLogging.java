@@ -6,14 +6,17 @@ import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * Keeps logback from searching for configuration files in Rowan's own process. Until {@link
- * Logging} is configured, nothing is logged there. A program that embeds Rowan keeps its own
- * configuration.
+ * Prevents logback from searching for configuration files when Rowan runs as its own process. Such
+ * a process logs nothing until {@link Logging} is configured. A program that embeds Rowan keeps its
+ * own logging configuration.
  */
 public final class InitialLogging extends ContextAwareBase implements Configurator {
   private static volatile boolean claimed;
 
-  /** Declares this JVM to be Rowan's process. Called before the first logger is made. */
+  /**
+   * Declares that this JVM is Rowan's own process. Must be called before the first logger is
+   * created.
+   */
   public static void claim() {
     claimed = true;
   }

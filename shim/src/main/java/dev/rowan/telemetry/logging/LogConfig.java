@@ -3,7 +3,7 @@ package dev.rowan.telemetry.logging;
 import java.util.List;
 
 /**
- * Options of the log.
+ * The logging options.
  *
  * @param level the lowest level that is logged
  * @param json whether lines are JSON objects instead of text
@@ -14,7 +14,7 @@ public record LogConfig(Level level, boolean json, List<String> outputs) {
     outputs = List.copyOf(outputs);
   }
 
-  /** etcd's levels. */
+  /** The log levels that etcd defines. */
   public enum Level {
     DEBUG,
     INFO,

@@ -15,13 +15,16 @@ import java.util.regex.Pattern;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Formats each log event as one line: text, or a JSON object with zap's keys and the event's
- * key-values. Safe for any thread.
+ * Formats each log event as one line: either text, or a JSON object with zap's standard keys and
+ * the event's key-value pairs. Thread-safe.
  */
 final class LogLines extends EncoderBase<ILoggingEvent> {
   private static final byte[] NOTHING = {};
 
-  /** Left out of a logger's name. Log filters know the packages without their groups. */
+  /**
+   * The prefix that is stripped from a logger's name, because log filters refer to packages without
+   * their top-level group.
+   */
   private static final Pattern OWN_PACKAGE =
       Pattern.compile("dev\\.rowan\\.((cli|server|api|backup|store|telemetry|net|base)\\.)?");
 

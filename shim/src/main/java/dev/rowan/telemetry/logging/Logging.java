@@ -23,9 +23,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
-/** Configures logback in code. Reading a configuration file would make the start a tenth longer. */
+/**
+ * Configures logback programmatically, because reading a configuration file would increase the
+ * startup time by a tenth.
+ */
 public final class Logging {
-  /** Marks the last line of a process that ends itself. slf4j has no such level. */
+  /**
+   * Marks the last line that a process logs before it terminates itself. slf4j has no fatal level.
+   */
   public static final Marker FATAL = MarkerFactory.getMarker("FATAL");
 
   private static final List<String> THIRD_PARTIES =
@@ -38,20 +43,23 @@ public final class Logging {
           "org.mariadb",
           "org.postgresql");
 
-  /** Loggers whose warnings any client can cause, or that repeat others. */
+  /** Loggers whose warnings can be triggered by any client, or duplicate other log messages. */
   private static final List<String> LOUD =
       List.of(
-          // A stack trace for each message that is too large.
+          // This logger prints a stack trace for each oversized message.
           "io.grpc.netty.NettyServerStream",
-          // A stack trace for each client that leaves while responses wait for it.
+          // This logger prints a stack trace for each client that disconnects while responses are
+          // pending.
           "io.grpc.netty.NettyServerHandler",
-          // Each attempt to resolve a name. Rowan logs the failed call itself.
+          // This logger reports each attempt to resolve a name. Rowan logs the failed call itself.
           "io.grpc.internal.ManagedChannelImpl",
-          // Each connection to a unix socket, because gRPC sets a TCP option on it.
+          // This logger warns about each connection to a unix socket, because gRPC sets a TCP
+          // option on it.
           "io.netty.bootstrap.ServerBootstrap",
-          // Each lost database connection. Rowan logs the outage itself.
+          // This logger reports each lost database connection. Rowan logs the outage itself.
           "com.zaxxer.hikari",
-          // That Flyway doesn't know the server's version yet. Rowan checks versions itself.
+          // This logger warns if the server's version is newer than Flyway knows. Rowan checks
+          // versions itself.
           "org.flywaydb.core.internal.database.base.Database");
 
   private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();
@@ -79,7 +87,7 @@ public final class Logging {
     return one.isGreaterOrEqual(other) ? one : other;
   }
 
-  /** Flushes and closes the outputs. Later lines are lost. */
+  /** Flushes and closes the outputs. Anything logged afterwards is lost. */
   public static void close() {
     CONTEXT.stop();
   }
@@ -137,7 +145,9 @@ public final class Logging {
     return file;
   }
 
-  /** gRPC and PostgreSQL's driver use java.util.logging. */
+  /**
+   * Forwards the output of java.util.logging, which gRPC and the PostgreSQL driver use, to logback.
+   */
   private static void bridgeJavaLogging() {
     LogManager.getLogManager().reset();
     java.util.logging.Logger root = java.util.logging.Logger.getLogger("");
@@ -166,12 +176,12 @@ public final class Logging {
 
     @Override
     public void flush() {
-      // The appenders flush each line.
+      // There is nothing to do, because the appenders flush after each line.
     }
 
     @Override
     public void close() {
-      // Logging.close() does.
+      // The appenders are closed by Logging.close().
     }
   }
 }

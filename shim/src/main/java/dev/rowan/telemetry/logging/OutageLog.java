@@ -8,14 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs a database outage: once when it starts, at intervals while it lasts, and once when it ends.
- * Meanwhile the callers try again many times a second. Reads, writes and the start each have their
- * own, because each can fail while the others go on. Safe for any thread.
+ * Logs a database outage once when it starts, periodically while it lasts, and once when it ends,
+ * even though callers retry many times a second. Reads, writes and startup each use a separate
+ * instance, because each can fail while the others keep working. Thread-safe.
  */
 public final class OutageLog {
   private static final Logger log = LoggerFactory.getLogger(OutageLog.class);
 
-  /** Time between two lines of one outage. */
+  /** The interval between log lines about the same outage. */
   static final Duration INTERVAL = Duration.ofSeconds(10);
 
   private static final long NONE = Long.MIN_VALUE;
@@ -24,26 +24,27 @@ public final class OutageLog {
   private final LongSupplier nanoTime;
   private final AtomicLong lastTold = new AtomicLong(NONE);
 
-  /** The time of the last line about a lack of space. */
+  /** The time at which a full disk was last logged. */
   private volatile long lastFull = NONE;
 
   /**
-   * Makes a log of outages.
+   * Creates an outage log.
    *
-   * @param of the kind of call that fails, for the log line
+   * @param of the kind of call being monitored, as shown in the log line
    */
   public OutageLog(String of, LongSupplier nanoTime) {
     this.of = of;
     this.nanoTime = nanoTime;
   }
 
-  /** A call failed. Returns whether a line was logged. */
+  /** Records a failed call. Returns whether a line was logged. */
   public boolean failed(LogException e) {
     long now = nanoTime.getAsLong();
     long told = lastTold.get();
     boolean due = told == NONE || now - told >= INTERVAL.toNanos();
     boolean full = e instanceof LogException.Full;
-    // Small writes succeed in between on a full disk, and each would end the outage.
+    // Small writes occasionally succeed on a full disk. Each of them ends the outage, so full-disk
+    // errors need their own rate limit.
     boolean repeated = full && lastFull != NONE && now - lastFull < INTERVAL.toNanos();
     if (!due || repeated || !lastTold.compareAndSet(told, now)) {
       return false;
@@ -58,7 +59,10 @@ public final class OutageLog {
     return true;
   }
 
-  /** A call succeeded. Returns whether an outage ended. Cheap if there was none. */
+  /**
+   * Records a successful call, and returns whether it ended an outage. This is cheap if there was
+   * no outage.
+   */
   public boolean over() {
     if (lastTold.get() == NONE || lastTold.getAndSet(NONE) == NONE) {
       return false;

@@ -1,4 +1,4 @@
-/** Configures the log and formats its lines. */
+/** Configures logging and formats log lines. */
 @NullMarked
 package dev.rowan.telemetry.logging;
 

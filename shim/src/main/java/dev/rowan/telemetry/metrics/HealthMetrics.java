@@ -4,7 +4,7 @@ import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.Gauge;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 
-/** Results of health checks, under etcd's names (H-8). Safe for any thread. */
+/** Exports the results of health checks under etcd's metric names (H-8). Thread-safe. */
 public final class HealthMetrics {
   private final Gauge successes;
   private final Gauge failures;
@@ -12,8 +12,8 @@ public final class HealthMetrics {
   private final Counter checks;
 
   /**
-   * Registers the metrics. Two of etcd's counters are gauges here, because their names do not end
-   * in "_total", and the Prometheus library then refuses a counter.
+   * Registers the metrics. Two of etcd's counters are exported as gauges, because the Prometheus
+   * library rejects a counter whose name does not end in "_total".
    */
   public HealthMetrics(PrometheusRegistry registry) {
     successes =
@@ -41,13 +41,13 @@ public final class HealthMetrics {
             .register(registry);
   }
 
-  /** /health was answered. */
+  /** Records a response to /health. */
   public void answered(boolean healthy) {
     (healthy ? successes : failures).inc();
   }
 
   /**
-   * A check ran.
+   * Records the result of a health check.
    *
    * @param type livez or readyz
    */

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** The counts of one method's calls. Safe for any thread. */
+/** The call counters of one gRPC method. Thread-safe. */
 final class MethodCalls {
-  /** The status codes as Go's library names them, in the order of their numbers. */
+  /** The names of the status codes in Go's gRPC library, in numeric order. */
   private static final String[] CODES = {
     "OK",
     "Canceled",
@@ -44,11 +44,11 @@ final class MethodCalls {
   private final @Nullable DistributionDataPoint ownSuccesses;
 
   /**
-   * Creates the counts of a method.
+   * Creates the counters for a method.
    *
-   * @param durations times of methods with one request and one reply
-   * @param handling times of all methods, or null
-   * @param ownSuccesses times of this method's successful calls alone, or null
+   * @param durations the latency histogram for unary methods
+   * @param handling the latency histogram for all methods, or null
+   * @param ownSuccesses a latency histogram for only the successful calls of this method, or null
    */
   MethodCalls(
       MethodDescriptor<?, ?> method,
@@ -78,12 +78,12 @@ final class MethodCalls {
     };
   }
 
-  /** The name of a status code in Go's library. */
+  /** Returns the name that Go's gRPC library uses for a status code. */
   static String name(Status.Code code) {
     return CODES[code.value()];
   }
 
-  /** Whether its calls have one request and one reply. */
+  /** Returns whether the method takes a single request and returns a single response. */
   boolean unary() {
     return unary;
   }
@@ -117,7 +117,7 @@ final class MethodCalls {
     }
   }
 
-  /** The method's type, service and name. */
+  /** Returns the method's type, service and name. */
   String[] labels() {
     return labels;
   }

@@ -11,31 +11,36 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * The metrics of one instance, in a registry of its own. Names that begin with {@code etcd_} are
- * those that etcd's dashboards and alerts query (H-7, H-8). docs/metrics.md lists the names of etcd
- * that are left out.
+ * The metrics of one instance, held in a separate registry. Names that start with {@code etcd_} are
+ * the ones that etcd's dashboards and alerts query (H-7, H-8). docs/metrics.md lists the etcd
+ * metrics that are omitted.
  *
- * <p>The methods count what happens. They take tens of nanoseconds and no lock. Safe for any
- * thread.
+ * <p>The methods that record events take tens of nanoseconds and acquire no lock. Thread-safe.
  */
 public final class Metrics {
-  /** Bounds of durations: doubling from 100 µs, a fast commit, to 13 s, past any timeout. */
+  /**
+   * Histogram buckets for durations. They double from 100 µs (a fast commit) to 13 s (longer than
+   * any timeout).
+   */
   static final double[] SECONDS = doubling(1e-4, 18);
 
-  /** Bounds of etcd's durations of disks: doubling from 1 ms to 8 s. */
+  /** Histogram buckets for etcd's disk latency metrics. They double from 1 ms to 8 s. */
   private static final double[] DISK_SECONDS = doubling(1e-3, 14);
 
   private static final double[] STEP_MILLIS = doubling(1, 13);
   private static final double[] TTL_SECONDS = doubling(1, 24);
   private static final double[] COUNTS = doubling(1, 14);
 
-  /** etcd's default of --warning-unary-request-duration. */
+  /** etcd's default for --warning-unary-request-duration. */
   private static final Duration SLOW_CALL = Duration.ofMillis(300);
 
-  /** etcd's default of --warning-apply-duration. */
+  /** etcd's default for --warning-apply-duration. */
   private static final Duration SLOW_COMMIT = Duration.ofMillis(100);
 
-  /** Tasks whose failures are exported as 0 before the first one. */
+  /**
+   * The tasks whose failure counters are exported, with a value of 0, even before the first
+   * failure.
+   */
   private static final List<String> BACKGROUND_TASKS = List.of("timer", "watch-hub");
 
   private static final double NANOS_PER_SECOND = 1e9;
@@ -46,7 +51,7 @@ public final class Metrics {
   private final SlowWork slow;
   private final RpcMetrics rpc;
 
-  /** False until the store is loaded. */
+  /** Reports false until the store is loaded. */
   private volatile BooleanSupplier leaderKnown = () -> false;
 
   // Commits.
@@ -136,16 +141,16 @@ public final class Metrics {
   private final Counter backgroundFailures;
   private volatile boolean logAndFileSeparate;
 
-  /** Metrics with etcd's defaults of what is slow. */
+  /** Creates metrics with etcd's default thresholds for slow calls and commits. */
   public Metrics(String version) {
     this(version, SLOW_CALL, SLOW_COMMIT);
   }
 
   /**
-   * Metrics of one instance.
+   * Creates the metrics of one instance.
    *
-   * @param slowCall a call that takes longer is logged
-   * @param slowCommit a commit that takes longer is logged and counted
+   * @param slowCall the duration above which a call is logged
+   * @param slowCommit the duration above which a commit is logged and counted
    */
   public Metrics(String version, Duration slowCall, Duration slowCommit) {
     slow = new SlowWork(slowCall, slowCommit, System::nanoTime);
@@ -205,12 +210,15 @@ public final class Metrics {
     return rpc;
   }
 
-  /** Lets a part register the values that only it knows. */
+  /** Returns the registrar with which other components register their own metrics. */
   public Registrar register() {
     return register;
   }
 
-  /** Sets the source of {@code etcd_server_has_leader}, which is exported from the start. */
+  /**
+   * Sets the supplier of {@code etcd_server_has_leader}. The metric is exported from startup, even
+   * before this is called.
+   */
   public void leaderKnown(BooleanSupplier known) {
     leaderKnown = known;
   }
@@ -220,7 +228,7 @@ public final class Metrics {
     register.gauge(help, value::getAsLong, name);
   }
 
-  /** A batch is durable. */
+  /** Records that a batch has become durable. */
   public void committed(long nanos, int requests, int rows) {
     commitSeconds.observe(nanos / NANOS_PER_SECOND);
     commitRequests.observe(requests);
@@ -233,8 +241,9 @@ public final class Metrics {
   }
 
   /**
-   * For members of a quorum, which write a log and a file. {@link #logSynced} and {@link
-   * #fileWritten} then report the times of each, and {@link #committed} does not.
+   * Switches to separate timings for the log and the database file, since a quorum member writes
+   * both. The two durations are then reported by {@link #logSynced} and {@link #fileWritten}
+   * instead of {@link #committed}.
    */
   public void reportLogAndFileSeparately() {
     logAndFileSeparate = true;
@@ -244,7 +253,7 @@ public final class Metrics {
     logSeconds.observe(nanos / NANOS_PER_SECOND);
   }
 
-  /** A batch was committed to the file, perhaps without an fsync. */
+  /** Records that a batch was committed to the database file, possibly without an fsync. */
   public void fileWritten(long nanos) {
     slow.written(nanos);
     written(nanos);
@@ -265,14 +274,14 @@ public final class Metrics {
     commitFailures.increment();
   }
 
-  /** A batch changed keys, on this instance or another. */
+  /** Records the key changes of a batch, whether it was written by this instance or by another. */
   public void published(int keysPut, int keysDeleted, long bytesPut) {
     puts.add(keysPut);
     deletes.add(keysDeleted);
     putBytes.add(bytesPut);
   }
 
-  /** A transaction had more than one operation. */
+  /** Records a transaction with more than one operation. */
   public void multiOpTxn() {
     txns.increment();
   }
@@ -298,7 +307,7 @@ public final class Metrics {
     leasesExpired.add(leases);
   }
 
-  /** One step of a compaction deleted rows. */
+  /** Records a compaction step that deleted rows. */
   public void pruned(long nanos, int rows) {
     pruneSeconds.observe(nanos / NANOS_PER_SECOND);
     pruneMillis.observe(nanos / NANOS_PER_MILLI);
@@ -306,17 +315,17 @@ public final class Metrics {
     prunedAtSeconds = System.currentTimeMillis() / MILLIS_PER_SECOND;
   }
 
-  /** A defragmentation begins or ends. */
+  /** Records that a defragmentation has started or finished. */
   public void defragmenting(boolean now) {
     defragmenting = now;
   }
 
-  /** A defragmentation succeeded. */
+  /** Records a successful defragmentation. */
   public void defragmented(long nanos) {
     defragSeconds.observe(nanos / NANOS_PER_SECOND);
   }
 
-  /** A background task failed. Slower than the other methods. */
+  /** Records the failure of a background task. This is slower than the other recording methods. */
   public void backgroundFailed(String task) {
     backgroundFailures.labelValues(task).inc();
   }

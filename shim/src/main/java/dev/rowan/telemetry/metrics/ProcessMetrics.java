@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Metrics of the process and its JVM, under the names that Prometheus' own clients use. They are
- * read at each scrape. Those from /proc are absent on systems without it.
+ * Process and JVM metrics, under the names that the official Prometheus clients use. They are read
+ * at each scrape. Metrics that come from /proc are omitted on systems that don't have it.
  */
 final class ProcessMetrics {
   private static final Path PROC = Path.of("/proc/self");
@@ -92,7 +92,7 @@ final class ProcessMetrics {
         : Double.NaN;
   }
 
-  /** A number of kibibytes from /proc/self/status. */
+  /** Reads a value in kibibytes from /proc/self/status. */
   private static double status(String key) {
     return lines("status").stream()
         .filter(line -> line.startsWith(key))

@@ -17,9 +17,9 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The metrics that name the owners of the store's bytes. Any thread.
+ * The quota metrics, labelled by the owner (key prefix) that uses the space. Thread-safe.
  *
- * @param shown whether a prefix may be a label; the rest count as "other"
+ * @param shown whether a prefix may be used as a label; all other prefixes are reported as "other"
  */
 public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
     implements MultiCollector {
@@ -52,7 +52,10 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
             QuotaOwner::getBytes));
   }
 
-  /** The sum of the limits that count as "other" would hide a full one. */
+  /**
+   * Returns the owner that is closest to its limit for each label. Summing the limits that are
+   * reported as "other" would hide one that has been reached.
+   */
   private List<QuotaOwner> fullestOfEachLabel(List<QuotaOwner> limited) {
     BinaryOperator<QuotaOwner> fuller =
         BinaryOperator.maxBy(
@@ -73,7 +76,10 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
     return gauge.build();
   }
 
-  /** The metrics need no login, so a single key is shown as its directory. */
+  /**
+   * Returns the label for an owner. A single key is shown as its directory, because the metrics can
+   * be read without authentication.
+   */
   private String label(QuotaOwner owner) {
     String prefix = owner.getPrefix().toStringUtf8();
     String label = owner.getSingleKey() ? prefix.substring(0, prefix.lastIndexOf('/') + 1) : prefix;

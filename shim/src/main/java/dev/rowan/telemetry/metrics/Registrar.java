@@ -8,16 +8,19 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.DoubleSupplier;
 
-/** Registers metrics. A metric that etcd has too gets both names. */
+/**
+ * Registers metrics. A metric that also exists in etcd is registered under both Rowan's name and
+ * etcd's.
+ */
 public record Registrar(PrometheusRegistry registry) {
-  /** Registers a count that starts at 0. */
+  /** Registers a counter that starts at 0. */
   LongAdder counter(String help, String... names) {
     var count = new LongAdder();
     counter(help, count::sum, names);
     return count;
   }
 
-  /** Registers a value that only grows. It is read at each scrape. */
+  /** Registers a monotonically increasing value that is read at each scrape. */
   public void counter(String help, DoubleSupplier value, String... names) {
     for (String name : names) {
       CounterWithCallback.builder()
@@ -39,7 +42,7 @@ public record Registrar(PrometheusRegistry registry) {
     }
   }
 
-  /** Registers a text, as the label of a gauge that is always 1. */
+  /** Registers a string as the label of a gauge that is always 1. */
   public void info(String name, String help, String label, String value) {
     GaugeWithCallback.builder()
         .name(name)

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The metrics of resources, whose prefixes are labels. Each scrape adds up the resources once. Any
- * thread.
+ * Per-resource metrics, labelled by the resource's key prefix. The totals are computed once per
+ * scrape. Thread-safe.
  *
- * @param resources a hundred or so
+ * @param resources supplies the resources, of which there are about a hundred
  */
 public record ResourceMetrics(Supplier<List<Resource>> resources) implements MultiCollector {
   @Override

@@ -21,20 +21,23 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts gRPC calls, their messages, bytes and times, under the names of etcd's gRPC library, and
- * reports slow ones to {@link SlowWork}.
+ * Records the number, messages, bytes and durations of gRPC calls under the metric names of etcd's
+ * gRPC library, and reports slow calls to {@link SlowWork}.
  *
- * <p>A call costs a lookup of its method, and an addition when it begins, when it ends and for each
- * message. Nothing takes a lock. Messages of methods with one request and one answer are not
- * counted on their own. As in etcd, each call that began is a message received, and each that
- * ended, even with an error, is a message sent. Safe for any thread.
+ * <p>Each call costs one method lookup, plus a counter update when it starts, when it finishes and
+ * for each message. No locks are taken. The messages of unary methods are not counted separately:
+ * as in etcd, each started call counts as one message received, and each finished call, even a
+ * failed one, as one message sent. Thread-safe.
  */
 public final class RpcMetrics implements CallTracers {
   private static final double NANOS_PER_SECOND = 1e9;
 
   private static final String[] LABELS = {"grpc_type", "grpc_service", "grpc_method"};
 
-  /** Bounds of {@code grpc_server_handling_seconds}. The Go library's default. */
+  /**
+   * The histogram buckets of {@code grpc_server_handling_seconds}, which are the Go library's
+   * defaults.
+   */
   private static final double[] HANDLING_SECONDS = {
     .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10
   };
@@ -43,7 +46,7 @@ public final class RpcMetrics implements CallTracers {
   private final SlowWork slow;
   private final Map<String, MethodCalls> methods = new ConcurrentHashMap<>();
 
-  /** Methods whose times etcd exports as separate metrics. */
+  /** The methods whose durations etcd exports as separate metrics. */
   private final Map<String, DistributionDataPoint> apart;
 
   private final Histogram durations;
@@ -113,7 +116,7 @@ public final class RpcMetrics implements CallTracers {
         .register(registry);
   }
 
-  /** Adds etcd's histogram of the times of all calls. Called before {@link #expect}. */
+  /** Adds etcd's latency histogram for all calls. Must be called before {@link #expect}. */
   public void enableExtensive() {
     handling =
         Histogram.builder()
@@ -159,15 +162,16 @@ public final class RpcMetrics implements CallTracers {
     return new Call(method);
   }
 
-  /** Successful calls of a method. */
+  /** Returns the number of successful calls to a method. */
   long succeeded(String fullMethodName) {
     MethodCalls method = methods.get(fullMethodName);
     return method == null ? 0 : method.ended(Status.Code.OK);
   }
 
   /**
-   * The code that Go's library would count. A client that lost its connection cancelled its calls
-   * there. In Java they end as unavailable, which would look like failures of the server.
+   * Returns the status code that Go's gRPC library would record. In Go, the calls of a client that
+   * lost its connection count as cancelled. In Java they finish as unavailable, which would look
+   * like server failures.
    */
   private static Status.Code code(Status status) {
     boolean lost =

@@ -14,18 +14,18 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs slow calls and commits in etcd's words, with at most one line a second for each kind. The
- * next line says how many were left out. Safe for any thread.
+ * Logs slow calls and commits with etcd's messages, at most one line per second for each kind. Each
+ * line reports how many were suppressed since the previous one. Thread-safe.
  */
 final class SlowWork {
   private static final Logger log = LoggerFactory.getLogger(SlowWork.class);
 
-  /** Minimum time between two lines of a kind. */
+  /** The minimum interval between two log lines of the same kind. */
   static final Duration PAUSE = Duration.ofSeconds(1);
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-  /** Decimal places of a number of nanoseconds, written in seconds. */
+  /** The number of decimal places needed to write nanoseconds as seconds. */
   private static final int SECONDS_SCALE = 9;
 
   private static final int MILLIS_SCALE = 6;
@@ -36,10 +36,10 @@ final class SlowWork {
   private final Lines applies;
 
   /**
-   * Logs work that takes longer than a limit.
+   * Creates a logger for work that exceeds the given thresholds.
    *
-   * @param call --warning-unary-request-duration
-   * @param apply --warning-apply-duration
+   * @param call the value of --warning-unary-request-duration
+   * @param apply the value of --warning-apply-duration
    */
   SlowWork(Duration call, Duration apply, LongSupplier nanoTime) {
     callNanos = call.toNanos();
@@ -48,7 +48,7 @@ final class SlowWork {
     applies = new Lines(nanoTime);
   }
 
-  /** Limits the lines of one kind. */
+  /** Rate-limits the log lines of one kind. */
   private static final class Lines {
     private final Throttle throttle;
     private final AtomicLong leftOut = new AtomicLong();
@@ -57,7 +57,7 @@ final class SlowWork {
       throttle = new Throttle(PAUSE, nanoTime);
     }
 
-    /** Starts a line, or returns null if the last one is too recent. */
+    /** Starts a log line, or returns null if the previous line was logged too recently. */
     @Nullable LoggingEventBuilder next() {
       if (!throttle.passes()) {
         leftOut.incrementAndGet();
@@ -76,11 +76,11 @@ final class SlowWork {
   }
 
   /**
-   * Logs a slow call, without keys and values.
+   * Logs a slow call, without its keys and values.
    *
-   * @param method its path, such as /etcdserverpb.KV/Put
+   * @param method the method's path, such as /etcdserverpb.KV/Put
    * @param remote the client's address, if known
-   * @param requestBytes -1 if unknown
+   * @param requestBytes the size of the request, or -1 if unknown
    */
   void logSlowCall(
       String method,
@@ -113,7 +113,7 @@ final class SlowWork {
     }
   }
 
-  /** Logs a commit to the file of a quorum's member if it was slow. */
+  /** Logs a commit to a quorum member's database file if it was slow. */
   void written(long nanos) {
     if (isSlowCommit(nanos)) {
       LoggingEventBuilder line = applies.next();
@@ -130,7 +130,7 @@ final class SlowWork {
         .log("apply request took too long");
   }
 
-  /** Prints a duration of less than a minute as Go does. */
+  /** Formats a duration of less than a minute as Go does. */
   private static String text(long nanos) {
     boolean seconds = nanos >= NANOS_PER_SECOND;
     return BigDecimal.valueOf(nanos, seconds ? SECONDS_SCALE : MILLIS_SCALE)

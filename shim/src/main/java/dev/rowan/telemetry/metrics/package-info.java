@@ -1,4 +1,4 @@
-/** Metrics for Prometheus. */
+/** Prometheus metrics. */
 @NullMarked
 package dev.rowan.telemetry.metrics;
 

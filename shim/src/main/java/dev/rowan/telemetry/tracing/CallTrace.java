@@ -3,11 +3,11 @@ package dev.rowan.telemetry.tracing;
 import io.grpc.Context;
 
 /**
- * Records the stages of a call with their times. Safe for any thread, but only one thread at a time
- * may use it.
+ * Records the stages of a call and their durations. A trace may be passed between threads, but only
+ * one thread may use it at a time.
  */
 public interface CallTrace {
-  /** The trace of a call that isn't traced. It records nothing. */
+  /** A no-op trace, used for calls that aren't traced. */
   CallTrace NONE =
       new CallTrace() {
         @Override
@@ -22,20 +22,22 @@ public interface CallTrace {
         }
       };
 
-  /** The key of the current call's trace in gRPC's context. */
+  /** The key under which the current call's trace is stored in the gRPC context. */
   Context.Key<CallTrace> KEY = Context.keyWithDefault("call-trace", CallTrace.NONE);
 
-  /** What a call waits for. */
+  /** The stages in which a call can spend time waiting. */
   enum Stage {
-    /** The batch before its own. */
+    /** The call is waiting for the preceding batch to finish. */
     WAIT_FOR_BATCH("wait for batch"),
-    /** Its batch, until it is durable and visible. */
+    /** The call is waiting for its own batch to become durable and visible. */
     COMMIT_BATCH("commit batch"),
-    /** The leader, which carries the call out. */
+    /** The call is waiting for the leader to execute it. */
     ASK_LEADER("ask leader"),
-    /** This instance, until it has every write that was acknowledged before. */
+    /**
+     * The call is waiting for this instance to catch up with all previously acknowledged writes.
+     */
     CONFIRM_NEWEST("confirm newest revision"),
-    /** A reader thread and its database query. */
+    /** The call is waiting for a reader thread and its database query. */
     READ_DATABASE("read database");
 
     private final String spanName;
@@ -44,25 +46,25 @@ public interface CallTrace {
       this.spanName = spanName;
     }
 
-    /** The name of the stage's span. */
+    /** Returns the name of the stage's span. */
     public String spanName() {
       return spanName;
     }
   }
 
-  /** The call leaves its current stage, if any, and enters another. */
+  /** Ends the current stage, if any, and starts the given one. */
   void enter(Stage stage);
 
-  /** The call leaves its current stage, if any. */
+  /** Ends the current stage, if any. */
   void leave();
 
   /**
-   * Runs a part of the call on this thread. {@link #current} returns this trace until the part
-   * ends.
+   * Runs part of the call on this thread. While that part runs, {@link #current} returns this
+   * trace.
    */
   void within(Runnable part);
 
-  /** The trace of the call that this thread runs, or {@link #NONE}. */
+  /** Returns the trace of the call that is running on this thread, or {@link #NONE}. */
   static CallTrace current() {
     return KEY.get();
   }

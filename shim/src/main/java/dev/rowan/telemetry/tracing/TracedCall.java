@@ -11,7 +11,9 @@ import io.opentelemetry.context.Context;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/** The span of a call, with a child span for each stage. gRPC ends it when the call is over. */
+/**
+ * The span of a call, with a child span for each stage. gRPC ends the span when the call completes.
+ */
 final class TracedCall extends ServerStreamTracer implements CallTrace {
   private static final AttributeKey<String> CODE =
       AttributeKey.stringKey("rpc.response.status_code");
@@ -63,7 +65,10 @@ final class TracedCall extends ServerStreamTracer implements CallTrace {
     io.grpc.Context.current().withValue(KEY, this).run(part);
   }
 
-  /** Also called when the client cancels, even if the call still runs or waits. */
+  /**
+   * Ends the span. gRPC also calls this when the client cancels, even if the call is still running
+   * or queued.
+   */
   @Override
   public synchronized void streamClosed(Status status) {
     leave();

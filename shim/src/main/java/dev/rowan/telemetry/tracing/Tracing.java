@@ -29,11 +29,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces calls as OpenTelemetry spans, which are named and sampled like etcd's. If the caller sends
- * its own span ({@code traceparent}), that is the parent. Spans contain neither keys nor values.
+ * Traces calls as OpenTelemetry spans, which are named and sampled as in etcd. If the caller sends
+ * its own span ({@code traceparent}), that span becomes the parent. Spans contain neither keys nor
+ * values.
  *
- * <p>A background thread exports them every five seconds, or when there are 512. If the collector
- * is too slow, spans are dropped, and calls do not wait. Safe for any thread.
+ * <p>A background thread exports the spans every five seconds, or as soon as 512 have accumulated.
+ * If the collector is too slow, spans are dropped so that calls are not delayed. Thread-safe.
  */
 public final class Tracing implements CallTracers, AutoCloseable {
   private static final String SCOPE = "dev.rowan";
@@ -45,7 +46,7 @@ public final class Tracing implements CallTracers, AutoCloseable {
 
   private static final Headers HEADERS = new Headers();
 
-  /** Maximum time for exporting the last spans at a stop. */
+  /** The maximum time to spend exporting the remaining spans at shutdown. */
   private static final Duration CLOSE_MAX = Duration.ofSeconds(2);
 
   private final SdkTracerProvider provider;
@@ -58,8 +59,9 @@ public final class Tracing implements CallTracers, AutoCloseable {
     this.tracer = provider.get(SCOPE);
   }
 
-  /** Starts tracing. The collector may start later. */
-  @SuppressWarnings("deprecation") // The exporter's own channel rejects names with an underscore.
+  /** Starts tracing. The collector doesn't have to be running yet. */
+  // The exporter's default channel rejects host names with an underscore.
+  @SuppressWarnings("deprecation")
   public static Tracing open(TracingConfig config) {
     HostPort collector = HostPort.of(URI.create("//" + config.collector()));
     ManagedChannel channel =
@@ -69,7 +71,7 @@ public final class Tracing implements CallTracers, AutoCloseable {
         provider(BatchSpanProcessor.builder(exporter).build(), config), channel::shutdownNow);
   }
 
-  /** Starts tracing with another destination than the collector. */
+  /** Starts tracing, and sends the spans to the given processor instead of the collector. */
   static Tracing to(SpanProcessor spans, TracingConfig config) {
     return new Tracing(provider(spans, config), () -> {});
   }

@@ -1,8 +1,8 @@
 /**
- * Spans of OpenTelemetry for calls. With --enable-distributed-tracing, {@code Tracing} puts a
- * {@code TracedCall} into gRPC's context, and the threads that continue the call report its stages
- * to it. Otherwise {@code CallTrace.current} is one that does nothing, and no class of
- * OpenTelemetry is loaded.
+ * OpenTelemetry tracing of calls. With --enable-distributed-tracing, {@code Tracing} puts a {@code
+ * TracedCall} into the gRPC context, and the threads that process the call report its stages to
+ * that object. Otherwise {@code CallTrace.current} returns a no-op trace, and no OpenTelemetry
+ * class is loaded.
  */
 @NullMarked
 package dev.rowan.telemetry.tracing;

@@ -23,7 +23,7 @@ class LogLinesTest {
   }
 
   @Test
-  void aLineIsAJsonObjectWithZapsKeys() throws Exception {
+  void jsonFormatUsesSameKeysAsZap() throws Exception {
     Logger log = logTo(LogConfig.Level.INFO, true);
 
     log.atWarn()
@@ -48,7 +48,7 @@ class LogLinesTest {
   }
 
   @Test
-  void aConsoleLineIsText() throws Exception {
+  void consoleFormatWritesPlainText() throws Exception {
     Logger log = logTo(LogConfig.Level.DEBUG, false);
 
     log.atDebug().addKeyValue("revision", 7L).log("it happened");
@@ -58,7 +58,7 @@ class LogLinesTest {
   }
 
   @Test
-  void onlyFatalLinesAreLoggedAtFatal() throws Exception {
+  void fatalLevelLogsOnlyFatalLines() throws Exception {
     Logger log = logTo(LogConfig.Level.FATAL, true);
 
     log.error("unseen");

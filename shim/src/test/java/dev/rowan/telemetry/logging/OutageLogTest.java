@@ -12,7 +12,7 @@ final class OutageLogTest {
   private final LogException gone = new LogException.Unavailable("gone", new IOException());
 
   @Test
-  void anOutageIsToldAtOnceAndThenAtIntervals() {
+  void outageIsLoggedImmediatelyAndThenPeriodically() {
     assertThat(outage.failed(gone)).isTrue();
     now += OutageLog.INTERVAL.toNanos() - 1;
     assertThat(outage.failed(gone)).isFalse();
@@ -21,7 +21,7 @@ final class OutageLogTest {
   }
 
   @Test
-  void itsEndIsToldOnceAndTheNextOneAtOnce() {
+  void recoveryIsLoggedOnceAndNextOutageIsLoggedImmediately() {
     assertThat(outage.over()).isFalse();
     outage.failed(gone);
     assertThat(outage.over()).isTrue();

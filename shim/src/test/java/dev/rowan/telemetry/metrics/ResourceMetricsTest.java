@@ -19,7 +19,7 @@ class ResourceMetricsTest {
           .build();
 
   @Test
-  void aScrapeAddsUpResourcesOnce() throws Exception {
+  void scrapeComputesResourceTotalsOnlyOnce() throws Exception {
     AtomicInteger calls = new AtomicInteger();
     Metrics metrics = new Metrics("test");
     metrics

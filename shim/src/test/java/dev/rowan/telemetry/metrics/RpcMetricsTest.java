@@ -18,7 +18,7 @@ class RpcMetricsTest {
 
   private final Metrics metrics = new Metrics("test");
 
-  /** The codes of calls that ended with these. */
+  /** Finishes one call with each status, and returns the status codes that were recorded. */
   private List<String> counted(Status... ends) {
     BindableService watch = new WatchGrpc.WatchImplBase() {};
     metrics.rpc().expect(List.of(watch.bindService()));
@@ -42,9 +42,9 @@ class RpcMetricsTest {
     return Stream.generate(() -> code).limit((long) count.getValue());
   }
 
-  /** etcd's alerts take Unavailable for a failure of the server. */
+  /** etcd's alerts treat Unavailable as a server failure. */
   @Test
-  void callsOfALostConnectionCountAsCancelled() {
+  void callsOnLostConnectionAreCountedAsCancelled() {
     assertThat(
             counted(
                 Status.CANCELLED,

@@ -45,7 +45,7 @@ class SlowWorkTest {
   }
 
   @Test
-  void slowIsWhatTakesLonger() {
+  void onlyDurationsAboveThresholdAreSlow() {
     assertThat(slow.isSlowCall(millis(300))).isFalse();
     assertThat(slow.isSlowCall(millis(300) + 1)).isTrue();
     assertThat(slow.isSlowCommit(millis(100))).isFalse();
@@ -53,7 +53,7 @@ class SlowWorkTest {
   }
 
   @Test
-  void callIsToldInEtcdsWords() {
+  void slowCallIsLoggedInEtcdFormat() {
     InetSocketAddress remote = new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 4711);
 
     slow.logSlowCall(RANGE, Status.Code.OK, millis(1_250), remote, 7, 4_096);
@@ -73,7 +73,7 @@ class SlowWorkTest {
   }
 
   @Test
-  void commitIsToldInEtcdsWords() {
+  void slowCommitIsLoggedInEtcdFormat() {
     slow.committed(millis(100), 3, 5);
     slow.written(millis(100));
     slow.committed(millis(312), 3, 5);
@@ -89,14 +89,14 @@ class SlowWorkTest {
   }
 
   @Test
-  void commitToTheFileIsToldApart() {
+  void slowCommitToMemberFileIsLoggedWithDistinctPrefix() {
     slow.written(millis(101));
 
     assertThat(fields(only())).containsEntry("prefix", "member's file ").doesNotContainKey("rows");
   }
 
   @Test
-  void stormIsOneLineASecondOfEachKind() {
+  void loggingIsLimitedToOneLinePerSecondForEachKind() {
     for (int i = 0; i < 1_000; i++) {
       slow.logSlowCall(RANGE, Status.Code.OK, millis(400), null, -1, 0);
       slow.committed(millis(400), 1, 1);
@@ -115,7 +115,7 @@ class SlowWorkTest {
   }
 
   @Test
-  void callsAreTimedAndStreamsAreNotTold() {
+  void slowUnaryCallsAreLoggedButStreamsAreNot() {
     Metrics metrics = new Metrics("test", Duration.ZERO, Duration.ZERO);
 
     endCall(metrics, new WatchGrpc.WatchImplBase() {}.bindService(), "etcdserverpb.Watch/Watch");
@@ -129,7 +129,7 @@ class SlowWorkTest {
   }
 
   @Test
-  void callThatIsFastIsNotTold() {
+  void fastCallIsNotLogged() {
     Metrics metrics = new Metrics("test", Duration.ofHours(1), Duration.ofHours(1));
 
     endCall(metrics, new KVGrpc.KVImplBase() {}.bindService(), "etcdserverpb.KV/Range");

@@ -38,7 +38,7 @@ class TracingTest {
 
   private final List<SpanData> ended = Collections.synchronizedList(new ArrayList<>());
 
-  /** A service whose puts have a stage and whose ranges fail. */
+  /** A KV service in which puts go through two stages and ranges fail. */
   private static final class Kv extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> reply) {
@@ -79,8 +79,8 @@ class TracingTest {
   }
 
   /**
-   * Calls with a traceparent header, or without one if the value is empty. Returns once the spans
-   * have ended.
+   * Runs the calls with the given traceparent header, which is omitted if empty. Returns once the
+   * spans have ended.
    */
   private void follow(int samplingRate, String traceparent, Calls calls) throws Exception {
     TracingConfig config = new TracingConfig("localhost:4317", "store", "one", samplingRate);
@@ -107,7 +107,7 @@ class TracingTest {
   }
 
   @Test
-  void aCallIsASpanBelowItsCallersAndItsStagesBelowIt() throws Exception {
+  void callSpanIsChildOfCallerSpanAndParentOfStageSpans() throws Exception {
     follow(NONE, "00-" + TRACE + "-" + SPAN + "-01", TracingTest::put);
 
     SpanData call = span("etcdserverpb.KV/Put");
@@ -130,14 +130,14 @@ class TracingTest {
   }
 
   @Test
-  void whoIsNotFollowedByHisCallerIsNotFollowedHere() throws Exception {
+  void callNotSampledByCallerIsNotTraced() throws Exception {
     follow(TracingConfig.ALL, "00-" + TRACE + "-" + SPAN + "-00", TracingTest::put);
 
     assertThat(ended).isEmpty();
   }
 
   @Test
-  void theRateDecidesWhereTheCallerDoesNot() throws Exception {
+  void samplingRateAppliesWhenCallerSendsNoTraceparent() throws Exception {
     follow(NONE, "", TracingTest::put);
     assertThat(ended).isEmpty();
 
@@ -146,7 +146,7 @@ class TracingTest {
   }
 
   @Test
-  void aFailureIsSaid() throws Exception {
+  void failedCallSetsErrorStatusOnSpan() throws Exception {
     follow(
         TracingConfig.ALL,
         "",
@@ -161,9 +161,9 @@ class TracingTest {
         .contains("rpc.response.status_code=UNAVAILABLE");
   }
 
-  /** A call that times out or is cancelled while it waits. */
+  /** This happens when a call times out or is cancelled while it is waiting. */
   @Test
-  void aStageThatIsOpenEndsWithItsCall() {
+  void openStageSpanEndsWhenCallIsCancelled() {
     Tracer tracer =
         SdkTracerProvider.builder()
             .addSpanProcessor(SimpleSpanProcessor.create(new Kept()))
@@ -179,9 +179,12 @@ class TracingTest {
     assertThat(ended).extracting(SpanData::getName).containsExactly("wait for batch", "call");
   }
 
-  /** A task keeps its call's trace on another thread. Other tasks of that thread have none. */
+  /**
+   * A task that runs on another thread keeps its call's trace. Other tasks on that thread have no
+   * trace.
+   */
   @Test
-  void aPartOfACallIsWithinIt() {
+  void withinSetsCurrentTraceOnlyWhileTaskRuns() {
     Tracer tracer = SdkTracerProvider.builder().build().get("test");
     TracedCall call = new TracedCall(tracer, tracer.spanBuilder("call").startSpan());
     List<CallTrace> found = new ArrayList<>();
