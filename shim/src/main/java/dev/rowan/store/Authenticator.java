@@ -22,9 +22,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns credentials into callers, and checks what they may read, by the committed state of the auth
- * store. While auth is off, everybody may read everything, and a check costs one field read. Safe
- * for any thread; never blocks.
+ * Resolves credentials to callers and checks their read permissions, using the committed state of
+ * the auth store. While auth is disabled, every client may read everything, and a check costs a
+ * single field read. This class is thread-safe and never blocks.
  */
 public final class Authenticator {
   private final AuthStore store;
@@ -32,10 +32,10 @@ public final class Authenticator {
   private final Sequencer sequencer;
 
   /**
-   * Makes an authenticator.
+   * Creates an authenticator.
    *
-   * @param jwt null if tokens are simple
-   * @param sequencer records the use of simple tokens for other instances
+   * @param jwt the JWT settings, or null if simple tokens are used
+   * @param sequencer used to record the use of simple tokens, so that other instances see it
    */
   Authenticator(AuthStore store, StoreConfig.@Nullable SignedTokens jwt, Sequencer sequencer) {
     this.store = store;
@@ -48,9 +48,9 @@ public final class Authenticator {
   }
 
   /**
-   * Finds a user who wants to log in; null if there is none.
+   * Returns the user with the given name for a login, or null if there is no such user.
    *
-   * @throws EtcdException if auth is off
+   * @throws EtcdException if auth is disabled
    */
   public @Nullable User user(String name) {
     AuthState state = store.current();
@@ -60,50 +60,62 @@ public final class Authenticator {
     return state.user(name);
   }
 
-  /** Makes the command that logs in a user whose password has this hash. */
+  /** Creates the command that logs in a user whose password has the given hash. */
   public Command<AuthCommand.LoggedIn> login(String name, ByteString hash) {
     return new Command.Auth<>(
         new AuthCommand.Login(name, hash, jwt == null ? SimpleTokens.letters() : ""));
   }
 
-  /** Throws the rejection unless the caller is a user, or auth is off. */
+  /** Throws an exception unless the caller is an authenticated user or auth is disabled. */
   public void requireUser(Credentials credentials) {
     AuthState state = store.current();
     state.requireUser(caller(credentials, state));
   }
 
-  /** Throws the rejection unless the caller has the role root, or auth is off. */
+  /** Throws an exception unless the caller has the root role or auth is disabled. */
   public void requireRoot(Credentials credentials) {
     AuthState state = store.current();
     state.requireRoot(caller(credentials, state));
   }
 
-  /** Whether auth is certainly off, because no other instance can have switched it on. */
+  /**
+   * Returns whether auth is known to be disabled, which requires that no other instance can have
+   * enabled it.
+   */
   public boolean off() {
     return !shared() && !store.current().enabled();
   }
 
-  /** Whether readable rows may be newer than the known permissions. Reads then wait (T-8). */
+  /**
+   * Returns whether the readable rows may be newer than the known permissions, in which case reads
+   * must wait (T-8).
+   */
   boolean behind() {
     return store.behind();
   }
 
-  /** Whether other instances may change the auth store, which this one then learns later. */
+  /**
+   * Returns whether other instances may change the auth store. This instance sees such changes only
+   * after a delay.
+   */
   public boolean shared() {
     return store.tokens().shared();
   }
 
   /**
-   * The caller with these credentials, whatever they are {@link Caller#NOBODY} while auth is off
-   * (A-11). Using a simple token extends its life.
+   * Returns the caller that the credentials identify. While auth is disabled, that is {@link
+   * Caller#NOBODY} regardless of the credentials (A-11). Using a simple token extends its lifetime.
    *
-   * @throws EtcdException if the token is invalid, or its auth revision is old
+   * @throws EtcdException if the token is invalid, or its auth revision is outdated
    */
   Caller caller(Credentials credentials) {
     return caller(credentials, store.current());
   }
 
-  /** Who calls, for the log: a user, or the common name of a certificate. Empty if unknown. */
+  /**
+   * Returns the caller's name for log messages: the user name, or the common name of the
+   * certificate. Returns an empty string if the caller is unknown.
+   */
   public String nameOf(Credentials credentials) {
     if (caller(credentials) instanceof Caller.Named named) {
       return named.name();
@@ -150,7 +162,8 @@ public final class Authenticator {
               .submit(new Command.Auth<>(new AuthCommand.RenewToken(digest)))
               .whenComplete((written, rejection) -> {
                 if (rejection != null) {
-                  // The token's next use tries again, so that other instances don't expire it.
+                  // The renewal is retried at the token's next use, so that other instances don't
+                  // expire the token.
                   tokens.renewalFailed(digest);
                 }
               });
@@ -158,7 +171,7 @@ public final class Authenticator {
     return new Caller.Named(user, state.revision(), new Caller.Proof.Token(digest));
   }
 
-  /** Permits reading a range, or throws the rejection. */
+  /** Returns a permit to read the range, or throws an exception if the caller has no permission. */
   public ReadPermit permitRead(Credentials credentials, ByteString key, ByteString rangeEnd) {
     AuthState state = store.current();
     if (!state.enabled()) {
@@ -170,9 +183,9 @@ public final class Authenticator {
   }
 
   /**
-   * Tells prefixes whose keys the caller may all read from the others.
+   * Returns a predicate that tests whether the caller may read all keys with a given prefix.
    *
-   * @throws EtcdException if the caller isn't a user
+   * @throws EtcdException if the caller isn't an authenticated user
    */
   public Predicate<ByteString> readablePrefixes(Credentials credentials) {
     AuthState state = store.current();
@@ -181,7 +194,10 @@ public final class Authenticator {
     return prefix -> state.mayRead(caller, KeyRange.withPrefix(prefix));
   }
 
-  /** Permits a read-only transaction, which needs permission for both of its branches. */
+  /**
+   * Returns a permit for a read-only transaction, which needs permission for both of its branches
+   * (A-14).
+   */
   ReadPermit permitRead(Credentials credentials, TxnRequest txn) {
     AuthState state = store.current();
     if (!state.enabled()) {
@@ -210,8 +226,9 @@ public final class Authenticator {
   }
 
   /**
-   * The position up to which this instance must have read the log to know these credentials, since
-   * another instance may have just issued the token. 0 if no position matters.
+   * Returns the log position that this instance must have reached before it can validate these
+   * credentials, because another instance may have just issued the token. Returns 0 if there is no
+   * need to wait.
    */
   public long positionToKnow(Credentials credentials) {
     String token = credentials.token();

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The keys that one branch of a transaction puts and deletes, nested transactions included. A
- * branch may not put a key twice, nor put and delete it (KV-55, with etcd's quirks).
+ * The keys that one branch of a transaction puts and deletes, including those of nested
+ * transactions. A branch must not put the same key twice, or both put and delete it (KV-55, with
+ * etcd's quirks).
  */
 final class BranchKeys {
   private static final Comparator<ByteString> BYTES =
@@ -24,7 +25,7 @@ final class BranchKeys {
 
   private BranchKeys() {}
 
-  /** Throws the rejection if the branch puts a key twice, or puts and deletes it. */
+  /** Throws an exception if the branch puts a key twice, or both puts and deletes it. */
   static void check(List<RequestOp> branch) {
     if (branch.size() > 1 || branch.stream().anyMatch(RequestOp::hasRequestTxn)) {
       collect(branch);
@@ -82,7 +83,10 @@ final class BranchKeys {
     }
   }
 
-  /** A deletion up to 0x00, of every later key, covers nothing here: etcd's quirk. */
+  /**
+   * Returns whether the deletion includes the key. A range end of 0x00 normally means all later
+   * keys, but here it matches no key, which reproduces a quirk of etcd.
+   */
   private static boolean covers(DeleteRangeRequest deletion, ByteString key) {
     if (deletion.getRangeEnd().isEmpty()) {
       return deletion.getKey().equals(key);

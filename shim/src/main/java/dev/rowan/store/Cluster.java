@@ -13,53 +13,66 @@ import java.util.function.LongSupplier;
 
 /**
  * The other processes that serve the same store, and how work is shared with them. {@link Store}
- * calls the first five methods once each, in their order. The others run on any thread.
+ * calls the first five methods once each, in declaration order. The remaining methods may be called
+ * from any thread.
  */
 public interface Cluster {
   /**
-   * Joins before the log is read, so that the others prune no row that this store needs. Blocks.
+   * Joins the cluster. This is called before the log is read, so that the other processes don't
+   * prune rows that this store needs. This method blocks.
    */
   void join(RevisionLog log) throws LogException;
 
   /**
-   * Makes this process' role, once the log is read.
+   * Creates the role of this process, after the log has been read.
    *
-   * @param newestTerm that of the instance that started last
-   * @param position up to which the store has read the log
+   * @param newestTerm the term of the most recently started instance
+   * @param position supplies the position up to which the store has read the log
    */
   Role role(long clusterId, long newestTerm, LongSupplier position, Threads threads);
 
-  /** Connects the sequencer before it starts, and starts the cluster's periodic work. */
+  /**
+   * Connects the cluster to the sequencer before the sequencer starts, and starts the cluster's
+   * periodic tasks.
+   */
   void start(CommandQueue sequencer, Threads threads, Metrics metrics);
 
-  /** Tells the others that this process acknowledges no more writes, before the sequencer stops. */
+  /**
+   * Notifies the other processes that this process will acknowledge no more writes. This is called
+   * before the sequencer stops.
+   */
   default CompletableFuture<?> deregister(CommandQueue sequencer) {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Whether the database answers without committing, as while a synchronous standby is down. */
+  /**
+   * Returns whether the database responds but doesn't commit, for example while a synchronous
+   * standby is down.
+   */
   default boolean isStalled() {
     return false;
   }
 
-  /** Removes this process from the live instances. Ignores a failure. Blocks. */
+  /**
+   * Removes this process from the list of live instances, ignoring any failure. This method blocks.
+   */
   void leave();
 
   /**
-   * How long compacted rows stay before this process prunes them.
+   * Returns how long compacted rows are retained before this process prunes them.
    *
-   * @param awaited whether a client waits for that
+   * @param awaited whether a client is waiting for the rows to be pruned
    */
   Duration pruneDelay(boolean awaited);
 
-  /** Whether this process deletes the expired rows of the history. */
+  /** Returns whether this process is responsible for deleting expired rows from the history. */
   boolean expiresHistory();
 
   /**
-   * This process among the others.
+   * The role of this process in the cluster.
    *
-   * @param elected whether the leader is elected and appends for all. Otherwise each process
-   *     appends
+   * @param elected whether an elected leader appends to the log on behalf of all processes.
+   *     Otherwise each process appends its own writes
    */
   record Role(Identity identity, Leadership leadership, boolean elected) {}
 }

@@ -10,12 +10,15 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Computes HashKV of a log that an import fills, without opening a store. Not thread safe. */
+/**
+ * Computes the HashKV result for a log that is being imported, without opening a store. Not thread
+ * safe.
+ */
 public final class ImportHash implements LogScans.ScanVisitor {
   private final KeyIndex index = new KeyIndex();
   private KvHasher.@Nullable Scan scan;
 
-  /** Notes a row that was written. */
+  /** Records a row that the import has written. */
   public void add(LogRow row) {
     index.load(
         row.key().toByteArray(),
@@ -26,7 +29,10 @@ public final class ImportHash implements LogScans.ScanVisitor {
         row.value().size());
   }
 
-  /** Notes the head that was written. A scan of the log must follow. */
+  /**
+   * Records the head that the import has written. The caller must then scan the log with this
+   * visitor.
+   */
   public void finish(Head head) {
     index.publish(head.revision(), head.compactRevision(), head.position());
     scan = KvHasher.scan(index.view(), head.revision());
@@ -42,7 +48,7 @@ public final class ImportHash implements LogScans.ScanVisitor {
     Objects.requireNonNull(scan).row(row);
   }
 
-  /** Empty if the scan lacked rows. */
+  /** Returns the hash, or an empty result if rows were missing from the scan. */
   public Optional<KvHash> hash() {
     return Objects.requireNonNull(scan).hash();
   }

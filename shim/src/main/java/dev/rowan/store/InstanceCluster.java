@@ -27,9 +27,15 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The instances that share a database, or the only instance of a file. */
+/**
+ * A cluster that consists of the instances that share a database, or of the single instance that
+ * uses a SQLite file.
+ */
 public final class InstanceCluster implements Cluster {
-  /** How long after a compaction an instance prunes the rest if it doesn't lead. */
+  /**
+   * How long an instance that isn't the leader waits after a compaction before it prunes the
+   * remaining rows.
+   */
   private static final Duration FOLLOWER_PRUNE_DELAY = Duration.ofMinutes(1);
 
   private final String name;
@@ -45,10 +51,11 @@ public final class InstanceCluster implements Cluster {
   private long term;
 
   /**
-   * Describes this instance.
+   * Creates the cluster as seen by this instance.
    *
-   * @param place tells apart instances of a shared log that have the same name
-   * @param clientUrls where clients reach this instance; called for each announcement
+   * @param place distinguishes instances that share a log and have the same name
+   * @param clientUrls supplies the URLs at which clients reach this instance; called for each
+   *     heartbeat
    */
   public InstanceCluster(String name, String place, Supplier<List<String>> clientUrls) {
     this.name = name;
@@ -60,12 +67,12 @@ public final class InstanceCluster implements Cluster {
     return Objects.requireNonNull(instances);
   }
 
-  /** The live instances as of the last query, in the order in which they joined. */
+  /** Returns the live instances as of the last query, in the order in which they joined. */
   public List<InstanceRow> living() {
     return instances().living();
   }
 
-  /** Queries the live instances. Blocks on the database. */
+  /** Sends a heartbeat and returns the live instances. Blocks on the database. */
   public List<InstanceRow> announce() throws LogException {
     return instances().announce();
   }
@@ -77,7 +84,10 @@ public final class InstanceCluster implements Cluster {
     instances = Instances.join(shared, memberId, name, clientUrls);
   }
 
-  /** Binds a log to its server, after {@link #join}. Blocks. */
+  /**
+   * Binds the log to its current database server. Must be called after {@link #join}. This method
+   * blocks.
+   */
   Failover bind(RewindableLog log, StoreConfig config, Host host) throws LogException {
     failover =
         new Failover(
@@ -104,7 +114,8 @@ public final class InstanceCluster implements Cluster {
         "Always 0 without a quorum.", () -> 0, "etcd_server_heartbeat_send_failures_total");
     register.gauge(
         "Always 0 without a quorum.", () -> 0, "etcd_server_snapshot_apply_in_progress_total");
-    // If this fails, the next start has the same term, which only response headers show.
+    // A failure is harmless: the next startup then uses the same term, which is visible only in
+    // response headers.
     var _ = sequencer.submit(new Command.BeginTerm(term));
     if (failover != null && instances().shared()) {
       Failover own = failover;
@@ -122,8 +133,9 @@ public final class InstanceCluster implements Cluster {
   }
 
   /**
-   * Removes instances that have missed their heartbeats, so that a failover doesn't wait for them.
-   * That is safe even if they still run, because their next batch registers them again.
+   * Deregisters instances that have missed their heartbeats, so that a failover doesn't wait for
+   * them. This is safe even if they are still running, because their next batch registers them
+   * again.
    */
   private void updateRegistrations(Set<Long> registered, CommandQueue sequencer) {
     register(registered, sequencer);
@@ -137,7 +149,10 @@ public final class InstanceCluster implements Cluster {
     absent = missing;
   }
 
-  /** An instance that only reads registers too, because its clients see revisions. */
+  /**
+   * Registers this instance if necessary. Even an instance that only serves reads must register,
+   * because its clients observe revisions.
+   */
   private void register(Set<Long> registered, CommandQueue sequencer) {
     if (!registered.contains(instances().id())) {
       var _ = sequencer.submit(registration(instances().id(), true));
@@ -166,8 +181,9 @@ public final class InstanceCluster implements Cluster {
   }
 
   /**
-   * Other instances must have noticed that the rows were written. An instance that doesn't lead
-   * also leaves time for the leader to delete them, unless a client waits for that.
+   * Returns a delay that gives other instances time to read the rows before they are deleted. An
+   * instance that isn't the leader also gives the leader time to delete them, unless a client is
+   * waiting for the deletion.
    */
   @Override
   public Duration pruneDelay(boolean awaited) {
@@ -185,11 +201,12 @@ public final class InstanceCluster implements Cluster {
   }
 
   /**
-   * Leadership among the instances that share a database. The instance that joined first leads
-   * until it ends. Everything that an instance has read from the log is committed and applied.
+   * Leadership among the instances that share a database. The instance that joined first is the
+   * leader until it exits. Everything that an instance has read from the log is committed and
+   * applied.
    */
   private static final class InstanceLeadership implements Leadership {
-    /** There is always a leader. Changes of the leader aren't counted. */
+    /** There is always a leader, and leader changes aren't counted. */
     private static final Seen SEEN = new Seen(1, 0);
 
     private final Identity identity;
@@ -197,9 +214,9 @@ public final class InstanceCluster implements Cluster {
     private final LongSupplier position;
 
     /**
-     * Makes the leadership of one instance.
+     * Creates the leadership state of one instance.
      *
-     * @param position up to which this instance has read the log
+     * @param position supplies the position up to which this instance has read the log
      */
     InstanceLeadership(Identity identity, Instances instances, LongSupplier position) {
       this.identity = identity;
@@ -223,7 +240,9 @@ public final class InstanceCluster implements Cluster {
       return SEEN;
     }
 
-    /** Leadership can't move, so the only valid target is the leader itself. */
+    /**
+     * Succeeds only if the target is the current leader, because leadership can't be transferred.
+     */
     @Override
     public CompletableFuture<Void> moveTo(long memberId) {
       if (!instances.leads()) {

@@ -13,12 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The live instances that share a log, as of the last query of the database. Safe for any thread.
+ * The live instances that share a log, as of the last query of the database. This class is
+ * thread-safe.
  *
- * <p>The instance that joined first is the leader. It does the work that one instance is enough
- * for: it revokes expired leases, prunes and auto-compacts. For some seconds after an instance died
- * or was paused, there may be two leaders or none. So this work is harmless if two instances do it,
- * and the others do it somewhat later if the leader hasn't.
+ * <p>The instance that joined first is the leader. It performs the tasks that only one instance
+ * needs to run: revoking expired leases, pruning and automatic compaction. For a few seconds after
+ * an instance has died or was paused, there may be two leaders or none. These tasks are therefore
+ * safe to run on two instances, and the other instances run them after a delay if the leader
+ * hasn't.
  */
 final class Instances implements Failover.Peers {
   /** Interval between an instance's heartbeats, which also query the other instances. */
@@ -26,12 +28,18 @@ final class Instances implements Failover.Peers {
 
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
-  /** Ids with these upper bits are those of instances that register. Earlier ids were random. */
+  /**
+   * The upper bits of the id of every instance that registers itself. Earlier versions used
+   * entirely random ids.
+   */
   private static final long ID_PREFIX = 0x526f77L;
 
   private static final int ID_RANDOM_BITS = 40;
 
-  /** An instance of an earlier version may be suspended, and resume after so long. */
+  /**
+   * How long an instance of an earlier version is remembered after it was last seen, because it may
+   * only be suspended and may still resume.
+   */
   private static final Duration EARLIER_VERSION_REMEMBERED = Duration.ofHours(1);
 
   private final @Nullable SharedLog revisionLog;
@@ -42,20 +50,21 @@ final class Instances implements Failover.Peers {
   private final Supplier<List<String>> clientUrls;
   private volatile List<InstanceRow> living;
 
-  /** Number of the last announcement that began. Written under the lock. */
+  /** The sequence number of the last heartbeat that was started. Written under the lock. */
   private volatile long begun;
 
-  /** Number of the last announcement that succeeded. Guarded by the lock. */
+  /** The sequence number of the last heartbeat that succeeded. Guarded by the lock. */
   private long ended;
 
-  /** When an instance of an earlier version was last alive. */
+  /** The time at which an instance of an earlier version was last seen alive. */
   private volatile long earlierVersionNanos =
       System.nanoTime() - EARLIER_VERSION_REMEMBERED.toNanos();
 
   private volatile long announcedNanos = System.nanoTime();
 
   /**
-   * Whether the heartbeats have failed for as long as the others need to count this instance out.
+   * Whether heartbeats have been failing for so long that the other instances consider this
+   * instance dead.
    */
   private volatile boolean stalled;
 
@@ -77,8 +86,9 @@ final class Instances implements Failover.Peers {
   /**
    * Joins the instances that share a log. Blocks on the database.
    *
-   * @param revisionLog null for the only instance of a file
-   * @param clientUrls where clients reach this instance, read again for each announcement
+   * @param revisionLog the shared log, or null for the single instance that uses a SQLite file
+   * @param clientUrls supplies the URLs at which clients reach this instance; called for each
+   *     heartbeat
    */
   static Instances join(
       @Nullable SharedLog revisionLog,
@@ -96,10 +106,11 @@ final class Instances implements Failover.Peers {
   }
 
   /**
-   * Records in the database that this instance is alive, and queries the others. Blocks on the
-   * database. Threads that call this during an announcement share the next one.
+   * Sends a heartbeat, which records in the database that this instance is alive and queries the
+   * other instances. Blocks on the database. Threads that call this method while a heartbeat is in
+   * progress share the next heartbeat.
    *
-   * @return the live instances at some time during the call
+   * @return the instances that were alive at some point during the call
    */
   List<InstanceRow> announce() throws LogException {
     long before = begun;
@@ -118,14 +129,15 @@ final class Instances implements Failover.Peers {
     }
   }
 
-  /** Announces this instance. Returns false if that failed. Blocks on the database. */
+  /** Sends a heartbeat, and returns false if it failed. Blocks on the database. */
   boolean announceAgain() {
     try {
       List<InstanceRow> _ = announce();
       return true;
     } catch (LogException e) {
-      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot announce this instance");
-      // With a full disk, clients must still reach the instance to read and to compact.
+      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot record this instance's heartbeat");
+      // A full disk doesn't count as a stall, because clients must still be able to reach the
+      // instance to read and to compact.
       if (!stalled
           && !(e instanceof LogException.Full)
           && System.nanoTime() - announcedNanos >= SharedLog.INSTANCE_LIVES.toNanos()) {
@@ -138,7 +150,7 @@ final class Instances implements Failover.Peers {
     }
   }
 
-  /** Whether the database has failed to commit the last heartbeats. */
+  /** Returns whether the database has failed to commit the most recent heartbeats. */
   boolean isStalled() {
     return stalled;
   }
@@ -158,34 +170,37 @@ final class Instances implements Failover.Peers {
     return System.nanoTime() - earlierVersionNanos >= EARLIER_VERSION_REMEMBERED.toNanos();
   }
 
-  /** The live instances in the order in which they joined. This one is always among them. */
+  /**
+   * Returns the live instances in the order in which they joined. The list always includes this
+   * instance.
+   */
   List<InstanceRow> living() {
     return living;
   }
 
-  /** Whether other instances can share the log. */
+  /** Returns whether other instances can share the log. */
   boolean shared() {
     return revisionLog != null;
   }
 
-  /** Whether no other instance is alive. */
+  /** Returns whether this is the only live instance. */
   boolean alone() {
     return living.size() == 1;
   }
 
-  /** Whether this instance is the leader. */
+  /** Returns whether this instance is the leader. */
   boolean leads() {
     return living.getFirst().id() == id;
   }
 
-  /** The member id of the leader. */
+  /** Returns the member id of the leader. */
   long leaderId() {
     return living.getFirst().memberId();
   }
 
   /**
-   * Removes this instance, so that the others don't wait for its heartbeat to expire. Ignores a
-   * failure. Blocks on the database.
+   * Removes this instance from the list, so that the other instances don't wait for its heartbeat
+   * to expire. Ignores any failure. Blocks on the database.
    */
   synchronized void leave() {
     left = true;
@@ -194,7 +209,7 @@ final class Instances implements Failover.Peers {
         revisionLog.leave(self());
       }
     } catch (LogException e) {
-      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot remove this instance");
+      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot remove this instance from the list of live instances");
     }
   }
 }

@@ -29,13 +29,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads of keys. Each one waits until the index has every acknowledged write, unless it is
- * serializable. Then the caller's permission is checked. Any thread; never waits.
+ * Serves reads of keys. Unless a read is serializable, it waits until the index contains every
+ * acknowledged write. The caller's permission is checked after that. The methods may be called from
+ * any thread and never block.
  *
- * <p>A short range whose values are in memory is answered at once, on the event loop. Any other
- * read is answered on a reader's thread, which may ask the database.
+ * <p>A short range whose values are in memory is served immediately on the event loop. All other
+ * reads run on a reader thread, which may query the database.
  *
- * @param smallReads runs reads of a few keys, which never wait behind lists
+ * @param smallReads runs reads of a few keys, so that they never queue behind large range reads
  * @param largeReads runs all other reads
  */
 record KvReads(
@@ -47,16 +48,24 @@ record KvReads(
     Readers smallReads,
     Readers largeReads) {
 
-  /** Attempts at a read of the newest state whose rows are pruned while it reads them. */
+  /**
+   * The maximum number of attempts to read the latest state if its rows are pruned during the read.
+   */
   private static final int ATTEMPTS_MAX = 10;
 
-  /** Rows answered on the event loop: more would hold up the loop's other calls. */
+  /**
+   * The maximum number of rows served directly on the event loop. More rows would delay the loop's
+   * other calls.
+   */
   private static final int ROWS_AT_ONCE_MAX = 1_000;
 
-  /** Rows of a small read: at most 24 MiB with etcd's default limit, and usually some KiB. */
+  /**
+   * The maximum number of rows in a small read. They take at most 24 MiB with etcd's default limit,
+   * and usually a few KiB.
+   */
   private static final int SMALL_ROWS_MAX = 16;
 
-  /** The rows of a range in a view. */
+  /** The rows selected by a range request, and the view in which they were found. */
   private record Found(KeyIndexView view, Selection selection) {}
 
   void range(RangeRequest request, Credentials credentials, StreamObserver<RangeResponse> reply) {
@@ -85,7 +94,7 @@ record KvReads(
     return small ? smallReads : largeReads;
   }
 
-  /** Whether a transaction reads only a few single keys. */
+  /** Returns whether a transaction reads only a few individual keys. */
   private static boolean isSmall(TxnRequest txn) {
     return txn.getCompareCount() + txn.getSuccessCount() + txn.getFailureCount() <= SMALL_ROWS_MAX
         && txn.getCompareList().stream().allMatch(compare -> compare.getRangeEnd().isEmpty())
@@ -94,8 +103,8 @@ record KvReads(
   }
 
   /**
-   * Whether the index finds the range's rows without walking many keys. At an older revision, many
-   * keys may have to be counted one by one.
+   * Returns whether the index can find the range's rows without visiting many keys. A range at an
+   * older revision doesn't qualify, because its keys may have to be counted one by one.
    */
   private boolean isShort(RangeRequest request) {
     if (request.getRangeEnd().isEmpty()) {
@@ -117,9 +126,10 @@ record KvReads(
   }
 
   /**
-   * Reads a range on a reader's thread.
+   * Reads a range on a reader thread.
    *
-   * @param first what the event loop has found; null if it didn't look
+   * @param first the rows that the event loop has already selected, or null if it didn't search the
+   *     index
    */
   private void read(
       RangeRequest request,
@@ -131,7 +141,8 @@ record KvReads(
       Found found = attempt == 1 && first != null ? first : find(request);
       try (ResponseRows read = new ResponseRows(values, reply::progress)) {
         @Nullable KeyValue[] rows = read.read(found.selection.ids());
-        // Rows of the newest state are pruned once they are overwritten and compacted: read again.
+        // A read of the latest state is retried if rows are missing, because they can be
+        // overwritten, compacted and pruned during the read.
         boolean again = request.getRevision() <= 0 && hasGap(rows);
         if (!again || attempt == ATTEMPTS_MAX) {
           respond(found, rows, permit, reply);
@@ -164,7 +175,7 @@ record KvReads(
   /**
    * Sends a range in chunks.
    *
-   * @param chunkBytes that a chunk should have
+   * @param chunkBytes the target size of a chunk
    */
   void rangeStream(
       RangeRequest request,
@@ -173,12 +184,12 @@ record KvReads(
       ServerCallStreamObserver<RangeStreamResponse> call) {
     RangeStream stream = new RangeStream(this, request, chunkBytes, call);
     call.setOnReadyHandler(stream::resume);
-    call.setOnCancelHandler(() -> {}); // else a chunk to a client that has left throws
+    call.setOnCancelHandler(() -> {}); // Without a handler, sending after a cancellation throws.
 
     whenCurrent(request.getSerializable(), () -> stream.start(permit(credentials, request)), call);
   }
 
-  /** Answers a transaction that writes nothing. */
+  /** Executes a read-only transaction. */
   void txn(TxnRequest request, Credentials credentials, StreamObserver<TxnResponse> reply) {
 
     whenCurrent(

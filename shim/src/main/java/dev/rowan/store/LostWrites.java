@@ -14,9 +14,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Connects a {@link Store} with the records of it that are kept outside its database. */
+/**
+ * Reconciles a {@link Store} with the records of its state that are kept outside its database, so
+ * that lost writes are detected.
+ */
 public final class LostWrites {
-  /** More revisions than a source issues while it is copied; the default of {@code rowan bump}. */
+  /**
+   * An upper bound on the number of revisions that a source issues while it is being copied. This
+   * is also the default of {@code rowan bump}.
+   */
   private static final long UNSEEN_REVISIONS = 1_000_000_000;
 
   private final StoreParts parts;
@@ -28,10 +34,11 @@ public final class LostWrites {
   }
 
   /**
-   * Raises the revision of a store that no instance serves, and compacts it there. Blocks.
+   * Raises the revision of a store that no instance is serving, and compacts the store at the new
+   * revision. This method blocks.
    *
-   * @param recorded the newest state that this machine has served; null if it is unknown
-   * @throws IllegalArgumentException if the store follows another one, or the amount is too large
+   * @param recorded the latest state that this host has served, or null if it is unknown
+   * @throws IllegalArgumentException if the store mirrors another store, or the amount is too large
    */
   public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
       throws LogException {
@@ -43,18 +50,19 @@ public final class LostWrites {
         recorded != null && recorded.owner() && recorded.revision() > log.head().revision();
     if (follows && !lostSwitch && !Failover.hasReportedLoss(log)) {
       throw new IllegalArgumentException(
-          "the store follows another one, and must keep that one's revisions. If this copy is older"
-              + " than rowan switch, run rowan switch --force first");
+          "the store mirrors another store, and must keep the revisions of its source. If"
+              + " this copy predates rowan switch, run rowan switch --force first");
     }
     return Failover.bump(log, amount, recorded);
   }
 
   /**
-   * Makes sure that the store reuses no revision, before its start. Blocks, and may wait some
-   * seconds for other instances.
+   * Ensures that the store won't reuse any revision. Called before the store starts. This method
+   * blocks, and may wait a few seconds for other instances.
    *
-   * @param recorded the newest state that this machine has served; null if it is unknown
-   * @throws LogException.Corrupt if writes may be lost, and the store must not continue then
+   * @param recorded the latest state that this host has served, or null if it is unknown
+   * @throws LogException.Corrupt if writes may have been lost, and the store must not continue in
+   *     that case
    */
   public void recover(@Nullable KnownState recorded) throws LogException {
     if (recorded != null) {
@@ -63,7 +71,7 @@ public final class LostWrites {
     parts.sequencer.recover();
   }
 
-  /** Does the same in a running store. Any thread. */
+  /** Schedules {@link #recover} in a running store. May be called from any thread. */
   public CompletableFuture<?> recoverSoon(KnownState recorded) {
     return parts.sequencer.runBetweenBatches(() -> {
       recover(recorded);
@@ -72,10 +80,11 @@ public final class LostWrites {
   }
 
   /**
-   * Raises the revision of a follower whose database has ever changed its timeline, because it may
-   * have lost an earlier switch and the revisions after it. Any thread.
+   * Raises the revision of a mirror whose database has ever changed its timeline, because the
+   * database may have lost an earlier switch and the revisions after it. May be called from any
+   * thread.
    *
-   * @return the skip, if no write has followed it
+   * @return the skipped revisions, if there has been no write since the skip
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPossibleSwitch() {
     return parts.sequencer.runBetweenBatches(() -> {
@@ -87,7 +96,10 @@ public final class LostWrites {
     });
   }
 
-  /** Raises a follower's revision far beyond one that its source has passed. Any thread. */
+  /**
+   * Raises a mirror's revision far beyond a revision that its source is known to have passed. May
+   * be called from any thread.
+   */
   public CompletableFuture<Optional<RevisionSkip>> skipPast(long revision) {
     return parts.sequencer.runBetweenBatches(() -> {
       recover(new KnownState(revision + UNSEEN_REVISIONS, null, 0, true, 0, "the source"));
@@ -100,26 +112,35 @@ public final class LostWrites {
         .filter(skip -> skip.to() == parts.state.head().revision());
   }
 
-  /** Null if the store has never skipped revisions. Any thread. */
+  /**
+   * Returns the most recent skip, or null if the store has never skipped revisions. May be called
+   * from any thread.
+   */
   public @Nullable RevisionSkip lastSkip() {
     return failover.lastSkip();
   }
 
-  /** The number of the store's {@link Epoch}; 0 for a file. Any thread. */
+  /**
+   * Returns the number of the store's {@link Epoch}, or 0 for a SQLite file. May be called from any
+   * thread.
+   */
   public long epoch() {
     return failover.epoch();
   }
 
-  /** Whether the store was gone, or its database unavailable, at the last attempt. Any thread. */
+  /**
+   * Returns whether the store was missing, or its database unavailable, at the last attempt to
+   * access it. May be called from any thread.
+   */
   public boolean isMissing() {
     return failover.isMissing();
   }
 
   /**
-   * Sets who keeps the local record.
+   * Sets the callbacks that keep the local record up to date.
    *
-   * @param headMoved must not block
-   * @param missingChanged may block
+   * @param headMoved called when the head advances; must not block
+   * @param missingChanged called when {@link #isMissing} changes; may block
    */
   public void observe(Runnable headMoved, Runnable missingChanged) {
     parts.headMoved = headMoved;

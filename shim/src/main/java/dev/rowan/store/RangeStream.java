@@ -15,15 +15,15 @@ import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One RangeStream call. It sends a range in chunks, each one when the client has room for it. All
- * chunks show the revision that was current at the first one (KV-23).
+ * A single RangeStream call. It sends a range in chunks, each as soon as the client is ready to
+ * receive it. All chunks are read at the revision that was current for the first chunk (KV-23).
  *
- * <p>A reader's thread makes one chunk at a time. Any thread may call {@link #resume}.
+ * <p>A reader thread builds one chunk at a time. Any thread may call {@link #resume}.
  */
 final class RangeStream {
   /**
-   * Keys of the first chunk. The number doubles or halves until chunks have the wanted size
-   * (KV-21).
+   * The number of keys in the first chunk. The number is then doubled or halved until chunks have
+   * the target size (KV-21).
    */
   private static final int FIRST_CHUNK_KEYS = 10;
 
@@ -57,7 +57,7 @@ final class RangeStream {
     this.left = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
   }
 
-  /** Begins, once the read is linearizable and permitted. */
+  /** Starts sending. Called once the index has caught up and the permission has been checked. */
   void start(ReadPermit permit) {
     synchronized (this) {
       this.permit = permit;
@@ -67,7 +67,7 @@ final class RangeStream {
     resume();
   }
 
-  /** Continues when the client has room, unless a chunk is being made already. */
+  /** Resumes sending if the client is ready, unless a chunk is already being built. */
   void resume() {
     synchronized (this) {
       if (permit == null || running || done || !call.isReady()) {
@@ -110,7 +110,8 @@ final class RangeStream {
     @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
     long bytesMax = rows.length > 1 ? reads.values().pieceBytes() : Long.MAX_VALUE;
     if (!reads.values().read(selection.ids(), rows, bytesMax)) {
-      // Large values follow small ones. The next attempt takes fewer.
+      // The values are larger than those of earlier chunks and exceed the limit, so the next
+      // attempt reads fewer keys.
       chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
       return;
     }

@@ -5,11 +5,15 @@ import dev.rowan.store.auth.AuthStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Permission to read, granted before the read and confirmed after it (KV-13). If the auth store has
- * changed in between, the data may be newer than the permission. Safe for any thread.
+ * Permission to read, which is granted before the read and confirmed after it (KV-13). Confirmation
+ * is needed because the data may be newer than the permission if the auth store has changed in
+ * between. This class is thread-safe.
  */
 public final class ReadPermit {
-  /** Permission that needs no confirmation, because auth is off or the server itself reads. */
+  /**
+   * A permit that needs no confirmation, because auth is disabled or the read is made by the server
+   * itself.
+   */
   static final ReadPermit FREE = new ReadPermit(null, 0);
 
   private final @Nullable AuthStore store;
@@ -25,7 +29,8 @@ public final class ReadPermit {
   }
 
   /**
-   * Throws the rejection if the auth store has changed, or may have. Call it before each answer.
+   * Throws an exception if the auth store has changed or may have changed. Must be called before
+   * each response.
    */
   public void confirm() {
     if (store != null && (store.behind() || store.current().revision() != authRevision)) {

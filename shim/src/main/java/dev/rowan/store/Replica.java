@@ -20,9 +20,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The parts of a {@link Store} that a follower needs besides etcd's operations. Any thread. */
+/**
+ * The parts of a {@link Store} that a mirror needs in addition to etcd's operations. This class is
+ * thread-safe.
+ */
 public final class Replica {
-  /** In effect no limit: the time depends on the store's size. */
+  /**
+   * The timeout for adding revisions. It is effectively unlimited, because the duration depends on
+   * the store's size.
+   */
   private static final Duration EXTENSION_MAX = Duration.ofDays(1);
 
   private final StoreParts parts;
@@ -31,34 +37,49 @@ public final class Replica {
     this.parts = parts;
   }
 
-  /** Passes clients' commands and linearizable reads to an upstream. Called before the start. */
+  /**
+   * Routes client commands and linearizable reads to the given upstream. Must be called before the
+   * store starts.
+   */
   public void follow(Upstream upstream) {
     parts.upstream = upstream;
   }
 
-  /** The ownership as far as this instance has read the log. It may be newer than the view. */
+  /**
+   * Returns the ownership as of the log position that this instance has read, which may be newer
+   * than the view.
+   */
   public Ownership ownership() {
     return parts.state.ownership().committed().ownership();
   }
 
-  /** The content of the {@link FollowRows} by their ids. Empty if the store never followed. */
+  /**
+   * Returns the content of the {@link FollowRows}, keyed by id. The map is empty if the store has
+   * never been a mirror.
+   */
   public Map<ByteString, ByteString> rows() {
     return parts.state.ownership().committed().all();
   }
 
-  /** Reads a revision's change; null if it has several, or the log lacks it. Blocks. */
+  /**
+   * Reads the only change of a revision. Returns null if the revision has several changes or is
+   * missing from the log. This method blocks.
+   */
   public @Nullable LogRow onlyChange(long revision) throws LogException {
     List<@Nullable LogRow> rows =
         parts.log.rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
     return rows.getLast() == null ? rows.getFirst() : null;
   }
 
-  /** Orders a client's command in this store. Unless it is the owner, it rejects the command. */
+  /**
+   * Submits a client's command to the local sequencer. The command is rejected unless this store is
+   * the owner.
+   */
   public <R> void submitHere(Command<R> command, Caller caller, StreamObserver<R> reply) {
     parts.sequencer.submit(command, caller, reply);
   }
 
-  /** Orders a command of the server itself, with its own time limit. */
+  /** Submits an internal command of the server, with its own timeout. */
   public <R> CompletableFuture<R> submit(Command<R> command, Duration atMost) {
     var outcome = new CompletableFuture<R>();
     parts.sequencer.submitHere(
@@ -69,42 +90,46 @@ public final class Replica {
     return outcome;
   }
 
-  /** Cancels the watchers that need revisions which the source has compacted. */
+  /** Cancels the watchers that need revisions that the source has compacted. */
   public void skipWatchesTo(long compactRevision) {
     parts.hub.skipTo(compactRevision);
   }
 
-  /** Notes that a client has seen a revision which the store will only get later. */
+  /** Records that a client has seen a revision that the store hasn't copied yet. */
   public void noteUncopied(long revision) {
     parts.hub.beginAfter(revision);
   }
 
-  /** Writes the later revisions of the source, and finishes the filling. */
+  /** Writes the source's newer revisions, and finishes the bulk load. */
   public interface Extension {
     void write(Filling filling) throws LogException;
   }
 
   /**
-   * Adds revisions in one transaction, and reads the log again. Blocks.
+   * Adds revisions in one transaction, and then catches up with the log. This method blocks.
    *
-   * @param revision that the store must be at
-   * @throws LogException.Conflict if the store has another revision, or is no longer overtaken
+   * @param revision the revision that the store is expected to be at
+   * @throws LogException.Conflict if the store is at a different revision, or is no longer behind
+   *     the source's compact revision
    */
   public void extend(long revision, Extension extension) throws LogException, InterruptedException {
     Optional<LogException> failure =
         parts.sequencer.runUpkeep(() -> tryToExtend(revision, extension), EXTENSION_MAX);
-    // The commit may have happened despite a failure.
+    // The store catches up even after a failure, because the commit may have succeeded anyway.
     parts.sequencer.catchUp(EXTENSION_MAX);
     if (failure.isPresent()) {
       throw failure.get();
     }
   }
 
-  /** Returns the failure, which would stop the sequencer if it were thrown there. */
+  /**
+   * Returns a failure instead of throwing it, because an exception on the sequencer's thread would
+   * stop the sequencer.
+   */
   private Optional<LogException> tryToExtend(long revision, Extension extension) {
     Head base = parts.state.head();
     if (base.revision() != revision || !FollowRows.isOvertaken(ownership())) {
-      return Optional.of(new LogException.Conflict("the copy has changed meanwhile"));
+      return Optional.of(new LogException.Conflict("the mirror has changed in the meantime"));
     }
     try (Filling filling = parts.log.fillAfter(base)) {
       extension.write(filling);
@@ -114,7 +139,7 @@ public final class Replica {
     }
   }
 
-  /** Sets or removes the mark by which older versions reject the store. Blocks. */
+  /** Sets or removes the marker that makes older versions reject the store. This method blocks. */
   public void mark(boolean follower) throws LogException, InterruptedException {
     var _ =
         parts.sequencer.runUpkeep(() -> {

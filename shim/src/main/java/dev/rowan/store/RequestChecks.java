@@ -13,16 +13,17 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 
 /**
- * Checks that need nothing but the request (C-11: they come first). Each throws the rejection.
+ * Validates requests without reading the store. These checks run before all others (C-11). Each
+ * check throws an exception if the request is invalid.
  *
  * @param txnOpsMax {@code --max-txn-ops}
  * @param requestBytesMax {@code --max-request-bytes}
- * @param leaseTtlSecondsMin a shorter time to live is raised to this (L-1)
+ * @param leaseTtlSecondsMin the minimum TTL of a lease; a shorter TTL is raised to this value (L-1)
  */
 public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSecondsMin) {
   /**
-   * Bytes that etcd wraps around a request before it measures it: header with id, tag, length
-   * (C-9).
+   * The number of bytes that etcd adds to a request before it checks the size: a header with an id,
+   * a tag and a length (C-9).
    */
   private static final int ENVELOPE_BYTES = 18;
 
@@ -36,7 +37,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     }
   }
 
-  /** KV-20: a stream is in key order and has no filters. */
+  /** Rejects a streamed range that isn't in key order or that has filters (KV-20). */
   void rangeStream(RangeRequest request) {
     range(request);
     boolean keyOrder =
@@ -72,7 +73,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     }
   }
 
-  /** KV-53 to KV-55. */
+  /** Validates a transaction (KV-53 to KV-55). */
   void txn(TxnRequest request) {
     shape(request, txnOpsMax);
     BranchKeys.check(request.getSuccessList());
@@ -106,14 +107,17 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     }
   }
 
-  /** C-9, for every write. */
+  /** Rejects a request that is too large. This check applies to every write (C-9). */
   void size(MessageLite request) {
     if (request.getSerializedSize() + ENVELOPE_BYTES > requestBytesMax) {
       throw EtcdError.REQUEST_TOO_LARGE.exception();
     }
   }
 
-  /** Whether a transaction can write nothing in either branch and nests no other (KV-57). */
+  /**
+   * Returns whether a transaction has no writes and no nested transactions in either branch
+   * (KV-57).
+   */
   public static boolean readOnly(TxnRequest txn) {
     return onlyRanges(txn.getSuccessList()) && onlyRanges(txn.getFailureList());
   }
@@ -122,7 +126,9 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
     return ops.stream().allMatch(RequestOp::hasRequestRange);
   }
 
-  /** Whether a read-only transaction may be answered from what this instance has (KV-57). */
+  /**
+   * Returns whether a read-only transaction may be served from this instance's local state (KV-57).
+   */
   static boolean serializable(TxnRequest txn) {
     return serializable(txn.getSuccessList()) && serializable(txn.getFailureList());
   }

@@ -74,11 +74,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * etcd's operations over a revision log. Several stores may run in one JVM, and none notices
- * another one's failure. One thread opens and closes a store; any thread may call the rest.
+ * Implements etcd's operations on top of a revision log. Several stores may run in one JVM, and the
+ * failure of one doesn't affect the others. A single thread opens and closes a store; all other
+ * methods may be called from any thread.
  *
- * <p>No operation waits. Its response or its {@link EtcdException} goes to the reply, which must
- * not block. The response to a write comes once the write is durable and visible to readers.
+ * <p>Operations never block. The response or the {@link EtcdException} is passed to the reply
+ * observer, which must not block either. The response to a write is sent once the write is durable
+ * and visible to readers.
  *
  * <pre>
  * try (Store store = Store.open(log, StoreConfig.DEFAULTS, host)) {
@@ -87,7 +89,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class Store implements AutoCloseable {
-  /** The meta bucket of {@link #backupNotes}. */
+  /** The meta bucket that contains the {@link #backupNotes}. */
   public static final String BACKUP_BUCKET = StoreState.BACKUP_BUCKET;
 
   final StoreParts parts;
@@ -112,7 +114,7 @@ public final class Store implements AutoCloseable {
             threads.readsOn(threads.largeReads(), config.requestTimeout()));
   }
 
-  /** Opens a store that has no address of its own, and starts it. See {@link #load}. */
+  /** Opens and starts a store that has no client URLs. See {@link #load}. */
   public static Store open(RevisionLog log, StoreConfig config, Host host) throws LogException {
     Store store = load(log, config, host, new InstanceCluster("default", "", List::of));
     store.start();
@@ -120,9 +122,10 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Reads a log, and returns a store that does nothing until its {@link #start}. Blocks.
+   * Reads a log, and returns a store that is inactive until {@link #start} is called. This method
+   * blocks.
    *
-   * @param log belongs to the store from now on. It is closed if the read fails
+   * @param log the log, which the store owns from then on. It is closed if it cannot be read
    */
   public static Store load(RevisionLog log, StoreConfig config, Host host, Cluster cluster)
       throws LogException {
@@ -134,12 +137,12 @@ public final class Store implements AutoCloseable {
     }
   }
 
-  /** Starts the store's threads and its periodic work. Called once. */
+  /** Starts the store's threads and periodic tasks. Must be called only once. */
   public void start() {
     parts.start();
   }
 
-  /** Reads keys. Unless the request is serializable, it sees every acknowledged write. */
+  /** Reads keys. Unless the request is serializable, the read sees every acknowledged write. */
   public void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
     try {
       checks.range(request);
@@ -154,7 +157,7 @@ public final class Store implements AutoCloseable {
     }
   }
 
-  /** Reads keys in chunks, each when the client has room for it. */
+  /** Reads keys in chunks, and sends each chunk when the client is ready to receive it. */
   public void rangeStream(
       RangeRequest request,
       Credentials caller,
@@ -172,7 +175,10 @@ public final class Store implements AutoCloseable {
     }
   }
 
-  /** Null if the store has no source, or has taken over from it. */
+  /**
+   * Returns the handler for a mirror's reads, or null if the store has no source or has taken over
+   * from it.
+   */
   private @Nullable UpstreamReads upstreamReads() {
     Upstream upstream = parts.upstream;
     return upstream == null || parts.owns()
@@ -224,7 +230,8 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Makes older revisions unreadable. A physical compaction responds once their rows are pruned.
+   * Makes older revisions unreadable. A physical compaction responds only after their rows have
+   * been pruned.
    */
   public void compact(
       CompactionRequest request, Credentials caller, StreamObserver<CompactionResponse> reply) {
@@ -235,7 +242,7 @@ public final class Store implements AutoCloseable {
         request.getPhysical() ? parts.pruner.afterPruning(reply) : reply);
   }
 
-  /** The token is checked before the size (C-11). */
+  /** Submits a write. The caller's token is checked before the size of the request (C-11). */
   private <R> void write(
       Command<R> command, MessageLite request, Credentials credentials, StreamObserver<R> reply) {
     try {
@@ -257,10 +264,10 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Opens a stream of watchers, and returns the receiver of its requests.
+   * Opens a watch stream, and returns the observer that receives the client's requests.
    *
-   * @param fragmentBytes a response of this size or more may be split (W-16)
-   * @param responses of a gRPC call, whose flow control the stream follows
+   * @param fragmentBytes the size from which a response may be split into fragments (W-16)
+   * @param responses the response observer of a gRPC call, whose flow control the stream respects
    */
   public StreamObserver<WatchRequest> watch(
       Credentials caller, int fragmentBytes, StreamObserver<WatchFrame> responses) {
@@ -283,7 +290,7 @@ public final class Store implements AutoCloseable {
     return WatchRequests.open(parts.hub, access, fragmentBytes, responses);
   }
 
-  /** Grants a lease. Without an id in the request, the store chooses one. */
+  /** Grants a lease. If the request has no id, the store chooses one. */
   public void leaseGrant(
       LeaseGrantRequest request, Credentials caller, StreamObserver<LeaseGrantResponse> reply) {
     if (!parts.quota.allowsLease() && parts.owns()) {
@@ -349,7 +356,10 @@ public final class Store implements AutoCloseable {
     write(new Command.Auth<>(command), command.request(), caller, reply);
   }
 
-  /** Orders any other command, such as an alarm, with the writes. Checks only the permission. */
+  /**
+   * Submits any other command, such as an alarm, so that it is ordered with the writes. Only the
+   * caller's permission is checked.
+   */
   public <R> void submit(Command<R> command, Credentials caller, StreamObserver<R> reply) {
     try {
       route(command, authenticator.caller(caller), reply);
@@ -358,12 +368,18 @@ public final class Store implements AutoCloseable {
     }
   }
 
-  /** Orders a command of the server itself. Dependent stages must not block. */
+  /**
+   * Submits an internal command of the server. Stages that depend on the returned future must not
+   * block.
+   */
   public <R> CompletableFuture<R> submit(Command<R> command) {
     return parts.sequencer.submit(command);
   }
 
-  /** Runs a read once {@link #view} has every write that this store acknowledged before. */
+  /**
+   * Runs a read once {@link #view} contains every write that this store acknowledged before the
+   * call.
+   */
   public void whenCurrent(LinearizableRead read) {
     if (parts.sharing == null) {
       read.run();
@@ -372,7 +388,10 @@ public final class Store implements AutoCloseable {
     }
   }
 
-  /** As {@link #whenCurrent}. A follower also waits for what its source acknowledged before. */
+  /**
+   * Like {@link #whenCurrent}, but a mirror also waits for the writes that its source acknowledged
+   * before the call.
+   */
   public void whenLinearizable(LinearizableRead read) {
     Upstream upstream = parts.upstream;
     whenCurrent(
@@ -381,12 +400,15 @@ public final class Store implements AutoCloseable {
             : LinearizableRead.of(() -> upstream.whenCurrent(read), read::reject));
   }
 
-  /** Whether nothing could be committed for some seconds. */
+  /** Returns whether the store has been unable to commit for several seconds. */
   public boolean isStalled() {
     return parts.cluster.isStalled() || parts.sequencer.isStalled();
   }
 
-  /** As {@link #whenLinearizable}, for health checks. They also fail while nothing commits. */
+  /**
+   * Like {@link #whenLinearizable}, but for health checks, which also fail while the store cannot
+   * commit.
+   */
   public void whenHealthy(LinearizableRead read) {
     Upstream upstream = parts.upstream;
     if (isStalled()) {
@@ -407,32 +429,35 @@ public final class Store implements AutoCloseable {
     }
   }
 
-  /** Expires no lease until {@link #beginServing}. */
+  /** Suspends lease expiry until {@link #beginServing} is called. */
   public void awaitServing() {
     parts.serving = false;
   }
 
-  /** Notes that clients can reach the store now. They could renew no lease before (L-8). */
+  /**
+   * Signals that clients can reach the store. All leases are renewed, because clients could not
+   * renew them until now (L-8).
+   */
   public void beginServing() {
     parts.sequencer.renewLeases(() -> parts.serving = true);
   }
 
-  /** The store's defence against lost writes; null for a quorum's member. */
+  /** Returns the store's protection against lost writes, or null for a quorum member. */
   public @Nullable LostWrites lostWrites() {
     return parts.failover == null ? null : new LostWrites(parts, parts.failover);
   }
 
-  /** The store as a copy of another one. */
+  /** Returns the operations that the store needs in order to mirror another store. */
   public Replica replica() {
     return new Replica(parts);
   }
 
-  /** The newest revisions that no client has caused. */
+  /** Returns the most recent revisions that were not caused by a client. */
   public Expiries expiries() {
     return parts.sequencer.expiries();
   }
 
-  /** M-1. */
+  /** Returns the response to etcd's Status call (M-1). */
   public StatusResponse status() {
     LogUpkeep.LogSize size = parts.size.measured();
     long revision = view().revision();
@@ -465,7 +490,9 @@ public final class Store implements AutoCloseable {
         : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
   }
 
-  /** The raised alarms that this instance knows of, including those of a source. */
+  /**
+   * Returns the active alarms that this instance knows of, including those of a mirror's source.
+   */
   public List<AlarmMember> alarms() {
     List<AlarmMember> own = parts.state.alarms().committed().all();
     Upstream upstream = parts.upstream;
@@ -486,23 +513,29 @@ public final class Store implements AutoCloseable {
     parts.defragmenter.defragment(reply);
   }
 
-  /** The size that counts against the quota. */
+  /** Returns the size that counts towards the quota. */
   public long bytesInUse() {
     return parts.size.bytesInUse();
   }
 
-  /** Whether four fifths of the quota are in use. */
+  /** Returns whether 80% of the quota is in use. */
   public boolean isNearQuota() {
     return parts.quota.isNear();
   }
 
-  /** Lists what fills the store below a prefix, as far as the caller may read it. */
+  /**
+   * Lists the resources that occupy space under a prefix, limited to those that the caller may
+   * read.
+   */
   public HistoryResourcesResponse.Builder resources(
       ByteString prefix, Predicate<ByteString> readable) {
     return parts.resources.list(prefix, readable).setQuota(parts.quotaReport.state(readable));
   }
 
-  /** The same as metrics, which name only the prefixes that are shown. */
+  /**
+   * Returns collectors that export the data of {@link #resources} as metrics. The metrics name only
+   * the prefixes that {@code shown} accepts.
+   */
   public List<MultiCollector> resourceMetrics(Predicate<String> shown) {
     return List.of(
         new ResourceMetrics(() -> parts.resources.forMetrics(shown)),
@@ -510,46 +543,52 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Keeps the changes after a revision in the log, despite compactions.
+   * Prevents the changes after a revision from being pruned from the log, even if they are
+   * compacted.
    *
-   * @param holder for the log line about a hold that timed out
-   * @return a hold that has ended already if some of these rows may be pruned
+   * @param holder the name to log if the hold times out
+   * @return the hold, which has already been released if some of these rows may have been pruned
    */
   public PruningHold holdPruning(String holder, long revision, Duration atMost) {
     return parts.pruner.hold(holder, revision, atMost);
   }
 
-  /** Keeps the rows that the current {@link #view}, or a later one, can read. */
+  /** Prevents pruning of the rows that the current {@link #view}, or any later view, can read. */
   public PruningHold holdPruning(String holder, Duration atMost) {
     return parts.pruner.hold(holder, atMost);
   }
 
-  /** The keys that this instance has now. */
+  /** Returns this instance's current view of the keys. */
   public StoreView view() {
     return parts.state.index().view();
   }
 
-  /** The head that the view is at, or is just being published at. */
+  /**
+   * Returns the head that corresponds to the current view, or to the view that is being published.
+   */
   public Head head() {
     return parts.state.head();
   }
 
-  /** What the store was imported from; null if it began empty or Rowan doesn't know it. */
+  /**
+   * Returns the source that the store was imported from, or null if the store started empty or the
+   * source is unknown.
+   */
   public @Nullable Origin origin() {
     return parts.state.origin();
   }
 
-  /** What the backup had stored when the log was read. */
+  /** Returns the meta rows that the backup had stored at the time the log was read. */
   public List<MetaRow> backupNotes() {
     return parts.state.backupNotes();
   }
 
-  /** Whether other instances or members serve the store too. */
+  /** Returns whether other instances or members also serve the store. */
   public boolean isShared() {
     return parts.sharing != null;
   }
 
-  /** The limits of requests. */
+  /** Returns the limits that apply to requests. */
   public RequestChecks limits() {
     return checks;
   }
@@ -566,33 +605,34 @@ public final class Store implements AutoCloseable {
     return authenticator;
   }
 
-  /** The past, for reads on threads that may block. */
+  /** Returns the store's history, which may be read only on threads that are allowed to block. */
   public HistoryStore history() {
     return parts.history;
   }
 
-  /** The log, for reads on threads that may block. */
+  /** Returns the log, which may be read only on threads that are allowed to block. */
   public RevisionLog log() {
     return parts.log;
   }
 
-  /** Runs work that must end with the store. */
+  /** Returns the threads for tasks that must stop when the store is closed. */
   public Threads threads() {
     return parts.threads;
   }
 
   /**
-   * Ends the watch streams, which never end by themselves. Shortly before the grace period is over,
-   * aborts long database calls and answers the calls that wait for an unavailable database.
+   * Closes the watch streams, which would otherwise stay open indefinitely. Shortly before the
+   * grace period expires, long database calls are aborted, and calls that are waiting for an
+   * unavailable database receive a response.
    */
   public void endStreams(Duration grace) {
     parts.endStreams(grace);
   }
 
   /**
-   * Stops serving and closes the log. Everything that was acknowledged is durable already. Long
-   * database calls are aborted. If the database still doesn't answer, its connections are left
-   * open, as after a kill.
+   * Stops serving and closes the log. All acknowledged writes are already durable. Long database
+   * calls are aborted. If the database still doesn't respond, its connections are left open, as if
+   * the process had been killed.
    */
   @Override
   public void close() {

@@ -14,13 +14,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a store.
  *
- * @param requestTimeout time after which a request fails
- * @param leaseGrace added to each lease at a start: its holder could not renew it before
- * @param progressInterval between progress notifications of watchers
- * @param simpleTokenTtl time until an unused simple token expires
- * @param signedTokens null if tokens are simple
- * @param quotaBytes 0 for 2 GiB, negative for no limit
- * @param history null if nothing is kept after a compaction
+ * @param requestTimeout the time after which a request fails
+ * @param leaseGrace extra time added to each lease at startup, because its client could not renew
+ *     it while the store was down
+ * @param progressInterval the interval between progress notifications to watchers
+ * @param simpleTokenTtl the time after which an unused simple token expires
+ * @param signedTokens the verifier of JWTs, or null if simple tokens are used
+ * @param quotaBytes the quota; 0 for 2 GiB, negative for no limit
+ * @param history the history settings, or null if nothing is retained after a compaction
  */
 public record StoreConfig(
     Duration requestTimeout,
@@ -51,13 +52,14 @@ public record StoreConfig(
           FailoverConfig.DEFAULTS);
 
   /**
-   * What happens when the store reaches its quota.
+   * Determines what happens when the store reaches its quota.
    *
-   * @param fair whether only the owners that fill the store are refused
-   * @param limits the most bytes below some prefixes; empty unless the policy is fair
+   * @param fair whether writes are refused only for the owners whose data is filling the store
+   * @param limits the maximum number of bytes under each of the given prefixes; empty unless the
+   *     policy is fair
    */
   public record QuotaPolicy(boolean fair, Map<ByteString, Long> limits) {
-    /** The multiple of the quota that a SQLite file may reach with the fair policy. */
+    /** The size that a SQLite file may reach with the fair policy, as a multiple of the quota. */
     public static final int FAIR_FILE_FACTOR = StoreSize.SPARSEST_PAGES;
 
     /** As in etcd, the NOSPACE alarm rejects all puts until an operator disarms it. */
@@ -79,23 +81,23 @@ public record StoreConfig(
         other);
   }
 
-  /** The quota in bytes; negative for no limit. */
+  /** Returns the quota in bytes, or a negative number if there is no limit. */
   public long quota() {
     return Quota.bytes(quotaBytes);
   }
 
   /**
-   * Automatic compaction and pruning.
+   * The settings of automatic compaction and pruning.
    *
-   * @param retention the revisions that automatic compaction keeps
-   * @param stepRowsMax the most rows that one step of pruning deletes
-   * @param stepPause the shortest pause between two steps
+   * @param retention the revisions that automatic compaction retains
+   * @param stepRowsMax the maximum number of rows that one pruning step deletes
+   * @param stepPause the minimum pause between two steps
    */
   public record Compaction(Retention retention, int stepRowsMax, Duration stepPause) {}
 
-  /** Verifies JSON web tokens. Any thread. */
+  /** Verifies JSON web tokens. Implementations must be thread-safe. */
   public interface SignedTokens {
-    /** The user of a token; null if the token is invalid. */
+    /** Returns the user that a token identifies, or null if the token is invalid. */
     Caller.@Nullable Named holder(String token);
   }
 }

@@ -62,14 +62,17 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Connects the parts of a {@link Store}, starts them and stops them. Used by one thread. */
+/**
+ * Wires together the components of a {@link Store}, and starts and stops them. Used by a single
+ * thread.
+ */
 final class StoreParts {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
-  /** Time for the answers of calls that are aborted at a stop. */
+  /** The time allowed for responding to calls that are aborted at shutdown. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(1);
 
-  /** Shortest time between two measurements of the store's size. */
+  /** The minimum interval between two measurements of the store's size. */
   private static final Duration SIZE_PERIOD = Duration.ofSeconds(1);
 
   final RevisionLog log;
@@ -86,21 +89,26 @@ final class StoreParts {
   final Defragmenter defragmenter;
   final HistoryStore history;
 
-  /** False while a server prepares its services. */
+  /**
+   * Whether clients can reach the store. False while the server is still initializing its services.
+   */
   volatile boolean serving = true;
 
   final Resources resources;
 
-  /** Null if the log cannot lose writes. */
+  /** The protection against lost writes, or null if the log cannot lose writes. */
   final @Nullable Failover failover;
 
-  /** Runs after each change of the head, and must not block. */
+  /** A callback that runs after each change of the head. It must not block. */
   volatile Runnable headMoved = () -> {};
 
-  /** Null unless other instances append to the log too. */
+  /** Null unless other instances also append to the log. */
   final @Nullable Sharing sharing;
 
-  /** Null unless the store may follow another one. Set before the start. */
+  /**
+   * The link to the source, or null unless the store may mirror another store. Set before the store
+   * starts.
+   */
   volatile @Nullable Upstream upstream;
 
   private final StoreConfig config;
@@ -113,7 +121,7 @@ final class StoreParts {
   /** Null unless the quota policy is fair. */
   private final @Nullable EarlyCompaction earlyCompaction;
 
-  /** The parts that find the writes of other instances. */
+  /** The components that detect the writes of other instances. */
   record Sharing(ReadGate gate, LogPoller poller) {}
 
   private static StoreState read(RevisionLog log, StoreConfig config, Host host)
@@ -128,7 +136,7 @@ final class StoreParts {
         .addKeyValue("revision", state.head().revision())
         .addKeyValue("compactRevision", state.head().compactRevision())
         .addKeyValue("millis", (System.nanoTime() - started) / 1_000_000)
-        .log("read the log");
+        .log("loaded the store from the log");
     return state;
   }
 
@@ -182,7 +190,8 @@ final class StoreParts {
                 new ReadGate(index, sequencer, timeout, host),
                 new LogPoller(shared, index, sequencer, host))
             : null;
-    // Events get half the memory of other responses, because encoding copies their values.
+    // Watch events get half as much memory as other responses, because encoding an event copies its
+    // value.
     long eventBytes = host.memory().responseBytes() / 2;
     var watched = new WatchedStore(identity, index, state.values(), host.metrics(), eventBytes);
     hub = new WatchHub(watched, threads.largeReads(), config.progressInterval(), host);
@@ -258,7 +267,7 @@ final class StoreParts {
         quotaReport::refused,
         "rowan_quota_refusals");
     register.counter(
-        "Compactions because the store was near its quota.",
+        "Compactions triggered because the store was near its quota.",
         () -> earlyCompaction == null ? 0 : earlyCompaction.count(),
         "rowan_quota_compactions");
     register.info(
@@ -273,8 +282,8 @@ final class StoreParts {
   }
 
   /**
-   * Expires leases, tokens and the history, and measures the store. Each is tried again if it
-   * fails.
+   * Starts the periodic tasks that expire leases, tokens and the history, and that measure the
+   * store's size. Each task is retried if it fails.
    */
   private void startExpiry() {
     var leases =
@@ -285,7 +294,7 @@ final class StoreParts {
     PacedJob measure = threads.onReader(size::measure);
     long everyNth = SIZE_PERIOD.dividedBy(LeaseExpiry.PERIOD);
     var ticks = new AtomicLong();
-    // One task for all of them wakes an idle store least often.
+    // These jobs share a single timer task, so that an idle store wakes up as rarely as possible.
     threads.every(
         LeaseExpiry.PERIOD,
         () -> {
@@ -308,13 +317,13 @@ final class StoreParts {
             cluster::expiresHistory,
             threads.history,
             threads.timer);
-    expiry.check(); // the disk may be nearly full
+    expiry.check(); // Check immediately, because the disk may be nearly full.
     threads.every(HistoryExpiry.PERIOD, expiry::check);
     host.metrics()
         .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
   }
 
-  /** Deletes expired simple tokens. They are rejected as soon as they expire. */
+  /** Deletes expired simple tokens. Such tokens are already rejected from the time they expire. */
   private void expireTokens() {
     if (!state.meta().auth().tokens().ended().isEmpty()) {
       submitInBackground(new Command.Auth<>(new AuthCommand.EndTokens()));
@@ -348,7 +357,10 @@ final class StoreParts {
         : new UpstreamLeadership(role.leadership(), followed);
   }
 
-  /** Whether this store decides its writes, as far as this instance knows. */
+  /**
+   * Returns whether this store is the owner and therefore accepts writes itself, as far as this
+   * instance knows.
+   */
   boolean owns() {
     return FollowRows.owns(state.ownership().committed().ownership());
   }
@@ -357,7 +369,7 @@ final class StoreParts {
     sizeRefresh.prune(pruner, then);
   }
 
-  /** Prunes the rows that a hash still needed. */
+  /** Resumes pruning of the rows that were retained for a hash computation. */
   private void resumePruning() {
     pruner.compacted();
   }
@@ -368,12 +380,12 @@ final class StoreParts {
             .submit(command)
             .whenComplete((_, rejection) -> {
               if (rejection != null) {
-                LOG.debug("a background command was refused; it is tried again", rejection);
+                LOG.debug("a background command was refused and will be retried", rejection);
               }
             });
   }
 
-  /** Passes on what the sequencer publishes. */
+  /** Forwards the commits that the sequencer publishes to the other components. */
   private final class Listener implements CommitListener {
     @Override
     public void committed(KeyIndexView view, List<Change> changes) {
@@ -445,27 +457,34 @@ final class StoreParts {
     if (sequencer.stopped()) {
       log.close();
     } else {
-      LOG.warn("stopped without waiting for the database, which is still working");
+      LOG.warn("stopped without waiting for a database call that is still in progress");
     }
   }
 
-  /** Without this, a failover in the next seconds would have to assume that writes were lost. */
+  /**
+   * Deregisters this instance. Otherwise a failover within the next few seconds would have to
+   * assume that writes were lost.
+   */
   private void deregister() {
     try {
       var _ = cluster.deregister(sequencer).get(ANSWER_MAX.toNanos() / 2, TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("the others will remove this instance's registration", e);
+      LOG.debug("cannot deregister this instance; the other instances will remove its registration", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** Leaves the cluster if the database answers soon. Otherwise the others notice the stop. */
+  /**
+   * Leaves the cluster if the database responds in time. Otherwise the other instances detect the
+   * shutdown by themselves.
+   */
   private void leave() {
     try {
       threads.readers.submit(cluster::leave).get(ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
-      LOG.debug("the others will find this instance gone", e);
+      LOG.debug("cannot leave the cluster; the other instances will detect that this instance has "
+          + "stopped", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -4,7 +4,10 @@ import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.Upstream;
 import java.util.concurrent.CompletableFuture;
 
-/** The leadership of a store that has no leader while it cannot reach its source. Any thread. */
+/**
+ * The leadership of a mirror, which reports no leader while it cannot reach its source. This class
+ * is thread-safe.
+ */
 record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadership {
   @Override
   public Place place() {
@@ -14,7 +17,10 @@ record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadersh
         : new Place(place.term(), 0, place.learner(), place.index(), place.appliedIndex());
   }
 
-  /** The backup and the other duties of the leading instance don't need the source. */
+  /**
+   * Ignores the state of the source, because the backup and the leader's other tasks don't depend
+   * on the source.
+   */
   @Override
   public boolean leads() {
     return own.leads();

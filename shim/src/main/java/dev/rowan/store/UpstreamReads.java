@@ -19,8 +19,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The reads of a store that may follow another one. The copy serves them, unless the source was
- * compacted past it. They then go to the source as transactions. Any thread; never waits.
+ * Serves the reads of a store that may mirror another store. Reads are served locally, unless the
+ * source has been compacted past the mirror's revision. In that case they are forwarded to the
+ * source as transactions. The methods may be called from any thread and never block.
  */
 record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> ownership) {
   void range(RangeRequest request, Credentials caller, StreamObserver<RangeResponse> reply) {
@@ -31,7 +32,10 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
     read(here -> local.txn(request, caller, here), () -> relay(request, caller, reply), reply);
   }
 
-  /** The source may be too old for streams, so its answer is one chunk. */
+  /**
+   * Responds with the whole range in a single chunk, because the source may be too old to support
+   * range streams.
+   */
   void rangeInOneChunk(
       RangeRequest request, Credentials caller, StreamObserver<RangeStreamResponse> reply) {
     range(
@@ -66,7 +70,10 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
             }));
   }
 
-  /** Whether the copy was overtaken while a read waited for it. */
+  /**
+   * Returns whether a read failed because the source was compacted past the mirror while the read
+   * was waiting. Such a read must go to the source.
+   */
   static boolean isForSource(Throwable failure) {
     return failure instanceof EtcdException e && e.error() == EtcdError.OWNER_CHANGED;
   }

@@ -1,6 +1,6 @@
 /**
- * The store: etcd's keys, leases, users and watches over a revision log. It knows no port, flag or
- * quorum.
+ * The store, which implements etcd's keys, leases, users and watches on top of a revision log. It
+ * is independent of ports, flags and quorums.
  */
 @NullMarked
 package dev.rowan.store;

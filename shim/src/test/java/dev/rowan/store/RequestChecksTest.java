@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What is rejected by looking at a request alone. */
+/** Tests the validation that needs only the request itself. */
 class RequestChecksTest {
   private static final int OPS_MAX = 3;
 
@@ -71,7 +71,7 @@ class RequestChecksTest {
     assertRejected(EtcdError.EMPTY_KEY, () -> checks.txn(then(put("")).build()));
   }
 
-  /** KV-20. */
+  /** Verifies contract rule KV-20. */
   @ParameterizedTest
   @CsvSource({
     "NONE, KEY, true",
@@ -80,7 +80,7 @@ class RequestChecksTest {
     "NONE, MOD, true",
     "ASCEND, MOD, false"
   })
-  void streamsGoInKeyOrder(SortOrder order, SortTarget target, boolean allowed) {
+  void rangeStreamRejectsAnyOrderOtherThanAscendingKeys(SortOrder order, SortTarget target, boolean allowed) {
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(bytes("a"))
@@ -95,9 +95,9 @@ class RequestChecksTest {
     }
   }
 
-  /** KV-30. */
+  /** Verifies contract rule KV-30. */
   @Test
-  void whatIsIgnoredMayNotBeGiven() {
+  void putThatSetsAnIgnoredValueOrLeaseIsRejected() {
     PutRequest.Builder put = PutRequest.newBuilder().setKey(bytes("a"));
 
     assertRejected(
@@ -108,9 +108,12 @@ class RequestChecksTest {
         () -> checks.put(put.clone().setIgnoreLease(true).setLease(7).build()));
   }
 
-  /** KV-53: a nested transaction has what its parent leaves. */
+  /**
+   * A nested transaction may use only the part of the operation limit that its parent leaves unused
+   * (KV-53).
+   */
   @Test
-  void operationsAreCountedAlongThePath() {
+  void nestedTransactionsCountTowardsTheOperationLimit() {
     assertAllowed(then(put("a"), put("b"), put("c")));
     assertRejected(
         EtcdError.TOO_MANY_OPS,
@@ -121,9 +124,9 @@ class RequestChecksTest {
         () -> checks.txn(then(put("a"), nested(then(put("b"), put("c")))).build()));
   }
 
-  /** KV-55. */
+  /** Verifies contract rule KV-55. */
   @Test
-  void aBranchMayNotPutAKeyTwiceNorPutAndDeleteIt() {
+  void branchThatPutsAKeyTwiceOrPutsAndDeletesItIsRejected() {
     assertRejected(EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("a"), put("a")).build()));
     assertRejected(
         EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("b"), delete("a", "c")).build()));
@@ -132,7 +135,7 @@ class RequestChecksTest {
     assertAllowed(then(put("a")).addFailure(put("a")));
   }
 
-  /** KV-55: only one of a nested transaction's branches runs. */
+  /** The same key is allowed because only one branch of a nested transaction runs (KV-55). */
   @Test
   void branchesOfANestedTransactionMayPutTheSameKey() {
     assertAllowed(then(nested(then(put("a")).addFailure(put("a")))));
@@ -140,15 +143,18 @@ class RequestChecksTest {
         EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("a"), nested(then(put("a")))).build()));
   }
 
-  /** KV-55, a quirk of etcd: the end 0x00 stands for all later keys, and the check misses them. */
+  /**
+   * This reproduces a quirk of etcd: the range end 0x00 means all later keys, but the duplicate
+   * check ignores them (KV-55).
+   */
   @Test
-  void aDeletionOfAllLaterKeysIsNotNoticed() {
+  void duplicateKeyCheckIgnoresOpenEndedDeleteRange() {
     assertAllowed(then(put("b"), delete("a", "\0")));
   }
 
-  /** KV-57. */
+  /** Verifies contract rule KV-57. */
   @Test
-  void transactionsOfRangesOnlyRead() {
+  void transactionIsReadOnlyIfItContainsOnlyRanges() {
     RequestOp range =
         RequestOp.newBuilder()
             .setRequestRange(RangeRequest.newBuilder().setKey(bytes("a")).setSerializable(true))

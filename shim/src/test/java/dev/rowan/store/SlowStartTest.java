@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** L-8: nobody can renew a lease during a start, so that time doesn't count against it. */
+/**
+ * Checks that startup time doesn't count towards a lease's TTL, because clients cannot renew leases
+ * during startup (L-8).
+ */
 class SlowStartTest {
   private static final long TTL_SECONDS = 600;
 
@@ -36,7 +39,7 @@ class SlowStartTest {
   }
 
   @Test
-  void leaseHasItsWholeTimeAfterTheLoadAndOnceClientsAreServed() throws Exception {
+  void leaseTtlIsResetAtStartupAndAgainWhenServingBegins() throws Exception {
     try (Store store = Store.open(log(), StoreConfig.DEFAULTS, SmallStore.host())) {
       var request = LeaseGrantRequest.newBuilder().setID(7).setTTL(TTL_SECONDS).build();
       var _ = SmallStore.await(store.submit(new Command.LeaseGrant(request)));

@@ -3,7 +3,7 @@ package dev.rowan.store;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.commit.Sequencer;
 
-/** Shows tests of other packages what a store keeps to itself. */
+/** Gives tests in other packages access to the internals of a store. */
 public final class StoreInternals {
   private StoreInternals() {}
 

@@ -59,7 +59,9 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The store as a library: without a port, and beside others in one JVM. */
+/**
+ * Tests the store as a library, without a network port and alongside other stores in the same JVM.
+ */
 final class StoreTest {
   private static final int STORES = 100;
 
@@ -105,7 +107,10 @@ final class StoreTest {
     return response.getHeader().getRevision();
   }
 
-  /** Compacts at the newest revision. The result completes once the garbage is pruned. */
+  /**
+   * Compacts at the latest revision. The returned future completes once the compacted rows have
+   * been pruned.
+   */
   private static CompletableFuture<CompactionResponse> compact(Store store) {
     var request = CompactionRequest.newBuilder().setRevision(store.view().revision());
     return call(reply -> store.compact(request.setPhysical(true).build(), Credentials.NONE, reply));
@@ -116,7 +121,7 @@ final class StoreTest {
   }
 
   @Test
-  void damagedStoreFailsAloneAmongAHundred() throws Exception {
+  void corruptStoreDoesNotAffectOtherStoresInTheSameJvm() throws Exception {
     for (int i = 0; i < STORES; i++) {
       put(open(), "before");
     }
@@ -142,7 +147,7 @@ final class StoreTest {
   }
 
   @Test
-  void smallReadsAreAnsweredWhileListsOccupyAllReadersThatTheyCanGet() throws Exception {
+  void smallReadsAreServedWhileLargeReadsSaturateTheReaderThreads() throws Exception {
     Store writer = open();
     put(writer, "a");
     long revision = put(writer, "b");
@@ -181,7 +186,7 @@ final class StoreTest {
   }
 
   @Test
-  void idleStoreWakesOnlyItsTimer() throws Exception {
+  void idleStoreWakesOnlyItsTimerThread() throws Exception {
     List<Thread> threads = new CopyOnWriteArrayList<>();
     ThreadFactory recording =
         task -> {
@@ -207,7 +212,7 @@ final class StoreTest {
                 .filter(thread -> Set.of("rowan-sequencer", "rowan-hub").contains(thread.getName()))
                 .mapToLong(thread -> bean.getThreadInfo(thread.threadId()).getWaitedCount())
                 .sum();
-    // The sequencer waits without a time limit once the file needs no upkeep.
+    // The sequencer waits without a timeout once the file needs no more maintenance.
     await()
         .until(() ->
             threads.stream()
@@ -220,14 +225,14 @@ final class StoreTest {
 
     await().until(() -> timer.getCompletedTaskCount() >= tasksBefore + 10);
 
-    // A slow machine only makes this longer.
+    // This lower bound is safe on a slow machine, where the elapsed time can only be longer.
     assertThat(Duration.ofNanos(System.nanoTime() - started))
         .isGreaterThan(Duration.ofMillis(1500));
     assertThat(waits.getAsLong()).isLessThanOrEqualTo(waitsBefore + 2);
   }
 
   @Test
-  void keyEndsWithItsLease() throws Exception {
+  void keyIsDeletedWhenItsLeaseIsRevoked() throws Exception {
     Store store = open();
     var grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
     LeaseGrantResponse lease = answer(reply -> store.leaseGrant(grant, Credentials.NONE, reply));
@@ -245,7 +250,7 @@ final class StoreTest {
   }
 
   @Test
-  void storeChecksRequestsItself() throws Exception {
+  void storeRejectsEmptyKeyAndOversizedRequest() throws Exception {
     Store store = open();
 
     assertThatThrownBy(() -> put(store, "")).hasMessageContaining("key is not provided");
@@ -255,7 +260,7 @@ final class StoreTest {
   }
 
   @Test
-  void holdKeepsLaterChangesUntilItAdvances() throws Exception {
+  void pruningHoldRetainsLaterChangesUntilItIsAdvanced() throws Exception {
     Store store = open();
     for (int revision = 2; revision <= 6; revision++) {
       put(store, "a");
@@ -277,7 +282,7 @@ final class StoreTest {
   }
 
   @Test
-  void holdEndsWhenItsTimeIsOver() throws Exception {
+  void pruningHoldExpiresAfterItsTimeout() throws Exception {
     Store store = open();
     put(store, "a");
     put(store, "a");
@@ -290,7 +295,7 @@ final class StoreTest {
   }
 
   @Test
-  void holdOfPrunedRowsHasEndedAlready() throws Exception {
+  void pruningHoldOnAlreadyPrunedRowsIsReleasedImmediately() throws Exception {
     Store store = open();
     put(store, "a");
     put(store, "a");
@@ -300,7 +305,7 @@ final class StoreTest {
   }
 
   @Test
-  void partsRegisterTheirMetrics() throws Exception {
+  void storeComponentsRegisterTheirMetrics() throws Exception {
     Host host = SmallStore.host();
     put(open(host), "a");
     var text = new ByteArrayOutputStream();
@@ -319,7 +324,7 @@ final class StoreTest {
   }
 
   @Test
-  void defaultsAreThoseOfTheFlags() throws Exception {
+  void defaultStoreConfigMatchesTheFlagDefaults() throws Exception {
     var serve = (Invocation.Serve) CommandLine.parse(List.of(), Map.of(), false);
 
     assertThat(serve.config().store()).isEqualTo(StoreConfig.DEFAULTS);

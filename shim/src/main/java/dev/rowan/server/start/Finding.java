@@ -13,25 +13,35 @@ import org.jspecify.annotations.Nullable;
 /** Data that a {@link Survey} found in one location. */
 sealed interface Finding {
   /**
-   * A store of Rowan's that has been written to.
+   * A Rowan store that has been written to.
    *
-   * @param origin null unless it was imported from etcd's directory or kine's table
-   * @param owner false if it follows another store, or is frozen
+   * @param origin the source of the import, or null unless the store was imported from etcd's
+   *     directory or kine's table
+   * @param owner false if the store mirrors another store, or is frozen
    */
   record RowanStore(Endpoint location, StoreSummary summary, @Nullable Origin origin, boolean owner)
       implements Finding {
-    /** False from a restore or an import until the first start. */
+    /**
+     * Returns whether a server has run on this store. The result is false after a restore or an
+     * import, until the first startup.
+     */
     boolean wasServed() {
       return summary.position() > Head.FILLED_POSITION;
     }
 
-    /** Tokens are random, so two stores with the same one are copies of the same state. */
+    /**
+     * Returns whether both stores are copies of the same state. Tokens are random, so equal tokens
+     * imply equal state.
+     */
     boolean isCopyOf(RowanStore other) {
       return summary.position() == other.summary.position()
           && summary.token() == other.summary.token();
     }
 
-    /** Whether this store was imported from a table that no client has written to since. */
+    /**
+     * Returns whether this store was imported from the given kine table, and no client has written
+     * to that table since.
+     */
     boolean replaces(KineData kine) {
       return origin == null
           ? descendsFrom(kine)
@@ -41,9 +51,10 @@ sealed interface Finding {
     }
 
     /**
-     * Whether this store was evidently imported from a table, although it has no origin. Version
-     * 0.1 recorded none, and backups omit it. Only an import gives a store kine's first key, and an
-     * import compacts the store at kine's revision.
+     * Returns whether this store was evidently imported from the given kine table, although it has
+     * no recorded origin. Version 0.1 recorded no origin, and backups omit it. The evidence is that
+     * only an import gives a store kine's first key, and that an import compacts the store at
+     * kine's revision.
      */
     boolean descendsFrom(KineData kine) {
       return summary.firstKey().toStringUtf8().equals(KineSummary.HEALTH_KEY)
@@ -51,14 +62,14 @@ sealed interface Finding {
     }
   }
 
-  /** The data of a program that Rowan replaces. */
+  /** Data that belongs to etcd or kine, which Rowan replaces. */
   sealed interface Foreign extends Finding {
-    /** Stands for a revision that cannot be read. */
+    /** The value that represents a revision that cannot be read. */
     long UNKNOWN = -1;
 
     long revision();
 
-    /** The revision of the newest put by a client; 0 if there is none. */
+    /** Returns the revision of the latest put by a client, or 0 if there is none. */
     long newestPut();
 
     default boolean hasClientData() {
@@ -66,14 +77,16 @@ sealed interface Finding {
     }
   }
 
-  /** kine's table. Its revision is 0 if it is empty. */
+  /** A kine table. The revision is 0 if the table is empty. */
   record KineData(Endpoint location, long revision, long newestPut) implements Foreign {}
 
   /**
-   * etcd's data directory.
+   * An etcd data directory.
    *
-   * @param restored null unless etcdutl restored it, and no etcd server has run on it since
-   * @param restoredAgain whether it replaces a restored directory that Rowan has imported
+   * @param restored details of the restore, or null unless etcdutl restored the directory and no
+   *     etcd server has run on it since
+   * @param restoredAgain whether the directory replaces an earlier restored directory that Rowan
+   *     has imported
    */
   record EtcdData(
       Path directory,

@@ -13,26 +13,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the files that a server has left under another name or endpoint. Several servers may share
- * a working directory, so these files prove nothing.
+ * Finds files that a server left behind while it ran with a different name or endpoint. These files
+ * are only hints, because several servers may share a working directory.
  */
 final class FormerStores {
   private static final Logger LOG = LoggerFactory.getLogger(FormerStores.class);
 
   private FormerStores() {}
 
-  /** Whether the store's location depends on {@code --name}. */
+  /**
+   * Returns whether the store is in the default data directory, whose location depends on {@code
+   * --name}.
+   */
   static boolean isInDefaultDirectory(ServerConfig config) {
     return config.endpoint() instanceof Endpoint.Sqlite(Path file)
         && file.endsWith(Path.of(config.name() + ".rowan", Endpoint.DEFAULT_FILE));
   }
 
   /**
-   * Lists other stores, and records of databases.
+   * Lists the files of other stores, and the {@link LastServed} records that refer to other
+   * databases.
    *
-   * @param empty whether the server's store has no write. Otherwise only a file's server looks, and
-   *     only for the record of a database that it may have used
-   * @param member whether the other members of a quorum may share the working directory
+   * @param empty whether the server's store has never been written to. If false, only a server with
+   *     a SQLite store searches, and only for the record of a database that it may have used before
+   * @param member whether the server is a quorum member, in which case other members may share the
+   *     working directory
    */
   static Set<Path> find(ServerConfig config, boolean empty, boolean member) {
     Endpoint own = config.endpoint();

@@ -24,14 +24,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The local record of the store that a server last served, and of how far. It outlives the process,
- * so the next start notices a store that went backwards or vanished.
+ * A local record of which store a server last served, and of the revision that the store had
+ * reached. The record outlives the process, so that the next startup can detect a store that was
+ * rolled back or has vanished.
  *
  * @param epoch as in {@link KnownState}
  * @param owner as in {@link KnownState}
  * @param location a hash of the endpoint
- * @param vanished whether the store was gone, or its database unavailable, when it was last used
- * @param stopped whether the server has stopped in an orderly way
+ * @param vanished whether the store was missing, or its database unavailable, when it was last used
+ * @param stopped whether the server shut down cleanly
  */
 public record LastServed(
     Head head,
@@ -43,7 +44,9 @@ public record LastServed(
     boolean stopped) {
   private static final String PREFIX = "rowan last served";
 
-  /** All records have the same length, so that one write in place replaces another. */
+  /**
+   * All records have the same length, so that a single in-place write replaces the previous record.
+   */
   private static final String FORMAT =
       PREFIX
           + " cluster=%016x position=%016x token=%016x revision=%016x epoch=%016x time=%016x"
@@ -53,9 +56,9 @@ public record LastServed(
       Pattern.compile(FORMAT.replaceAll("%[0-9]*x", "([0-9a-f]{1,16})"));
 
   /**
-   * The file of the record.
+   * Returns the path of the record's file.
    *
-   * @param directory that of --state-dir; null for the directory of a SQLite file
+   * @param directory the value of --state-dir, or null to use the directory of the SQLite file
    */
   public static Path file(Endpoint endpoint, @Nullable Path directory) {
     return directory == null && endpoint instanceof Endpoint.Sqlite(Path store)
@@ -99,13 +102,19 @@ public record LastServed(
     }
   }
 
-  /** Whether a file may be overwritten. A power failure may leave only zeros. */
+  /**
+   * Returns whether the file may be overwritten, which is the case if it is empty or contains a
+   * record. A file of zeros also qualifies, because a power failure can leave one.
+   */
   static boolean isOwn(Path file) throws IOException {
     String content = content(file);
     return content.startsWith(PREFIX) || content.chars().allMatch(each -> each == 0);
   }
 
-  /** Raises the revision of a stopped store beyond its own and that of a record. Blocks. */
+  /**
+   * Raises the revision of a stopped store above both its current revision and the revision in the
+   * record. This method blocks.
+   */
   public static RevisionSkip bump(Endpoint endpoint, Path file, long amount) throws LogException {
     try (var log = (RewindableLog) endpoint.openExisting()) {
       LastServed record = read(file);
@@ -134,7 +143,7 @@ public record LastServed(
         .getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Overwrites the record in place. Blocks. */
+  /** Overwrites the record in place. This method blocks. */
   void write(Path file, boolean sync) throws IOException {
     try (FileChannel channel =
         FileChannel.open(
@@ -147,8 +156,8 @@ public record LastServed(
   }
 
   /**
-   * The record after a start has found the database unavailable. If the server had crashed, the
-   * database may have failed together with it, and may come back empty.
+   * Returns the record to keep after the database was found unavailable at startup. If the server
+   * had crashed, the database may have failed together with it, and may be empty when it recovers.
    */
   LastServed withOutageOf(Endpoint endpoint) {
     return stopped || location != location(endpoint)
@@ -161,8 +170,9 @@ public record LastServed(
   }
 
   /**
-   * What this record says about a store; null for nothing. Clients also remember the revisions of a
-   * store that vanished, so its replacement must not issue them again.
+   * Returns the state that this record implies for the given store, or null if the record doesn't
+   * apply to it. The record also applies to the replacement of a vanished store, because clients
+   * remember the old revisions, which must not be issued again.
    */
   public @Nullable KnownState about(Endpoint endpoint, Head store, Path file) {
     String source = "the record in " + file;

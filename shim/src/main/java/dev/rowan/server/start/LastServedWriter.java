@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link LastServed} record of a running store current. No commit waits for it, and it is
- * synced only at a stop. A record that is behind can miss a loss, but never invents one. Any
- * thread.
+ * Keeps the {@link LastServed} record of a running store up to date. Commits never wait for the
+ * record, and it is synced to disk only at shutdown. With an outdated record, a loss of writes can
+ * go undetected, but a loss is never reported falsely. This class is thread-safe.
  */
 public final class LastServedWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LastServedWriter.class);
 
-  /** Shortest time between two writes. */
+  /** The minimum interval between two writes. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final Store store;
@@ -32,7 +32,7 @@ public final class LastServedWriter implements AutoCloseable {
   private final Endpoint endpoint;
   private final Path file;
 
-  /** Null unless the store is in a file that the endpoint names. */
+  /** The store's file, or null unless the endpoint names an existing SQLite file. */
   private final @Nullable Path storeFile;
 
   private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -45,9 +45,9 @@ public final class LastServedWriter implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Writes the record now, and after each commit.
+   * Writes the record immediately, and again after each commit.
    *
-   * @param endpoint as the flags name it
+   * @param endpoint the endpoint as specified by the flags
    */
   public LastServedWriter(Store store, LostWrites lostWrites, Endpoint endpoint, Path file) {
     this.store = store;
@@ -63,14 +63,15 @@ public final class LastServedWriter implements AutoCloseable {
     if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
       long delayNanos = writtenNanos + PAUSE.toNanos() - System.nanoTime();
       try {
-        // This thread may wait for the disk, and never waits for a database server.
+        // The pruning thread is used because it may block on the disk, and never waits for a
+        // database server.
         var _ =
             store
                 .threads()
                 .pruning
                 .schedule(this::writeScheduled, delayNanos, TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
-        LOG.trace("the store is closed, and its record was written then");
+        LOG.trace("the store is closed, and its last-served record was written at shutdown");
       }
     }
   }
@@ -98,7 +99,7 @@ public final class LastServedWriter implements AutoCloseable {
       if (!checked || vanished) {
         Files.createDirectories(file.toAbsolutePath().getParent());
         if (!LastServed.isOwn(file)) {
-          throw new FileAlreadyExistsException(file.toString(), null, "another program's file");
+          throw new FileAlreadyExistsException(file.toString(), null, "the file belongs to another program");
         }
         checked = true;
       }
@@ -109,7 +110,8 @@ public final class LastServedWriter implements AutoCloseable {
         LOG.atInfo()
             .addKeyValue("error", e.toString())
             .log(
-                "no local record of the store is kept, so a start notices fewer restores; set --state-dir to a writable directory");
+                "cannot write the local record of the store, so some restores will go "
+                    + "undetected at startup; set --state-dir to a writable directory");
       }
     }
   }

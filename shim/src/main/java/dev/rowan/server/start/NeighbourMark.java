@@ -21,12 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small file next to a SQLite store, which records the data of etcd or kine that the directory
- * had when the store was last served. Any other data is then known to be newer than that start.
- * Without the mark, it may be what an operator left behind on purpose.
+ * A small marker file next to a SQLite store, which records the etcd or kine data (the neighbours)
+ * that was in the directory when the store was last served. Any data that the marker doesn't list
+ * must have been written after that startup. Without a marker, such data could also be something
+ * that an operator left behind on purpose.
  *
- * <p>The first line is the store's cluster id, because the mark may outlive the store. Each further
- * line has the revision of a neighbour's newest put, and its name.
+ * <p>The first line is the store's cluster id, because the marker may outlive the store. Each
+ * further line contains the revision of a neighbour's latest put, followed by the neighbour's name.
  */
 final class NeighbourMark {
   private static final Logger LOG = LoggerFactory.getLogger(NeighbourMark.class);
@@ -36,7 +37,10 @@ final class NeighbourMark {
 
   private NeighbourMark() {}
 
-  /** Returns the newest puts by {@link #name}; null if this store has no mark. */
+  /**
+   * Returns the revision of each neighbour's latest put, keyed by {@link #name}, or null if this
+   * store has no marker.
+   */
   static @Nullable Map<String, Long> read(Endpoint store, RowanStore found) {
     String content = content(store);
     String first = content == null ? "" : content.lines().findFirst().orElse("");
@@ -53,7 +57,10 @@ final class NeighbourMark {
     return neighbours;
   }
 
-  /** Whether a store has been served from the file. */
+  /**
+   * Returns whether the marker names a store, which means that a store has been served from this
+   * file.
+   */
   static boolean namesStore(Endpoint store) {
     String content = content(store);
     return content != null && !content.isEmpty() && !content.startsWith(ANY_STORE);
@@ -71,7 +78,10 @@ final class NeighbourMark {
             .collect(Collectors.joining("", Long.toHexString(clusterId) + "\n", "")));
   }
 
-  /** Marks a store that is about to be filled, and whose cluster id is not known yet. */
+  /**
+   * Writes a marker for a store that is about to be bulk loaded, and whose cluster id is not known
+   * yet.
+   */
   static void setForNext(Endpoint store) {
     write(store, ANY_STORE + "\n");
   }
@@ -80,7 +90,10 @@ final class NeighbourMark {
     write(store, null);
   }
 
-  /** The directory may be mounted under another path at the next start. */
+  /**
+   * Returns a neighbour's name in the marker. The name omits the directory, which may be mounted
+   * under a different path at the next startup.
+   */
   static String name(Finding data) {
     Endpoint location =
         data instanceof KineData kine
@@ -97,7 +110,10 @@ final class NeighbourMark {
     }
   }
 
-  /** A failure doesn't stop the start, because the disk may be full. */
+  /**
+   * Writes the marker, or deletes it if the content is null. A failure doesn't abort startup,
+   * because the disk may be full.
+   */
   private static void write(Endpoint store, @Nullable String content) {
     if (!(store instanceof Endpoint.Sqlite(Path file)) || Objects.equals(content, content(store))) {
       return;
@@ -108,13 +124,14 @@ final class NeighbourMark {
         Files.writeString(of(file), content, StandardOpenOption.CREATE_NEW);
       }
     } catch (IOException e) {
-      LOG.debug("the mark next to the store cannot be changed", e);
+      LOG.debug("cannot update the marker file next to the store", e);
     }
   }
 
   /**
-   * A restored quorum may have the cluster id of its predecessor. So a member keeps its mark with
-   * its log, which a restore never reuses.
+   * Returns the path of the marker. A restored quorum may have the same cluster id as its
+   * predecessor, so a member keeps the marker in its Raft log directory, which a restore never
+   * reuses.
    */
   private static Path of(Path store) {
     Path log = store.resolveSibling(QuorumConfig.FOLDER);

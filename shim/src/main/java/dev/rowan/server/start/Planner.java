@@ -33,15 +33,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which data a start serves, in every mode. The plan depends only on the survey and the
- * flags. It keeps three rules:
+ * Decides which data the server serves at startup, in every mode. The plan depends only on the
+ * survey and the flags, and follows three rules:
  *
  * <ol>
- *   <li>No store starts empty next to other data, or instead of one that vanished, unless {@code
- *       --begin-empty} says so.
- *   <li>If two locations could hold the current data, and nothing proves which one does, the start
- *       is refused. Revisions of different stores prove nothing, and neither do file times.
- *   <li>No plan overwrites data that exists only once.
+ * <li>An empty store is never started next to other data, or instead of a store that vanished,
+ *     unless {@code --begin-empty} is set.
+ * <li>If two locations could contain the current data, and nothing proves which one does, startup
+ *     is refused. Neither the revisions of different stores nor file timestamps count as proof.
+ * <li>A plan never overwrites the only copy of any data.
  * </ol>
  */
 final class Planner {
@@ -57,7 +57,10 @@ final class Planner {
     return new Planner(survey, flags).plan();
   }
 
-  /** The directory of etcdutl's restore that a start imports; null if there is none. */
+  /**
+   * Returns the directory restored by etcdutl that will be imported at startup, or null if there is
+   * none.
+   */
   static @Nullable RestoredEtcd pendingRestore(Survey survey, boolean beginEmpty) {
     EtcdData etcd = survey.etcd();
     boolean hasStore =
@@ -66,8 +69,9 @@ final class Planner {
   }
 
   /**
-   * The origin that a store must record once it is served next to kine's table; null if it has the
-   * right one. The operator's choice then applies until a client writes to that table again.
+   * Returns the origin that a store must record when it is served next to kine's table, or null if
+   * the recorded origin is already correct. Once the origin is recorded, the operator's choice of
+   * the store applies until a client writes to that table again.
    */
   static @Nullable Origin originToRecord(Survey survey, StartFlags flags, long revision) {
     KineData kine = survey.kineAt(survey.kineEndpoint());
@@ -110,13 +114,17 @@ final class Planner {
       return doubt != null ? doubt : serve(store);
     }
     if (named != null) {
-      // Opening either recovers the store or explains the failure. The plan is then checked again.
-      return new Serve(survey.endpoint(), "the flags name it", List.of());
+      // Opening the store either recovers it or reports why it is unusable. The plan is checked
+      // again afterwards.
+      return new Serve(survey.endpoint(), "the flags specify it", List.of());
     }
     return withoutStore();
   }
 
-  /** A store without any write would hide an import just as a new store would. */
+  /**
+   * Returns the imported stores that have never been served and would be hidden by the configured
+   * store. A store without any writes would hide an import just as a new store would.
+   */
   private List<Finding> hiddenImports() {
     boolean unwritten =
         survey.named() instanceof RowanStore store
@@ -127,7 +135,7 @@ final class Planner {
         : List.copyOf(survey.otherStores().stream().filter(store -> !store.wasServed()).toList());
   }
 
-  /** Plans for a store in place of kine that is not at the endpoint. */
+  /** Returns the plan for a store that replaced kine but is not located at the endpoint. */
   private StartPlan displaced(RowanStore store) {
     if (isOutdatedImport(store)) {
       return new ImportKine(survey.endpoint(), store.location());
@@ -144,11 +152,15 @@ final class Planner {
     if (failure == null) {
       return new ReplaceKineFile(store);
     }
-    // A store that was served in the staging file stays available after an upgrade.
+    // A store that has been served from the staging file must remain available after an upgrade,
+    // even if it cannot be moved.
     return store.wasServed() ? serve(store) : new Inaccessible(survey.endpoint(), failure);
   }
 
-  /** An import that was never served holds nothing of its own, so it can be repeated. */
+  /**
+   * Returns whether kine's table has changed since the import, and the import should be repeated.
+   * That is safe if the store was never served, because it then contains no data of its own.
+   */
   private boolean isOutdatedImport(RowanStore store) {
     Origin origin = store.origin();
     KineData kine = survey.kineInFile();
@@ -160,10 +172,10 @@ final class Planner {
         && kine.revision() > origin.revision();
   }
 
-  /** Returns why a store must not be served; null if it may. */
+  /** Returns the reason why the store must not be served, or null if it may be served. */
   private @Nullable Refuse doubt(RowanStore store) {
     if (store.summary().ofMember() && !store.wasServed() && !flags.isMember()) {
-      // Each member of the quorum would serve a store of its own.
+      // Without this check, each member of the quorum would serve a separate store.
       return new NotMember(store);
     }
     if (!store.owner() && flags.role() != Role.MIRROR) {
@@ -173,7 +185,8 @@ final class Planner {
       return null;
     }
     EtcdData restored = unimportedRestore(store);
-    // The manual's rollback restores into default.etcd, which is not the store's directory.
+    // Only an adjacent directory is a conflict, because the rollback procedure in the manual
+    // restores into default.etcd, which is not the store's directory.
     if (restored != null && survey.isAdjacent(restored)) {
       return new TwoCandidates(store, restored, Doubt.RESTORED);
     }
@@ -207,8 +220,8 @@ final class Planner {
     if (source.newestPut() > origin.revision()) {
       return new TwoCandidates(store, source, Doubt.SOURCE_NEWER);
     }
-    // Each machine of a quorum or a shared database may keep its own copy of the source, which
-    // stopped earlier than the imported one.
+    // With a quorum or a shared database, each host may keep its own copy of the source, and that
+    // copy may have stopped at an earlier revision than the imported copy.
     boolean oneCopy =
         (store.location() instanceof Endpoint.Sqlite && !flags.isMember())
             || (source instanceof KineData kine && kine.location() instanceof Endpoint.Server);
@@ -217,13 +230,15 @@ final class Planner {
         : null;
   }
 
-  /** Finds data that etcd or kine may have served instead of this store. */
+  /**
+   * Returns data that etcd or kine may have served instead of this store, or null if there is none.
+   */
   private @Nullable Foreign rival(RowanStore store) {
     KineData inFile = survey.kineInFile();
     if (store.location().equals(survey.endpoint()) && isUnrelated(inFile)) {
       return inFile;
     }
-    // A mirror is as current as its source, whatever else exists.
+    // A mirror is as up to date as its source, regardless of any other data.
     if (flags.beginEmpty() || flags.role() == Role.MIRROR) {
       return null;
     }
@@ -233,7 +248,8 @@ final class Planner {
         && !(store.wasServed() && store.descendsFrom(replaced))) {
       return replaced;
     }
-    // Data that was there at an earlier start was left behind deliberately.
+    // Only new data matters, because data that already existed at an earlier startup was left
+    // behind deliberately.
     return survey.writtenSince(store.origin()).stream()
         .filter(this::isUnrelated)
         .findFirst()
@@ -275,7 +291,7 @@ final class Planner {
   private StartPlan withoutStore() {
     KineData inFile = survey.kineInFile();
     if (inFile != null && inFile.revision() > 0 && !flags.replacesKine()) {
-      // No flag can start a store in kine's own file.
+      // No flag allows an empty store to be started in kine's own file.
       return new DataElsewhere(List.of(Objects.requireNonNullElse(survey.displaced(), inFile)));
     }
     if (survey.memberDirectory()) {
@@ -301,8 +317,8 @@ final class Planner {
     if (flags.role() == Role.JOINING_MEMBER) {
       return new StartEmpty(target, "the member gets its data from the quorum");
     }
-    // Clients' data in kine's table in the store's own file can only be a backup that was put
-    // there.
+    // If the store's own file contains a kine table with client data, the file can only be a backup
+    // that an operator put there.
     if (survey.vanished() != null
         && !flags.beginEmpty()
         && (inFile == null || !inFile.hasClientData())) {
@@ -319,7 +335,7 @@ final class Planner {
       return new StartEmpty(
           target,
           flags.beginEmpty()
-              ? "it is new, as --begin-empty asks"
+              ? "it is new, as requested by --begin-empty"
               : "it is new, and no other data exists");
     }
     LogException failure = survey.moveFailure();
@@ -328,7 +344,10 @@ final class Planner {
         : new Inaccessible(survey.endpoint(), failure);
   }
 
-  /** Everything that an empty store would hide, except tables that one of these stores replaced. */
+  /**
+   * Returns all data that an empty store would hide, except kine tables that one of the listed
+   * stores has replaced.
+   */
   private List<Finding> otherData() {
     List<Finding> all =
         Stream.concat(Stream.ofNullable(survey.displaced()), survey.neighbours().stream()).toList();

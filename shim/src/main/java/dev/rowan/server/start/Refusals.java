@@ -38,15 +38,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the message of a refused start, with the command for each choice. It counts the keys of
- * the data that it lists, which reads all of them.
+ * Builds the error message for a refused startup, including the command for each of the operator's
+ * options. The message contains the number of keys in each listed location, which requires reading
+ * all of those keys.
  */
 final class Refusals {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
 
   private static final String DEFAULT_TOKEN = "etcd-cluster";
 
-  private static final String OR_EMPTY = ". To begin with an empty store, add --begin-empty";
+  private static final String OR_EMPTY = ". To start with an empty store, add --begin-empty";
 
   private final Survey survey;
   private final StartFlags flags;
@@ -81,21 +82,21 @@ final class Refusals {
                   : " follows another store, and a quorum cannot. Start it with --follow and without --initial-cluster, run rowan switch, and grow it into a quorum afterwards");
       case NotMember(RowanStore store) ->
           store.location()
-              + " was restored for a member of a quorum, but its directory doesn't name the members."
-              + " Start it once with the --name, --initial-cluster and --initial-cluster-token of"
-              + " the restore";
+              + " was restored for a member of a quorum, but its directory doesn't list the"
+                  + " members. Start it once with the --name, --initial-cluster and "
+                  + "--initial-cluster-token of the restore";
       case Inaccessible(Endpoint location, LogException cause) -> explain(cause, location);
     };
   }
 
   /**
-   * Adds advice for a member that cannot join and has etcd's data: the other members may be etcd
-   * servers too, or this one may be the only member.
+   * Adds advice to the error of a member that cannot join and has an etcd data directory. The other
+   * members may still be etcd servers, or this member may be the only one.
    */
   String failedJoin(String failure, EtcdData etcd) {
     String moving =
         survey.endpoint() instanceof Endpoint.Sqlite(Path file) && Files.exists(file)
-            ? "To begin a quorum with the data,"
+            ? "To start a new quorum with the data,"
             : hidden(etcd) + ". Then";
     return "%s. %s start Rowan without --initial-cluster-state=existing".formatted(failure, moving);
   }
@@ -104,14 +105,16 @@ final class Refusals {
     boolean mayBeginEmpty =
         (flags.replacesKine() || survey.kineInFile() == null)
             && data.stream().noneMatch(each -> each instanceof EtcdData etcd && isDenied(etcd));
-    // No import works while its target is unusable.
+    // An unreadable import target is reported on its own, because no import can succeed until it is
+    // usable.
     List<Finding> blocking = data.stream().filter(this::isUnreadableTarget).toList();
     String message =
         (blocking.isEmpty() ? data : blocking)
             .stream().map(this::hidden).collect(Collectors.joining(". "));
     if (data.size() > 1) {
       message =
-          "several locations could hold the store, and Rowan cannot tell which is current: %s. %s"
+          ("several locations could contain the store, and Rowan cannot tell which is "
+              + "current: %s. %s")
               .formatted(
                   data.stream().map(Refusals::describe).collect(Collectors.joining("; ")), message);
     }
@@ -122,11 +125,11 @@ final class Refusals {
     return !Files.isExecutable(etcd.directory());
   }
 
-  /** Names data that an empty store would hide, and says how to use it. */
+  /** Describes data that an empty store would hide, and explains how to use that data. */
   private String hidden(Finding data) {
     return switch (data) {
       case EtcdData etcd when isDenied(etcd) ->
-          "%s cannot be read, and may hold a store or etcd's data.%s"
+          "%s cannot be read, and may contain a store or etcd's data.%s"
               .formatted(etcd.directory(), owner(etcd.directory()));
       case EtcdData etcd ->
           "%s has the data of an etcd.%s To move it, %s"
@@ -134,9 +137,9 @@ final class Refusals {
       case KineData kine ->
           "%s has the data of a kine. To move it, %s".formatted(kine.location(), importing(kine));
       case RowanStore store ->
-          "%s has a store already. To use it, %s".formatted(store.location(), naming(store));
+          "%s already contains a store. To use it, %s".formatted(store.location(), naming(store));
       case Unreadable(Endpoint location, LogException cause) ->
-          "%s may have data, but cannot be read: %s".formatted(location, explain(cause, location));
+          "%s may contain data, but cannot be read: %s".formatted(location, explain(cause, location));
     };
   }
 
@@ -162,25 +165,28 @@ final class Refusals {
       case SOURCE_NEWER ->
           sinceImport(two)
               + (store.summary().revision() > requireNonNull(store.origin()).imported()
-                  ? ". Both were written to since, and their changes cannot be merged"
-                  : ". The store lacks what was written there since");
+                  ? ". Both have been written to since then, and their changes cannot be "
+                      + "merged"
+                  : ". The store is missing the writes made there since the import");
       case SOURCE_OLDER -> sinceImport(two) + ". It may have been restored from a backup";
       case SOURCE_REPLACED ->
-          "this store was imported from %s, which has a store of its own now"
+          "this store was imported from %s, which now contains a different Rowan store"
               .formatted(location(two.other()));
       case RESTORED ->
           location(two.other())
-              + " has a restored etcd's data, but Rowan has another store already";
+              + " contains restored etcd data, but Rowan already has another store";
       case UNRELATED ->
           two.other() instanceof RowanStore
-              ? "%s and %s both have a store".formatted(location(two.other()), store.location())
-              : "two locations could hold the store, and Rowan cannot tell which is current";
+              ? "%s and %s both contain a store".formatted(location(two.other()), store.location())
+              : "two locations could contain the store, and Rowan cannot tell which is "
+                  + "current";
     };
   }
 
   private static String sinceImport(TwoCandidates two) {
     Origin origin = requireNonNull(two.store().origin());
-    return "this store was imported from the %s in %s at revision %d, and that is at revision %d now"
+    return ("this store was imported from the %s data in %s at revision %d, but that data is now "
+        + "at revision %d")
         .formatted(
             origin.program(),
             location(two.other()),
@@ -188,7 +194,7 @@ final class Refusals {
             ((Foreign) two.other()).revision());
   }
 
-  /** The steps that replace a store with the data of etcd or kine. */
+  /** Returns instructions for replacing a store with the data of etcd or kine. */
   private String usingInstead(Finding data, RowanStore store) {
     if (data instanceof RowanStore successor) {
       return naming(successor);
@@ -216,19 +222,25 @@ final class Refusals {
             everyMember, setAside(store), next, automatic ? withoutRestore() : withNewArchive());
   }
 
-  /** The next start would otherwise restore the same archive again. */
+  /**
+   * Returns the advice to drop --restore-if-empty, if it is set, because the next startup would
+   * otherwise restore the same archive again.
+   */
   private String withoutRestore() {
     return flags.restoreIfEmpty()
         ? ", without --restore-if-empty and with a new prefix in --backup-url"
         : withNewArchive();
   }
 
-  /** The archive belongs to the store that is set aside. */
+  /**
+   * Returns the advice to use a new backup prefix, because the existing archive belongs to the
+   * store that is set aside.
+   */
   private String withNewArchive() {
     return backsUp ? ". Give the new store a new prefix in --backup-url" : "";
   }
 
-  /** The command that moves a SQLite store's files into a new directory. */
+  /** Returns the shell command that moves a SQLite store's files into a new directory. */
   private String setAside(RowanStore store) {
     Path file = file(store.location());
     List<Path> files = new ArrayList<>(KineFile.withCompanions(file));
@@ -245,7 +257,10 @@ final class Refusals {
             directory);
   }
 
-  /** The commands that keep backup jobs working which name a store that was set aside. */
+  /**
+   * Returns the shell commands that create links at the path of a store that was set aside, so that
+   * backup jobs that use that path keep working.
+   */
   private static String linking(RowanStore former, RowanStore store) {
     Path link = file(former.location());
     Path target = requireNonNull(file(store.location()).getFileName());
@@ -285,19 +300,23 @@ final class Refusals {
           ? "run: " + importingAlone(etcd)
           : restoringAll(etcd, flaggedMembers() + tokenOption());
     }
-    // etcd ignores --initial-cluster after its first start, so the flag may name fewer members.
-    // The members' tokens may differ too, so the command has none.
+    // etcd ignores --initial-cluster after its first startup, so the flag may list fewer members
+    // than the cluster has. The members' cluster tokens may also differ, so the suggested command
+    // omits the token.
     String stored =
         cluster.stream()
             .flatMap(one -> one.peerUrls().stream().map(url -> one.name() + "=" + url))
             .collect(Collectors.joining(","));
     boolean flagsNameAll = member != null && member.members().size() >= cluster.size();
-    return "stop the clients, and then all %d members of that etcd cluster, because Rowan cannot join them. Its file may list former ones, so compare with etcdctl member list. Then %s%s"
+    return ("stop the clients, and then all %d members of that etcd cluster, because Rowan cannot"
+        + " join them. Its file may list former members, so compare with etcdctl member list. "
+        + "Then %s%s")
         .formatted(
             cluster.size(),
             restoringAll(etcd, flagsNameAll ? flaggedMembers() : stored),
             flagsNameOne
-                ? ". For one server instead, use this only on the member that was stopped last: "
+                ? ". For a single server instead, run this only on the member that was "
+                    + "stopped last: "
                     + importingAlone(etcd)
                 : "");
   }
@@ -318,7 +337,10 @@ final class Refusals {
         : restoring(source, flaggedMembers() + tokenOption());
   }
 
-  /** The members of etcd have different files, and so would stores that are restored from them. */
+  /**
+   * Returns instructions for restoring all members from a single copy. The files of etcd's members
+   * differ from each other, so stores restored from separate files would differ too.
+   */
   private String restoringAll(EtcdData etcd, String members) {
     return "copy the directory of ONE stopped etcd member, the one that was stopped last, to COPY on every machine, and run: "
         + restoring("COPY" + walOption(etcd), members);
@@ -333,7 +355,10 @@ final class Refusals {
     return member == null || hasDefaultToken(member) ? "" : " --initial-cluster-token TOKEN";
   }
 
-  /** If etcd's log is elsewhere, only the user knows where. */
+  /**
+   * Returns a --wal-dir placeholder if etcd's WAL is stored elsewhere, because only the operator
+   * knows its location.
+   */
   private static String walOption(EtcdData etcd) {
     return EtcdFolder.lacksLog(etcd.directory()) ? " --wal-dir DIR" : "";
   }
@@ -350,7 +375,8 @@ final class Refusals {
       command += "sqlite://" + quoted(file(kine.location()));
     }
     if (survey.endpoint() instanceof Endpoint.Server) {
-      // Only the user knows the whole URL, with the password.
+      // The message uses a placeholder, because only the operator knows the full URL, including the
+      // password.
       return command + " --endpoint URL. URL is the endpoint of this server";
     }
     command += " " + target(importTarget());
@@ -371,13 +397,19 @@ final class Refusals {
         && file(location).equals(importTarget());
   }
 
-  /** A store cannot be imported into kine's own file. */
+  /**
+   * Returns the file to import into. If kine's table is in the configured file, this is the staging
+   * file, because a store cannot be imported into kine's own file.
+   */
   private Path importTarget() {
     Path file = file(survey.endpoint());
     return survey.kineInFile() == null ? file : new KineFile(file).staging();
   }
 
-  /** The ids of the first members follow from their URLs and the token. */
+  /**
+   * Returns whether the quorum uses the default cluster token. The ids of the initial members
+   * reveal this, because they are derived from the members' URLs and the token.
+   */
   private static boolean hasDefaultToken(QuorumConfig quorum) {
     return quorum.members().stream()
         .allMatch(one ->
@@ -435,8 +467,9 @@ final class Refusals {
   }
 
   /**
-   * Explains why a database cannot be used. The images of etcd and kine run as other users than
-   * Rowan's, and their volumes belong to those users.
+   * Explains why a database cannot be used, and names the file's owner if that may be the cause.
+   * The container images of etcd and kine run as different users from Rowan's image, and their
+   * volumes belong to those users.
    */
   static String explain(LogException failure, Endpoint location) {
     String owner = location instanceof Endpoint.Sqlite(Path file) ? owner(file) : "";
@@ -447,9 +480,10 @@ final class Refusals {
   }
 
   /**
-   * A sentence that names a file's owner; empty if this process may write to it.
+   * Returns a sentence that names the file's owner, or an empty string if this process may write to
+   * the file.
    *
-   * @param file if it is missing, its directory is examined instead
+   * @param file the file to examine; if it is missing, its directory is examined instead
    */
   private static String owner(Path file) {
     Path place = file.toAbsolutePath();
@@ -460,7 +494,7 @@ final class Refusals {
     }
     try {
       Object owner = Files.getAttribute(place, "unix:uid");
-      // A container's user may have no name.
+      // The numeric uid is preferred, because a user in a container may have no name.
       Path process = Path.of("/proc/self");
       Object self =
           Files.exists(process)
@@ -468,7 +502,8 @@ final class Refusals {
               : System.getProperty("user.name");
       return owner.equals(self) || Files.isWritable(place)
           ? ""
-          : " %s belongs to user %s: start Rowan as that user, or give it to user %s."
+          : (" %s belongs to user %s: start Rowan as that user, or change its owner to user "
+              + "%s.")
               .formatted(place, owner, self);
     } catch (IOException | UnsupportedOperationException e) {
       LOG.debug("the owner of a file is unknown", e);

@@ -6,9 +6,9 @@ import dev.rowan.server.config.ServerConfig;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flags that decide which data a start serves.
+ * The flags that determine which data the server serves at startup.
  *
- * @param replacesKine whether the command is {@code rowan kine}; false for a quorum's member
+ * @param replacesKine whether the command is {@code rowan kine}; always false for a quorum member
  */
 record StartFlags(
     Role role,
@@ -18,13 +18,13 @@ record StartFlags(
     boolean restoreIfEmpty) {
 
   enum Role {
-    /** The only server of a file, or an instance over a database server. */
+    /** A single server with a SQLite file, or an instance that uses a database server. */
     SERVER,
     /** A server with {@code --follow}. */
     MIRROR,
-    /** A member that would begin a new quorum if it had no data. */
+    /** A member that bootstraps a new quorum if it has no data. */
     MEMBER,
-    /** A member that would get its data from a running quorum. */
+    /** A member that joins a running quorum and gets its data from the other members. */
     JOINING_MEMBER
   }
 

@@ -9,28 +9,29 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next step of a start. After a step that fills or moves a store, the start is planned again,
- * until a plan opens a store or refuses.
+ * The next step of startup. After a step that loads or moves a store, planning is repeated until a
+ * plan either opens a store or refuses to start.
  */
 sealed interface StartPlan {
   /** Opens a store, and serves it. */
   sealed interface Open extends StartPlan {
     Endpoint store();
 
-    /** Why this store is the right one, for the log. */
+    /** Returns the reason why this store was chosen, for the log message. */
     String reason();
   }
 
   /**
    * Serves existing data.
    *
-   * @param unused data that stays unused, although nothing proves that the store contains it
+   * @param unused other data that will not be served, although nothing proves that the store
+   *     includes it
    */
   record Serve(Endpoint store, String reason, List<Foreign> unused) implements Open {}
 
   record StartEmpty(Endpoint store, String reason) implements Open {}
 
-  /** Fills an empty store. */
+  /** Bulk loads data into an empty store. */
   sealed interface Fill extends StartPlan {
     Endpoint target();
   }
@@ -39,55 +40,59 @@ sealed interface StartPlan {
 
   record ImportEtcd(RestoredEtcd restored, Endpoint target) implements Fill {}
 
-  /** Restores the archive's newest state, if it has one. */
+  /** Restores the latest state in the archive, unless the archive is empty. */
   record RestoreArchive(Endpoint target) implements Fill {}
 
-  /** Makes the first copy of the store that {@code --follow} names. */
+  /** Creates the initial copy of the source given by {@code --follow}. */
   record CopySource(Endpoint target) implements Fill {}
 
   /**
    * Replaces kine's file with the staging file.
    *
-   * @param store in the staging file; null to start with an empty one
+   * @param store the store in the staging file, or null to start with an empty store
    */
   record ReplaceKineFile(@Nullable RowanStore store) implements StartPlan {}
 
-  /** Exits with a message that {@link Refusals} writes. */
+  /** Exits with an error message built by {@link Refusals}. */
   sealed interface Refuse extends StartPlan {}
 
   /** The store is empty, but other data exists. */
   record DataElsewhere(List<Finding> data) implements Refuse {}
 
   /**
-   * The store disappeared while this server was running, and no backup has replaced it.
+   * The store disappeared while this server was running, and has not been restored from a backup.
    *
-   * @param data may be a backup, or what the store was once imported from
+   * @param data other data that was found, which may be a backup or the source from which the store
+   *     was once imported
    */
   record Vanished(LastServed record, List<Finding> data) implements Refuse {}
 
-  /** Two locations could hold the current data. */
+  /** Two locations could contain the current data. */
   record TwoCandidates(RowanStore store, Finding other, Doubt doubt) implements Refuse {}
 
-  /** The store follows another one, and the start lacks {@code --follow}. */
+  /** The store mirrors another store, but the server was started without {@code --follow}. */
   record NotOwner(RowanStore store) implements Refuse {}
 
-  /** The store was restored for a member, and the start lacks the member's flags. */
+  /**
+   * The store was restored for a quorum member, but the server was started without the member's
+   * flags.
+   */
   record NotMember(RowanStore store) implements Refuse {}
 
-  /** A location that could hold the store cannot be read or replaced. */
+  /** A location that could contain the store cannot be read or replaced. */
   record Inaccessible(Endpoint location, LogException cause) implements Refuse {}
 
-  /** Why a store may not be the current one. */
+  /** The reason why a store might not contain the current data. */
   enum Doubt {
-    /** Clients have written to its source since the import. */
+    /** Clients have written to the store's source since the import. */
     SOURCE_NEWER,
-    /** Its source was replaced by an earlier state, as by a restore. */
+    /** The store's source was rolled back to an earlier state, for example by a restore. */
     SOURCE_OLDER,
-    /** {@code rowan kine} has replaced its source with another store. */
+    /** {@code rowan kine} has replaced the store's source with another store. */
     SOURCE_REPLACED,
-    /** etcdutl has restored a snapshot into its directory. */
+    /** etcdutl has restored a snapshot into the store's directory. */
     RESTORED,
-    /** Nothing relates it to the other data. */
+    /** There is no known relationship between the store and the other data. */
     UNRELATED
   }
 }

@@ -60,21 +60,24 @@ import org.slf4j.LoggerFactory;
  * Executes the {@link StartPlan} of a server, in every mode. Used by the thread that starts the
  * server.
  *
- * <p>A survey takes no lock, so another process may change what it found. Each step therefore
- * checks again: a fill commits only into an empty store, and both a replacement of kine's file and
- * an opened store are planned once more while their locks are held.
+ * <p>A survey takes no lock, so another process may change the data after it was surveyed. Each
+ * step therefore checks again: a bulk load commits only into an empty store, and the plan is
+ * recomputed under the lock both when kine's file is replaced and when a store is opened.
  *
- * <p>The start waits indefinitely for an unavailable database server, because a supervisor would
- * only restart the process, with growing delays. Errors that need an operator, such as a wrong
- * password, fail the start.
+ * <p>Startup waits indefinitely for an unavailable database server, because a supervisor would only
+ * restart the process, with growing delays. Errors that an operator must fix, such as a wrong
+ * password, make startup fail.
  */
 public final class Startup {
   private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
 
-  /** Pause between two attempts to reach a database server, an archive or a source. */
+  /** The delay between two attempts to reach a database server, an archive or a source. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** The longest start has four steps. Further ones are repetitions that other processes cause. */
+  /**
+   * The maximum number of steps. Startup normally needs at most four; any further steps are retries
+   * caused by other processes.
+   */
   private static final int STEPS_MAX = 12;
 
   private final ServerConfig config;
@@ -84,29 +87,36 @@ public final class Startup {
   private final StartFlags flags;
   private final Surveyor surveyor;
 
-  /** Null for a quorum's member, and if this machine has no record. */
+  /**
+   * The local record of the last served store. Null for a quorum member, or if this host has no
+   * record.
+   */
   private @Nullable LastServed lastServed;
 
-  /** How this start has filled the store; null if it hasn't. */
+  /**
+   * A description of how the store was loaded during this startup, or null if no data was loaded.
+   */
   private @Nullable String filled;
 
   /** The steps that differ between the modes of a server. */
   public interface Opener {
-    /** Locks and loads a store, and creates it if it is missing. The store is not started yet. */
+    /**
+     * Locks and loads a store, creating it if it is missing. The returned store is not started yet.
+     */
     Store open(Endpoint store) throws LogException, StartException;
   }
 
-  /** Makes the first copy of a mirror. */
+  /** Creates a mirror's initial copy of its source. */
   public interface Copier {
-    /** Returns false if the source doesn't answer. */
+    /** Attempts the copy, and returns false if the source doesn't respond. */
     boolean attempt(Endpoint target) throws LogException, StartException;
   }
 
   /**
-   * Prepares a start.
+   * Prepares the startup of a server.
    *
    * @param member null unless the server is a member of a quorum
-   * @param pages show what the start waits for
+   * @param pages the status pages that show what startup is waiting for
    */
   public Startup(
       ServerConfig config,
@@ -129,12 +139,15 @@ public final class Startup {
     }
   }
 
-  /** The file of a server's {@link LastServed} record. */
+  /** Returns the path of the server's {@link LastServed} record. */
   public static Path recordFile(ServerConfig config) {
     return LastServed.file(config.endpoint(), config.stateDir());
   }
 
-  /** Counts the members in the directory of etcdutl's restore; 0 unless the start imports one. */
+  /**
+   * Returns the number of members in a directory restored by etcdutl, or 0 if no such directory
+   * will be imported at startup.
+   */
   public static int restoredMembers(ServerConfig config) throws StartException {
     try {
       Survey survey = new Surveyor(config.endpoint(), config.kine().endpoint(), false).survey();
@@ -206,7 +219,8 @@ public final class Startup {
       }
     }
     throw new StartException(
-        "the data at %s keeps changing during the start: stop the other processes that use it"
+        ("the data at %s keeps changing during startup: stop the other processes that use "
+            + "it")
             .formatted(config.endpoint()));
   }
 
@@ -218,7 +232,10 @@ public final class Startup {
     return new Refusals(survey, flags, member, config);
   }
 
-  /** Returns null if the plan is no longer the right one once the store is locked. */
+  /**
+   * Opens the planned store. Returns null if the plan turns out to be outdated once the store is
+   * locked.
+   */
   private @Nullable Store open(Survey survey, Open plan, Opener opener)
       throws LogException, StartException {
     checkNames(plan.store());
@@ -266,7 +283,8 @@ public final class Startup {
     try {
       return opener.open(plan.store());
     } catch (LogException.Corrupt e) {
-      // Opening calls a damaged file of kine's another program's.
+      // Opening a damaged kine file reports that it belongs to another program, so the survey's
+      // error is reported instead.
       if (flags.replacesKine()
           && survey.named()
               instanceof Unreadable(Endpoint.Sqlite _, LogException.Unavailable cause)) {
@@ -286,17 +304,23 @@ public final class Startup {
     }
   }
 
-  /** Runs before tables are created, so that a rejection leaves no new store behind. */
+  /**
+   * Throws if another application uses a table name that a store with a history needs. This check
+   * runs before any tables are created, so that a rejection leaves no new store behind.
+   */
   private void checkNames(Endpoint store) throws LogException {
     if (config.store().history() != null && store instanceof Endpoint.Server server) {
       server.checkNamesWithHistory();
     }
   }
 
-  /** Keeps kine out of the store's file, and lets the next start notice data that appears. */
+  /**
+   * Prevents kine from using the store's file, and records the neighbouring data so that the next
+   * startup can detect new data.
+   */
   private void protect(Survey survey, Endpoint store, long clusterId) {
     if (store instanceof Endpoint.Sqlite(Path file)) {
-      // A mirror's source may run in the same directory.
+      // A mirror keeps no marker, because its source may be running in the same directory.
       if (flags.role() == StartFlags.Role.MIRROR) {
         NeighbourMark.clear(survey.endpoint());
       } else {
@@ -309,12 +333,15 @@ public final class Startup {
       } catch (LogException e) {
         LOG.atWarn()
             .addKeyValue("error", e.getMessage())
-            .log("the store's file cannot be protected from a start of kine");
+            .log("cannot protect the store's file from being opened by kine");
       }
     }
   }
 
-  /** The row is committed when the store starts, ahead of any client's write. */
+  /**
+   * Records the store's origin if necessary. The row is committed when the store starts, before any
+   * client write.
+   */
   private void recordOrigin(Survey survey, Store store) {
     Origin origin = Planner.originToRecord(survey, flags, store.head().revision());
     if (origin != null) {
@@ -325,7 +352,8 @@ public final class Startup {
                 if (failure != null) {
                   LOG.atWarn()
                       .addKeyValue("error", failure.getMessage())
-                      .log("kine's revision was not recorded, so the next start may refuse");
+                      .log("kine's revision was not recorded, so the next startup may be "
+                          + "refused");
                 }
               });
     }
@@ -343,7 +371,8 @@ public final class Startup {
       LOG.atWarn()
           .addKeyValue("database", denied)
           .log(
-              "this user may not read the database in which version 0.1 kept its store. If there is a store, stop Rowan and grant access to it");
+              "this user has no permission to read the database in which version 0.1 kept"
+                  + " its store. If it contains a store, stop Rowan and grant access to it");
     }
     warnOfOtherStores(survey, store.head().revision() <= 1);
     if (plan instanceof Serve serve) {
@@ -352,15 +381,16 @@ public final class Startup {
             .addKeyValue("location", Refusals.location(unused))
             .log(
                 unused instanceof EtcdData etcd && etcd.restored() != null
-                    ? "a restored etcd's data is not used"
-                    : "data of etcd or kine next to the store is not used");
+                    ? "restored etcd data is not used"
+                    : "etcd or kine data next to the store is not used");
       }
     }
     if (flags.replacesKine() && plan.store() instanceof Endpoint.Sqlite && kineFile().isLinked()) {
       LOG.atWarn()
           .addKeyValue("link", kineFile().staging())
           .log(
-              "the store's former name is only a link, of which tar and rsync save no data. Back up the file that --endpoint names, and delete the link");
+              "the store's former path is only a link, so tar and rsync save no data for "
+                  + "it. Back up the file that --endpoint names, and delete the link");
     }
     if (plan.store() instanceof Endpoint.Sqlite && !plan.store().equals(survey.endpoint())) {
       LogException cause =
@@ -369,11 +399,15 @@ public final class Startup {
           .addKeyValue("file", survey.endpoint())
           .addKeyValue("error", cause == null ? "" : Refusals.explain(cause, survey.endpoint()))
           .log(
-              "the store cannot move into the file that --endpoint names, so backups of that file are outdated");
+              "the store cannot be moved into the file that --endpoint names, so backups "
+                  + "of that file are outdated");
     }
   }
 
-  /** A change of the name or the backend is usually deliberate, so it is not refused. */
+  /**
+   * Warns about files of other stores. Startup is not refused, because a change of the name or the
+   * backend is usually deliberate.
+   */
   private void warnOfOtherStores(Survey survey, boolean empty) {
     Set<String> traces = new LinkedHashSet<>();
     survey.otherStores().forEach(store -> traces.add(store.location().toString()));
@@ -414,7 +448,10 @@ public final class Startup {
     return Planner.plan(surveyor.survey(), flags).equals(plan);
   }
 
-  /** An import also fails if another instance was first. That one's store is served then. */
+  /**
+   * Imports kine's table. The import also fails if another instance completed its own import first,
+   * in which case that instance's store is served.
+   */
   private void importKine(Survey survey, Endpoint kine, Endpoint target)
       throws LogException, StartException {
     switch (KineImport.takeOver(kine, target, config.limits().requestBytesMax(), stopAsked)) {
@@ -441,10 +478,14 @@ public final class Startup {
     }
   }
 
-  /** Waits for a bucket that doesn't answer: an empty store would look like a deleted cluster. */
+  /**
+   * Restores the store from the archive. Waits for an unreachable bucket, because an empty store
+   * would look like a deleted cluster.
+   */
   private void restore(Survey survey, Endpoint target) throws LogException, StartException {
     pages.reached(Stage.RESTORING);
-    // Nobody has chosen the archive over data that is in the store's directory.
+    // The marker lists no neighbours, because no operator has chosen the archive over any data in
+    // the store's directory.
     NeighbourMark.setForNext(survey.endpoint());
     var restore = new EmptyStoreRestore(requireNonNull(config.backup()), stopAsked::isDone);
     while (!restore.attempt(target)) {
@@ -485,7 +526,7 @@ public final class Startup {
       stopAsked.get(RETRY_AFTER.toNanos(), TimeUnit.NANOSECONDS);
       throw new StartException("asked to stop while waiting for the " + awaited);
     } catch (TimeoutException e) {
-      LOG.trace("the pause is over");
+      LOG.trace("the retry delay has elapsed");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException("interrupted while waiting for the " + awaited, e);

@@ -14,22 +14,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that exists at a start and could hold the store.
+ * Everything that exists at startup and could contain the store.
  *
- * @param endpoint where the flags locate the store
- * @param kineEndpoint where kine would keep its data with the same flags
- * @param named the store at the endpoint, or the failure to read it; null if there is none
- * @param displaced the same for the location that earlier versions used in place of kine: the
- *     staging file, or the database {@code rowan}
+ * @param endpoint the location of the store according to the flags
+ * @param kineEndpoint the location where kine would keep its data with the same flags
+ * @param named the store at the endpoint, or the failure to read it; null if there is no store
+ * @param displaced like {@code named}, but for the location that earlier versions used when they
+ *     replaced kine: the staging file, or the database {@code rowan}
  * @param neighbours other data near the store, in the order in which messages list it
- * @param source the data that the store was imported from, as it is now, or another store that has
- *     replaced it; null if it is gone
+ * @param source the current state of the data that the store was imported from, or another store
+ *     that has replaced that data; null if the data no longer exists
  * @param memberDirectory whether a quorum member's log is next to the store
- * @param lastNeighbours the {@link NeighbourMark} of the last start; null if there is none
- * @param vanished the record of a store that disappeared from the endpoint while it was served
- * @param archiveEmpty whether this start has found that the archive has no backup
- * @param moveFailure why this start could not move the store into kine's file; null before an
- *     attempt
+ * @param lastNeighbours the {@link NeighbourMark} from the previous startup; null if there is none
+ * @param vanished the record of a store that disappeared from the endpoint while it was being
+ *     served
+ * @param archiveEmpty whether the archive was found to contain no backup during this startup
+ * @param moveFailure the reason why the store could not be moved into kine's file during this
+ *     startup; null if no move has been attempted
  */
 record Survey(
     Endpoint endpoint,
@@ -47,7 +48,7 @@ record Survey(
     neighbours = List.copyOf(neighbours);
   }
 
-  /** kine's table in a database; null if there is none. */
+  /** Returns kine's table in the given database, or null if there is none. */
   @Nullable KineData kineAt(Endpoint location) {
     for (Finding neighbour : neighbours) {
       if (neighbour instanceof KineData kine && kine.location().equals(location)) {
@@ -57,12 +58,12 @@ record Survey(
     return null;
   }
 
-  /** kine's table inside the file that the endpoint names; null if there is none. */
+  /** Returns kine's table in the file that the endpoint names, or null if there is none. */
   @Nullable KineData kineInFile() {
     return endpoint instanceof Endpoint.Sqlite ? kineAt(endpoint) : null;
   }
 
-  /** Rowan's stores among the neighbours. */
+  /** Returns the neighbours that are Rowan stores. */
   List<RowanStore> otherStores() {
     return neighbours.stream()
         .filter(RowanStore.class::isInstance)
@@ -79,7 +80,10 @@ record Survey(
     return null;
   }
 
-  /** The data that clients of etcd or kine have written to other files of the store's directory. */
+  /**
+   * Returns the data that clients of etcd or kine have written to other files in the store's
+   * directory.
+   */
   List<Foreign> adjacent() {
     List<Foreign> adjacent = new ArrayList<>();
     for (Finding neighbour : neighbours) {
@@ -91,8 +95,8 @@ record Survey(
   }
 
   /**
-   * The data that a {@link NeighbourMark} records: the adjacent data, and NAME.etcd once an etcd
-   * server has run on it.
+   * Returns the data that a {@link NeighbourMark} records: the adjacent data, and the directory
+   * NAME.etcd once an etcd server has run on it.
    */
   List<Foreign> watched() {
     List<Foreign> watched = adjacent();
@@ -104,8 +108,9 @@ record Survey(
   }
 
   /**
-   * The watched data that was written since the store was last served. Without a mark, only the
-   * store's origin can show that: a member of a quorum has a copy of the same etcd cluster.
+   * Returns the watched data that was written after the store was last served. Without a marker,
+   * only the store's origin can reveal such writes, because a quorum member's etcd directory is a
+   * copy of the same etcd cluster that was imported.
    */
   List<Foreign> writtenSince(@Nullable Origin origin) {
     return watched().stream().filter(data -> isWritten(data, origin)).toList();
@@ -119,7 +124,7 @@ record Survey(
           && data.newestPut() > origin.revision();
     }
     Long before = lastNeighbours.get(NeighbourMark.name(data));
-    // A compaction may remove the newest put, but only a restore lowers the revision.
+    // A compaction may remove the latest put, but only a restore lowers the revision.
     return before == null
         || (before != Foreign.UNKNOWN
             && data.revision() != Foreign.UNKNOWN

@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads a {@link Survey}. It changes nothing and takes no lock. Used by one thread. */
+/**
+ * Inspects the existing data and builds a {@link Survey}. It changes nothing and takes no lock.
+ * Used by a single thread.
+ */
 final class Surveyor {
   private static final Logger LOG = LoggerFactory.getLogger(Surveyor.class);
 
@@ -47,7 +50,10 @@ final class Surveyor {
   private final Endpoint kine;
   private final boolean replacesKine;
 
-  /** The database that version 0.1 used in place of kine; null if it is the endpoint. */
+  /**
+   * The database that version 0.1 used when it replaced kine, or null if that database is the
+   * endpoint.
+   */
   private final Endpoint.@Nullable Server formerDatabase;
 
   private @Nullable LastServed vanished;
@@ -57,8 +63,9 @@ final class Surveyor {
   private @Nullable LogException moveFailure;
 
   /**
-   * If a URL names no database, kine uses another one than Rowan. In place of kine, the store then
-   * belongs in kine's database, because kine's user may have no right to create another.
+   * Creates a surveyor. If a URL names no database, kine and Rowan default to different databases.
+   * When Rowan replaces kine, the store belongs in kine's database, because kine's user may not
+   * have permission to create another database.
    */
   Surveyor(Endpoint configured, Endpoint kine, boolean replacesKine) {
     this.kine = kine;
@@ -75,15 +82,20 @@ final class Surveyor {
     }
   }
 
-  /** The database that version 0.1 would have used, if this user may not look into it. */
+  /**
+   * Returns the database that version 0.1 would have used if this user has no permission to read
+   * it, and null otherwise.
+   */
   @Nullable Endpoint deniedDatabase() {
     return formerDatabase != null && formerDatabase.deniesAccess() ? formerDatabase : null;
   }
 
   /**
-   * Names the store of a server without a name, which is also where imports go by default.
+   * Adds the default location of the store to the survey. A server without a name uses that
+   * location, and so does an import by default.
    *
-   * @param served whether it matters even if it was served, unless this server has a store
+   * @param served whether to report a store there even if it has been served, provided that this
+   *     server has no store of its own
    */
   void lookForStoreIn(Endpoint location, boolean served) {
     unnamed = location;
@@ -103,16 +115,18 @@ final class Surveyor {
   }
 
   /**
-   * Lists what exists.
+   * Surveys the existing data.
    *
-   * @throws LogException if a database server is unavailable, because that says nothing about its
-   *     content
+   * @throws LogException if a database server is unavailable, because its content is then unknown
    */
   Survey survey() throws LogException {
     return survey(store(endpoint), displaced());
   }
 
-  /** Repeats a survey while a store is open, with the state in which that store was loaded. */
+  /**
+   * Repeats a survey while a store is open. The open store is described by the state in which it
+   * was loaded.
+   */
   Survey survey(Survey before, Endpoint location, Store opened) throws LogException {
     if (location.equals(endpoint)) {
       return survey(loaded(location, opened, before.named()), displaced());
@@ -200,7 +214,8 @@ final class Surveyor {
 
   private @Nullable Unreadable unreadable(Endpoint location, LogException cause)
       throws LogException {
-    // If a store was found without libpq's variables, those may lead nowhere.
+    // If the store was found without libpq's environment variables, those variables may point to a
+    // database that is unreachable.
     if (location instanceof Endpoint.Server
         && (isElsewhere(endpoint) || isElsewhere(formerDatabase))) {
       return null;
@@ -224,7 +239,7 @@ final class Surveyor {
     for (Endpoint file : kineFiles(own)) {
       add(found, kine(file));
       if (empty && !file.equals(own) && file instanceof Endpoint.Sqlite(Path path)) {
-        // rowan kine may have replaced kine there.
+        // The rowan kine command may have replaced kine's data in this file with a store.
         var kineFile = new KineFile(path);
         addIfStore(found, file);
         if (!kineFile.isLinked()) {
@@ -244,7 +259,10 @@ final class Surveyor {
     return found;
   }
 
-  /** Finds the store that a plain start has imported from kine's file, in the same directory. */
+  /**
+   * Finds a store in the same directory that was imported from kine's file for a server that
+   * doesn't run as {@code rowan kine}.
+   */
   private void addImported(List<Finding> found, Path file) throws LogException {
     if (!file.endsWith(Endpoint.DEFAULT_FILE)
         && store(new Endpoint.Sqlite(file.resolveSibling(Endpoint.DEFAULT_FILE)))
@@ -256,15 +274,15 @@ final class Surveyor {
     }
   }
 
-  /** Finds what shows that a file without a store has had one. */
+  /** Finds evidence that a file without a store once contained one. */
   private void addRemains(List<Finding> found, Path file) throws LogException {
     var kineFile = new KineFile(file);
     Path kept = kineFile.kept();
     if (kineFile.isLinked()) {
       String cause =
-          ("it is a link to %s, which no longer has a store. A backup may have saved only the"
-                  + " link, or a restore may have written both files into one. Delete the link and"
-                  + " its -wal, restore again if necessary, and start Rowan")
+          ("it is a link to %s, which no longer has a store. A backup may have saved only "
+              + "the link, or a restore may have written both files into one. Delete the link "
+              + "and its -wal, restore again if necessary, and start Rowan")
               .formatted(file);
       var link = new Endpoint.Sqlite(kineFile.staging());
       found.add(new Unreadable(link, new LogException.Corrupt(cause, null)));
@@ -272,14 +290,18 @@ final class Surveyor {
         && file.toFile().length() == 0
         && NeighbourMark.namesStore(endpoint)) {
       String cause =
-          "the file is empty, although it had a store. Restore a backup, or delete the file";
+          "the file is empty, although it once contained a store. Restore a backup, or "
+              + "delete the file";
       found.add(new Unreadable(endpoint, new LogException.Corrupt(cause, null)));
     } else if (kept != null && found.isEmpty()) {
       add(found, kine(new Endpoint.Sqlite(kept)));
     }
   }
 
-  /** The files in which kine may have data: the store's own, and those that its name suggests. */
+  /**
+   * Returns the files in which kine may have data: the store's own file, and the files that can be
+   * inferred from its name.
+   */
   private Collection<Endpoint> kineFiles(Endpoint.Sqlite own) {
     Path file = own.file();
     Path sibling =
@@ -296,7 +318,10 @@ final class Surveyor {
     return files.values();
   }
 
-  /** Each look costs a connection, so a store that has nothing to do with kine gets none. */
+  /**
+   * Finds other data on the database server. Each check costs a connection, so the checks are
+   * skipped for a store that is unrelated to kine.
+   */
   private List<Finding> neighboursOnServer(boolean empty, @Nullable Origin origin)
       throws LogException {
     List<Finding> found = new ArrayList<>();
@@ -347,7 +372,10 @@ final class Surveyor {
     }
   }
 
-  /** Finds the data that a store was imported from. It may have been deleted, or be unreadable. */
+  /**
+   * Finds the data that a store was imported from. Returns null if that data has been deleted or is
+   * unreadable.
+   */
   private @Nullable Finding source(RowanStore store, Origin origin, List<Finding> neighbours)
       throws LogException {
     Finding source;
@@ -358,10 +386,11 @@ final class Surveyor {
             case KINE -> kineSource(Path.of(origin.place()), neighbours);
           };
     } catch (InvalidPathException e) {
-      // The path may come from a machine with another locale.
+      // The path may have been recorded on a host with a different locale.
       source = null;
     }
-    // A store with the same cluster id is this one, or the original of this backup.
+    // A store with the same cluster id is either this store, or the original from which this backup
+    // was taken.
     boolean own =
         source instanceof RowanStore other
             && other.summary().clusterId() == store.summary().clusterId();
@@ -378,13 +407,16 @@ final class Surveyor {
   }
 
   /**
-   * @param file empty if kine used a database server
+   * Finds the kine table that a store was imported from, or the store that has replaced that table.
+   *
+   * @param file kine's file, or an empty path if kine used a database server
    */
   private @Nullable Finding kineSource(Path file, List<Finding> neighbours) throws LogException {
     boolean onServer = file.toString().isEmpty();
     for (Finding neighbour : neighbours) {
       if (neighbour instanceof KineData table) {
-        // In place of kine, the volume may be mounted under another path than at the import.
+        // When Rowan replaces kine, the volume may be mounted under a different path than it was
+        // during the import.
         boolean configured =
             table.location().equals(kine)
                 && (onServer ? kine instanceof Endpoint.Server : replacesKine);

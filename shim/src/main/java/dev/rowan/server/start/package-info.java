@@ -1,6 +1,7 @@
 /**
- * Decides which data a start serves. The {@code Surveyor} lists what exists, the {@code Planner}
- * turns that and the flags into a {@code StartPlan}, and {@code Startup} executes it.
+ * Decides which data the server serves at startup. The {@code Surveyor} lists the existing data,
+ * the {@code Planner} derives a {@code StartPlan} from that list and the flags, and {@code Startup}
+ * executes the plan.
  */
 @NullMarked
 package dev.rowan.server.start;

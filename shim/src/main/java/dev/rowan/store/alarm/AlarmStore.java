@@ -3,7 +3,7 @@ package dev.rowan.store.alarm;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 
 /**
- * The raised alarms. Used by the sequencer's thread alone, except {@link #committed}.
+ * The active alarms. Only the sequencer's thread may use this class, except for {@link #committed}.
  *
  * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
  */
@@ -11,17 +11,17 @@ public final class AlarmStore {
   private Alarms current = Alarms.NONE;
   private volatile Alarms committed = Alarms.NONE;
 
-  /** The alarms with the changes that are not durable yet. */
+  /** Returns the alarms, including changes that are not durable yet. */
   public Alarms current() {
     return current;
   }
 
-  /** The alarms that are durable. Any thread. */
+  /** Returns the durable alarms. May be called from any thread. */
   public Alarms committed() {
     return committed;
   }
 
-  /** Raises an alarm. Returns false if it was raised already. */
+  /** Raises an alarm. Returns false if it was already raised. */
   public boolean activate(AlarmMember alarm) {
     if (current.contains(alarm)) {
       return false;
@@ -39,7 +39,7 @@ public final class AlarmStore {
     return true;
   }
 
-  /** Disarms all. */
+  /** Disarms all alarms. */
   public void clear() {
     current = Alarms.NONE;
   }

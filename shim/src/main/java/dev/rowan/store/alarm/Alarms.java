@@ -8,9 +8,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The raised alarms, sorted by type and member. Immutable.
+ * An immutable list of the active alarms, sorted by type and member.
  *
- * @param all without duplicates
+ * @param all the alarms, without duplicates
  */
 public record Alarms(List<AlarmMember> all) {
   private static final Comparator<AlarmMember> ORDER =
@@ -27,7 +27,7 @@ public record Alarms(List<AlarmMember> all) {
     return all.isEmpty();
   }
 
-  /** Whether any member has raised this alarm. */
+  /** Returns whether any member has raised an alarm of this type. */
   public boolean raised(AlarmType type) {
     for (AlarmMember alarm : all) {
       if (alarm.getAlarmValue() == type.getNumber()) {
@@ -37,7 +37,7 @@ public record Alarms(List<AlarmMember> all) {
     return false;
   }
 
-  /** The alarms of the type that a request names, or all if that is NONE (M-2). */
+  /** Returns the alarms of the requested type, or all alarms if the type is NONE (M-2). */
   public List<AlarmMember> listedBy(AlarmRequest request) {
     int type = request.getAlarmValue();
     return all.stream()

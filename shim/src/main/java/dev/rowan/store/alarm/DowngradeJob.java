@@ -4,14 +4,14 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The downgrade in progress, if there is one: a version that a client requested and nobody
- * cancelled (M-8). It changes only what Rowan reports. Used by the sequencer's thread alone, except
- * {@link #committedTarget}.
+ * The downgrade in progress, if any: a target version that a client has requested and that has not
+ * been cancelled (M-8). It affects only what Rowan reports. Only the sequencer's thread may use
+ * this class, except for {@link #committedTarget}.
  *
- * <p>{@link #rollback} undoes a change since the last {@link #commit}.
+ * <p>{@link #rollback} undoes any change since the last {@link #commit}.
  */
 public final class DowngradeJob {
-  /** The meta bucket of the target. */
+  /** The meta bucket that stores the target version. */
   public static final String BUCKET = "downgrade";
 
   public static final ByteString ID = ByteString.copyFromUtf8("target");
@@ -19,17 +19,17 @@ public final class DowngradeJob {
   private @Nullable String target;
   private volatile @Nullable String committedTarget;
 
-  /** The version to downgrade to, such as 3.6.0; null if there is no job. */
+  /** Returns the version to downgrade to, such as 3.6.0, or null if no downgrade is in progress. */
   public @Nullable String target() {
     return target;
   }
 
-  /** The target that is durable. Any thread. */
+  /** Returns the durable target version. May be called from any thread. */
   public @Nullable String committedTarget() {
     return committedTarget;
   }
 
-  /** Starts a job, or cancels it if the target is null. */
+  /** Starts a downgrade, or cancels it if the target is null. */
   public void set(@Nullable String newTarget) {
     target = newTarget;
   }

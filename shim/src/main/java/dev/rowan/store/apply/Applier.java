@@ -49,11 +49,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies commands to a pending batch: etcd's apply. Everything that it reads is in the batch or
- * below it, so the same commands in the same order give the same batch on every instance.
+ * Applies commands to a pending batch, like etcd's apply layer. It reads only the batch and the
+ * committed state that the batch builds on, so the same commands in the same order produce the same
+ * batch on every instance.
  */
 public final class Applier {
-  /** The meta row that holds the newest term. */
+  /** The bucket of the meta row that stores the latest term. */
   static final String TERM_BUCKET = "term";
 
   static final ByteString TERM_ID = ByteString.copyFromUtf8("newest");
@@ -71,7 +72,10 @@ public final class Applier {
   private final List<Consumer<Metrics>> counts = new ArrayList<>();
   private Expiries expiries = Expiries.NONE;
 
-  /** How other instances learn of a renewal. Each one expires leases by its own clock. */
+  /**
+   * How other instances learn of a lease renewal. They need to know because each instance expires
+   * leases by its own clock.
+   */
   public enum Renewals {
     /** There are no other instances. */
     PRIVATE,
@@ -82,7 +86,7 @@ public final class Applier {
   }
 
   /**
-   * Makes an applier for one batch.
+   * Creates an applier for one batch.
    *
    * @param quota null unless the quota policy is fair
    */
@@ -101,12 +105,13 @@ public final class Applier {
   }
 
   /**
-   * Applies a command and returns its response. A rejection is thrown and leaves no change.
+   * Applies a command and returns its response. A rejected command throws an exception and changes
+   * nothing.
    *
-   * @param caller on whose behalf. Permissions are checked before everything else except alarms
-   *     (C-11)
+   * @param caller the caller on whose behalf the command runs. Permissions are checked before
+   *     everything else except alarms (C-11)
    */
-  @SuppressWarnings("unchecked") // each case has the response of its command
+  @SuppressWarnings("unchecked") // Each case returns its command's response type.
   public <R> R apply(Command<R> command, Caller caller) throws LogException {
     follower.checkOwner(command);
     checkAlarms(command);
@@ -133,12 +138,15 @@ public final class Applier {
     return (R) response;
   }
 
-  /** Counts what was applied, once it is committed. */
+  /** Updates the metrics for the applied commands. Called once the batch is committed. */
   public void count(Metrics metrics) {
     counts.forEach(count -> count.accept(metrics));
   }
 
-  /** The last revisions of the batch that no client has caused. */
+  /**
+   * Returns the last revisions of the batch that were caused by lease expiry rather than by a
+   * client.
+   */
   public Expiries expiries() {
     return expiries;
   }
@@ -201,8 +209,8 @@ public final class Applier {
   }
 
   /**
-   * Deletes a lease's keys in key order under one revision (L-2, L-3), then the lease. More keys
-   * than a revision can hold take several.
+   * Deletes a lease's keys in key order under one revision (L-2, L-3), and then deletes the lease.
+   * If the keys don't fit into one revision, several revisions are used.
    */
   private void end(Lease lease) {
     List<ByteString> keys = new ArrayList<>(lease.keys());
@@ -281,7 +289,7 @@ public final class Applier {
     }
     List<Lease> ended = leases.ended(expire.leasesMax(), expire.overdue());
     if (!follower.owns()) {
-      // Leases expire at the source, and nowhere while the store is frozen.
+      // Leases expire only at the source, and don't expire at all while the store is frozen.
       ended.forEach(leases::renew);
       return 0;
     }
@@ -307,7 +315,8 @@ public final class Applier {
   }
 
   /**
-   * M-11, M-12. Checked before permissions and before everything that a request refers to (C-11).
+   * Rejects a command that an active alarm forbids (M-11, M-12). This check precedes the permission
+   * check and the lookup of anything that the request refers to (C-11).
    */
   private void checkAlarms(Command<?> command) {
     Alarms alarms = meta.alarms().current();
@@ -322,7 +331,10 @@ public final class Applier {
     }
   }
 
-  /** Includes expired leases, which etcd revokes by the same command. */
+  /**
+   * Returns whether a command counts as a write. Lease expiry counts too, because etcd implements
+   * it with an ordinary revoke command.
+   */
   private static boolean writes(Command<?> command) {
     return switch (command) {
       case Command.Put _ -> true;
@@ -336,7 +348,7 @@ public final class Applier {
     };
   }
 
-  /** Whether expired leases may be revoked (M-12). */
+  /** Returns whether expired leases may be revoked (M-12). */
   private boolean leasesEnd() {
     return !meta.alarms().current().raised(AlarmType.CORRUPT);
   }
@@ -350,7 +362,10 @@ public final class Applier {
     };
   }
 
-  /** M-2. A list needs a place in the order too, so that it shows every earlier change. */
+  /**
+   * Lists, raises or disarms alarms (M-2). Even listing is ordered with the writes, so that the
+   * result reflects every earlier change.
+   */
   private AlarmResponse alarm(AlarmRequest request) {
     AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(header());
     if (request.getAction() == AlarmAction.GET) {
@@ -382,9 +397,9 @@ public final class Applier {
   }
 
   /**
-   * M-8.
+   * Validates, enables or cancels a downgrade (M-8).
    *
-   * @param target a valid version; null to cancel
+   * @param target a valid version, or null to cancel the downgrade
    */
   private DowngradeResponse downgrade(DowngradeAction action, @Nullable String target) {
     DowngradeJob job = meta.downgrade();

@@ -8,9 +8,11 @@ import dev.rowan.store.index.KeyEntry;
 /**
  * One committed change of one key.
  *
- * @param id the row of the change
- * @param kv the key after the change. A deletion has version 0, and only key and mod revision
- * @param previousId the row of the put that was visible one revision earlier; 0 for none
+ * @param id the id of the change's row
+ * @param kv the key after the change. For a deletion, the version is 0 and only the key and the mod
+ *     revision are set
+ * @param previousId the row id of the put that was visible one revision earlier, or 0 if there was
+ *     none
  */
 public record Change(long id, KeyValue kv, long previousId) {
 
@@ -22,7 +24,7 @@ public record Change(long id, KeyValue kv, long previousId) {
     return RowId.revision(id);
   }
 
-  /** The bytes of its row. */
+  /** Returns the size of this change's row in bytes. */
   public int bytes() {
     return KeyEntry.rowBytes(kv.getKey().size(), kv.getValue().size());
   }
@@ -32,7 +34,7 @@ public record Change(long id, KeyValue kv, long previousId) {
         id, kv.getKey(), kv.getValue(), kv.getCreateRevision(), kv.getVersion(), kv.getLease());
   }
 
-  /** The key value that a row of the log holds. */
+  /** Converts a row of the log to a {@code KeyValue}. */
   public static KeyValue keyValue(LogRow row) {
     return KeyValue.newBuilder()
         .setKey(row.key())

@@ -20,8 +20,9 @@ import dev.rowan.store.request.Command;
 import java.util.List;
 
 /**
- * Checks whether a caller may run a command (A-14). It uses the permissions of the pending batch,
- * so a permission that an earlier command revoked is gone (T-8). Throws the rejection.
+ * Checks whether a caller may run a command, and throws an exception if not (A-14). The check uses
+ * the permissions of the pending batch, so a revocation by an earlier command in the batch takes
+ * effect immediately (T-8).
  */
 final class CommandAccess {
   private final AuthStore auth;
@@ -49,7 +50,7 @@ final class CommandAccess {
       case Command.LeaseKeepAlive renewal -> leaseKeys(state, caller, renewal.request().getID());
       case Command.LeaseTimeToLive timeToLive -> timeToLive(state, caller, timeToLive.request());
       case Command.LeaseLeases _ -> allLeases(state, caller);
-      case Command.Auth<?> _ -> {} // has rules of its own
+      case Command.Auth<?> _ -> {} // Auth commands have their own permission checks.
       case Command.ExpireLeases _,
           Command.BeginTerm _,
           Command.PutMeta _,
@@ -58,7 +59,10 @@ final class CommandAccess {
     }
   }
 
-  /** Reading the status needs no permission. */
+  /**
+   * Checks an alarm request. Any user may list the alarms, but changing them requires the root role
+   * (A-14).
+   */
   private static void alarm(AuthState state, Caller caller, AlarmRequest request) {
     if (request.getAction() == AlarmAction.GET) {
       state.requireUser(caller);

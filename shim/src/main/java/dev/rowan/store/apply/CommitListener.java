@@ -7,13 +7,17 @@ import java.util.List;
 @FunctionalInterface
 public interface CommitListener {
   /**
-   * The store is published at a new view.
+   * Called when a new view of the store has been published.
    *
-   * @param changes whole revisions in id order; empty if only the compact revision moved
+   * @param changes the changes of complete revisions, in id order; empty if only the compact
+   *     revision changed
    */
   void committed(KeyIndexView view, List<Change> changes);
 
-  /** The store is published at a new view, but the changes that led there are pruned. */
+  /**
+   * Called when a new view of the store has been published, but the changes that led to it have
+   * been pruned.
+   */
   default void reloaded(KeyIndexView view) {
     committed(view, List.of());
   }

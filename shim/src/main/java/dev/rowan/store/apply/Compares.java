@@ -16,11 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which branch of a transaction runs, and of each transaction nested in it. All compares
- * see the state before any operation (KV-52).
+ * Decides which branch runs in a transaction and in each of its nested transactions. All compares
+ * see the state before any of the operations has run (KV-52).
  */
 final class Compares {
-  /** Values that a compare of a range reads by one query. */
+  /** The number of values that a compare over a range reads in one query. */
   private static final int VALUES_AT_ONCE = 1_000;
 
   private final ReadView state;
@@ -32,10 +32,10 @@ final class Compares {
   }
 
   /**
-   * Decides a transaction.
+   * Evaluates the compares of a transaction and of its nested transactions.
    *
-   * @return a bit for each transaction on the chosen path, in the order in which they are met: set
-   *     where the success branch was chosen
+   * @return one bit for each transaction on the chosen path, in the order in which they are
+   *     visited. A bit is set if the success branch was chosen
    */
   static BitSet decide(TxnRequest txn, ReadView state) throws LogException {
     Compares compares = new Compares(state);
@@ -85,7 +85,10 @@ final class Compares {
     return true;
   }
 
-  /** Reads the values in blocks: one query for each would hold up every other write. */
+  /**
+   * Evaluates a value compare over several keys. The values are read in blocks, because one query
+   * per value would delay all other writes.
+   */
   private boolean valuesHold(Compare compare, List<KeyEntry> entries) throws LogException {
     for (int from = 0; from < entries.size(); from += VALUES_AT_ONCE) {
       List<KeyEntry> block = entries.subList(from, Math.min(entries.size(), from + VALUES_AT_ONCE));
@@ -98,7 +101,10 @@ final class Compares {
     return true;
   }
 
-  /** KV-50 and KV-51; a union of the wrong kind reads as 0, as the generated getters do. */
+  /**
+   * Evaluates a compare for one key (KV-50, KV-51). If the compare's union field doesn't match its
+   * target, the operand is 0, which is what the generated getters return.
+   */
   private boolean holdsFor(Compare compare, @Nullable KeyEntry entry) throws LogException {
     int order;
     CompareTarget target = compare.getTarget();
@@ -142,7 +148,8 @@ final class Compares {
     List<ByteString> values = new ArrayList<>(ids.length);
     for (@Nullable KeyValue kv : state.values(ids)) {
       if (kv == null) {
-        // A live key's newest row is never pruned while the state that shows it is the newest.
+        // This can only happen in an outdated view, because the latest row of a live key in the
+        // current state is never pruned.
         throw EtcdError.COMPACTED.exception();
       }
       values.add(kv.getValue());

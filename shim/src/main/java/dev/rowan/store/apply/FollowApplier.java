@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Applies what a follower copies from its source, and the changes of its ownership. The ownership
- * is part of the log, so the log's order decides whether a command is a copy's or an owner's. Runs
- * on the sequencer's thread.
+ * Applies the changes that a mirror copies from its source, and changes of ownership. The ownership
+ * is stored in the log, so the order of the log determines whether the store is a mirror or the
+ * owner when a command is applied. Runs on the sequencer's thread.
  */
 public final class FollowApplier {
   private static final int COMPARED_MAX = 500;
@@ -34,7 +34,10 @@ public final class FollowApplier {
   private final Lessor leases;
   private final OwnershipStore ownership;
 
-  /** The source's events don't continue this store. The batch must be rolled back. */
+  /**
+   * Thrown if the source's events are inconsistent with this store's state. The batch must be
+   * rolled back.
+   */
   public static final class Mismatch extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -49,12 +52,12 @@ public final class FollowApplier {
     this.ownership = pending.metaState().ownership();
   }
 
-  /** Whether this store decides its writes. */
+  /** Returns whether this store is the owner and therefore accepts writes itself. */
   boolean owns() {
     return FollowRows.owns(ownership.current());
   }
 
-  /** Rejects a client's command that only an owner may apply. */
+  /** Rejects a client command that only the owner may apply, unless this store is the owner. */
   void checkOwner(Command<?> command) {
     if (owns()) {
       return;
@@ -130,7 +133,7 @@ public final class FollowApplier {
 
   private void append(long revision, List<Event> events) {
     if (revision != pending.nextRevision()) {
-      throw new Mismatch(pending.nextRevision(), "is missing among the source's events");
+      throw new Mismatch(pending.nextRevision(), "is missing from the source's events");
     }
     pending.begin();
     for (Event event : events) {
@@ -141,12 +144,12 @@ public final class FollowApplier {
         KeyValue stored = pending.changes().getLast().kv();
         if (stored.getCreateRevision() != kv.getCreateRevision()
             || stored.getVersion() != kv.getVersion()) {
-          throw new Mismatch(revision, "changes a key that has another past in the copy");
+          throw new Mismatch(revision, "changes a key whose earlier revisions differ in the mirror");
         }
       } else {
         KeyEntry before = pending.live(key);
         if (before == null) {
-          throw new Mismatch(revision, "deletes a key that the copy lacks");
+          throw new Mismatch(revision, "deletes a key that the mirror doesn't have");
         }
         pending.delete(before, kv.getKey());
       }
@@ -155,9 +158,9 @@ public final class FollowApplier {
   }
 
   /**
-   * Compares a revision that the store has already. Only the last change of each key counts. Of a
-   * large one, a sample must do: the comparison is repeated whenever another instance commits
-   * first.
+   * Compares the source's events with a revision that the store already has. Only the last change
+   * of each key is compared. For a large revision only a sample is checked, because the comparison
+   * is repeated whenever another instance commits first.
    */
   private void compare(long revision, List<Event> events) throws LogException {
     Set<ByteString> seen = new HashSet<>();
@@ -172,7 +175,7 @@ public final class FollowApplier {
               ? id <= 0
               : id > 0 && kv.equals(pending.values(new long[] {id})[0]);
       if (!same) {
-        throw new Mismatch(revision, "has other changes in the copy");
+        throw new Mismatch(revision, "has different changes in the mirror");
       }
     }
   }
@@ -185,7 +188,10 @@ public final class FollowApplier {
     }
   }
 
-  /** A lease stays until the deletions of its keys have arrived. */
+  /**
+   * Removes a lease that no longer exists at the source. The lease is retained until the deletions
+   * of its keys have been copied.
+   */
   private void forget(long leaseId) {
     Lease lease = leases.find(leaseId);
     if (lease != null && lease.keys().isEmpty()) {
@@ -207,7 +213,7 @@ public final class FollowApplier {
     Ownership next = move.to();
     if (FollowRows.owns(next) && FollowRows.follows(move.from())) {
       if (next.getFence() != 0 && next.getTakenRevision() != pending.revision()) {
-        throw new Mismatch(pending.revision(), "is not the fenced source's last one");
+        throw new Mismatch(pending.revision(), "is not the last revision of the fenced source");
       }
       next = next.toBuilder().setTakenRevision(pending.revision()).build();
     }

@@ -16,10 +16,10 @@ import java.util.List;
 
 /**
  * The store's state other than its keys: leases, users and roles, alarms, the downgrade, the
- * ownership and the quota's baseline. Each part has meta rows in buckets of its own. Runs on the
- * sequencer's thread.
+ * ownership and the quota's baseline. Each component stores meta rows in its own buckets. Runs on
+ * the sequencer's thread.
  *
- * <p>{@link #rollback} takes back the changes since the last {@link #commit}.
+ * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
  */
 public record MetaState(
     Lessor leases,
@@ -30,10 +30,10 @@ public record MetaState(
     Baseline baseline) {
 
   /**
-   * Loads a row at the start.
+   * Loads a row at startup.
    *
-   * @param leaseGrace added to every lease's time: its holder could not renew it while no instance
-   *     was serving
+   * @param leaseGrace extra time added to every lease, because its client could not renew it while
+   *     no instance was serving
    */
   void load(MetaRow row, Duration leaseGrace) {
     ByteString blob = row.blob();
@@ -45,7 +45,10 @@ public record MetaState(
     }
   }
 
-  /** Replaces everything by the log's rows. Leases get their whole time, as at a start. */
+  /**
+   * Replaces the entire state with the given rows from the log. Each lease is reset to its full
+   * TTL, as at startup.
+   */
   public void replaceBy(List<MetaRow> rows) {
     leases.clear();
     alarms.clear();
@@ -72,7 +75,10 @@ public record MetaState(
     }
   }
 
-  /** A new owner gives each lease its whole time, because it has not seen the renewals. */
+  /**
+   * Applies one of a mirror's rows. A store that becomes the owner resets each lease to its full
+   * TTL, because it has not seen the renewals.
+   */
   private void applyFollow(MetaRow row) {
     ownership.apply(row);
     if (row.id().equals(FollowRows.OWNERSHIP) && FollowRows.owns(ownership.current())) {
@@ -98,7 +104,9 @@ public record MetaState(
     }
   }
 
-  /** Another instance granted, renewed or ended a lease. */
+  /**
+   * Applies a lease row that another instance wrote when it granted, renewed or revoked the lease.
+   */
   private void applyLease(MetaRow row) {
     long leaseId = LeaseRows.leaseId(row.id());
     Lessor.Lease lease = leases.find(leaseId);
@@ -110,12 +118,13 @@ public record MetaState(
     } else if (lease != null && lease.ttlSeconds() == LeaseRows.ttlSeconds(blob)) {
       leases.renew(lease);
     } else {
-      // If the lease was revoked and granted again, the deletions of its old keys follow.
+      // If the lease was revoked and then granted again, the deletions of its old keys are applied
+      // afterwards.
       leases.set(leaseId, LeaseRows.ttlSeconds(blob));
     }
   }
 
-  /** What was changed is durable. */
+  /** Marks the pending changes as durable. */
   public void commit() {
     leases.commit();
     alarms.commit();

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The {@link FollowRows} of a store. Used by the sequencer's thread alone, except {@link
- * #committed}.
+ * The {@link FollowRows} of a store. Only the sequencer's thread may use this class, except for
+ * {@link #committed}.
  *
  * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
  */
@@ -20,22 +20,25 @@ public final class OwnershipStore {
   private volatile Rows committed = NONE;
   private boolean ownerOnly;
 
-  /** The ownership, and the content of all rows by their ids. */
+  /** The ownership, and the content of all rows keyed by id. */
   public record Rows(Ownership ownership, Map<ByteString, ByteString> all) {}
 
-  /** The ownership with the changes that are not durable yet. */
+  /** Returns the ownership, including changes that are not durable yet. */
   Ownership current() {
     return current.ownership;
   }
 
-  /** What is durable. It changes just before the index is published. Any thread. */
+  /**
+   * Returns the durable rows, which are updated just before the index is published. May be called
+   * from any thread.
+   */
   public Rows committed() {
     return committed;
   }
 
   /**
-   * Makes the store fail when another instance gives the ownership up. Without a connection to the
-   * source, this instance would serve stale reads.
+   * Makes the store fail if another instance gives up the ownership. This instance has no
+   * connection to the source, so it would otherwise serve stale reads.
    */
   public void requireOwner() {
     ownerOnly = true;
@@ -54,7 +57,8 @@ public final class OwnershipStore {
     }
     if (ownerOnly && !FollowRows.owns(ownership)) {
       throw new IllegalStateException(
-          "another instance has frozen the store, or lets it follow. Start this one with --follow");
+          "another instance has frozen the store, or turned it into a mirror. Start this "
+              + "instance with --follow");
     }
     current = new Rows(ownership, Map.copyOf(all));
   }

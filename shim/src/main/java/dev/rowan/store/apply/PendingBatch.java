@@ -25,11 +25,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes of the commands applied so far, on top of the published state. Later commands of the
- * batch see them. Nobody else does until the batch is committed.
+ * The changes made by the commands applied so far, on top of the published state. They are visible
+ * to later commands in the batch, but not to any other reader until the batch is committed.
  *
  * <p>Each command that changes keys runs between {@link #begin} and {@link #end}. All its changes
- * share one revision and are numbered by their subs. Runs on the sequencer's thread.
+ * share one revision and are numbered by sub-revision. Runs on the sequencer's thread.
  */
 public final class PendingBatch implements ReadView, FairQuota.Batch, AutoCloseable {
   private final KeyIndex index;
@@ -71,12 +71,12 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return auth;
   }
 
-  /** The log's position once this batch is appended. */
+  /** Returns the position that the log will have once this batch is appended. */
   long position() {
     return head.position() + 1;
   }
 
-  /** Newest revision: that of the last command that changed a key. */
+  /** Returns the latest revision, which is that of the last command that changed a key. */
   @Override
   public long revision() {
     return revision;
@@ -91,7 +91,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return changes;
   }
 
-  /** Approximate size of the rows that were written and read so far. */
+  /** Returns the approximate size of the rows that have been written and read so far. */
   public long bytes() {
     return bytes + rows.bytes();
   }
@@ -103,24 +103,24 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
         && compactRevision == head.compactRevision();
   }
 
-  /** Starts the next command's changes. */
+  /** Starts recording the changes of the next command. */
   void begin() {
     sub = 0;
   }
 
-  /** Whether the current command has changed a key. */
+  /** Returns whether the current command has changed a key. */
   boolean changed() {
     return sub > 0;
   }
 
-  /** The revision of the current command's changes. */
+  /** Returns the revision that the current command's changes are assigned. */
   long nextRevision() {
     return revision + 1;
   }
 
   /**
-   * Ends the command's changes and returns the newest revision, which is its own if it changed a
-   * key.
+   * Finishes the current command and returns the latest revision, which is the command's own
+   * revision if it changed a key.
    */
   long end() {
     if (sub > 0) {
@@ -130,14 +130,17 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return revision;
   }
 
-  /** The key with the pending changes; null if it doesn't exist. */
+  /** Returns the key's entry, including pending changes, or null if the key doesn't exist. */
   @Override
   public @Nullable KeyEntry live(byte[] key) {
     KeyEntry entry = index.get(key);
     return entry == null || entry.deleted() ? null : entry;
   }
 
-  /** The index with the pending changes. Valid until the next change. */
+  /**
+   * Returns a view of the index that includes the pending changes. It is valid until the next
+   * change.
+   */
   @Override
   public KeyIndexView view() {
     return index.working();
@@ -176,7 +179,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
 
   private long nextId() {
     if (sub > RowId.SUB_MAX) {
-      // The count was checked before. Only a transaction that deletes its own puts gets here.
+      // The number of changes has already been checked, so only a transaction that deletes its own
+      // puts can reach this point.
       throw new IllegalStateException("more changes than a revision can hold");
     }
     return RowId.of(nextRevision(), sub++);
@@ -195,23 +199,28 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     renewed.add(leaseId);
   }
 
-  /** Adds a meta row that no command interprets, unless a command has set it. */
+  /**
+   * Adds a meta row that no command interprets, unless a command in this batch has already set that
+   * row.
+   */
   public void addMeta(MetaRow row) {
     meta.putIfAbsent(new MetaKey(row.bucket(), row.id()), row);
   }
 
-  /** Sets or, with null, removes a piece of meta state. */
+  /** Sets a meta row, or removes it if the blob is null. */
   @Override
   public void setMeta(String bucket, ByteString id, @Nullable ByteString blob) {
     meta.put(new MetaKey(bucket, id), new MetaRow(bucket, id, blob));
   }
 
   /**
-   * The rows with these ids, including pending ones. Reads the log for values that aren't cached.
+   * Returns the rows with the given ids, including pending rows. Values that aren't cached are read
+   * from the log.
    *
-   * @throws LogException.Conflict if a row is gone, which happens only if another instance
-   *     compacted
-   * @throws ResponseRows.NoMemory after which the batch must be rolled back
+   * @throws LogException.Conflict if a row is missing, which happens only if another instance has
+   *     compacted the store
+   * @throws ResponseRows.NoMemory if the rows don't fit into memory. The batch must then be rolled
+   *     back
    */
   @Override
   public @Nullable KeyValue[] values(long[] ids) throws LogException {
@@ -224,7 +233,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     rows.read(ids, found);
     for (@Nullable KeyValue kv : found) {
       if (kv == null) {
-        throw new LogException.Conflict("a row that can be read was pruned by another instance");
+        throw new LogException.Conflict("a row that is still readable was pruned by another instance");
       }
     }
     return found;
@@ -235,7 +244,10 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return Objects.requireNonNull(values(new long[] {entry.id()})[0]).getValue();
   }
 
-  /** The pending row with this id. Ids ascend. */
+  /**
+   * Returns the pending row with the given id, using a binary search because the ids are in
+   * ascending order.
+   */
   private KeyValue own(long id) {
     int low = 0;
     int high = changes.size() - 1;
@@ -251,9 +263,9 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   /**
-   * The batch for the log.
+   * Builds the batch to append to the log.
    *
-   * @param timeMillis as {@link Batch} takes it
+   * @param timeMillis the timestamp, as defined by {@link Batch}
    */
   public Batch batch(long token, long timeMillis) {
     LeaseRows.renewals(position(), renewed).forEach(this::addMeta);
@@ -272,7 +284,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
         timeMillis);
   }
 
-  /** Stops counting the memory of the rows that were read. */
+  /** Releases the memory that was reserved for the rows that were read. */
   @Override
   public void close() {
     rows.close();

@@ -5,13 +5,15 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortOrder;
 import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
 
 /**
- * How a range is read, decided once from its options.
+ * The plan for reading a range, derived once from the request's options.
  *
- * @param filtered whether revisions are filtered
- * @param keyOrder whether the answer has the order in which the index walks keys
- * @param rowsMax rows after which the walk ends: where the limit cuts before sorting (KV-6, KV-7)
- * @param keysSuffice whether the index knows all that the answer holds: keys only, not sorted by
- *     value (KV-12)
+ * @param filtered whether the request filters by revision
+ * @param keyOrder whether the response is in key order, which is the order in which the index is
+ *     traversed
+ * @param rowsMax the number of rows after which the traversal stops, for requests whose limit
+ *     applies before sorting (KV-6, KV-7)
+ * @param keysSuffice whether the response can be built from the index alone, because it contains
+ *     only keys and isn't sorted by value (KV-12)
  */
 public record RangePlan(boolean filtered, boolean keyOrder, long rowsMax, boolean keysSuffice) {
   public static RangePlan of(RangeRequest request) {
@@ -33,7 +35,10 @@ public record RangePlan(boolean filtered, boolean keyOrder, long rowsMax, boolea
         request.getKeysOnly() && request.getSortTarget() != SortTarget.VALUE);
   }
 
-  /** Without an order but with a target, one row more than the limit takes part in the sort. */
+  /**
+   * Returns the number of rows to collect. If the request has a sort target but no sort order, one
+   * row more than the limit is included in the sort.
+   */
   private static long rowsMax(long limit, boolean keyOrder) {
     return keyOrder || limit == Long.MAX_VALUE ? limit : limit + 1;
   }

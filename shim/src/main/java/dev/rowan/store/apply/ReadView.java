@@ -9,18 +9,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The state that compares and ranges read: a published view or a pending batch. */
+/**
+ * The state against which compares and ranges are evaluated: either a published view or a pending
+ * batch.
+ */
 public interface ReadView {
-  /** Newest revision that can be read. */
+  /** Returns the latest revision that can be read. */
   long revision();
 
-  /** Oldest revision that can be read. */
+  /** Returns the oldest revision that can be read. */
   long compactRevision();
 
-  /** The live key. */
+  /** Returns the key's entry, or null if the key doesn't exist or is deleted. */
   @Nullable KeyEntry live(byte[] key);
 
-  /** The live keys of a range, in their order. */
+  /** Returns the live keys of a range, in key order. */
   default List<KeyEntry> live(KeyRange range) {
     if (range.single()) {
       KeyEntry entry = live(range.from());
@@ -35,7 +38,10 @@ public interface ReadView {
 
   KeyIndexView view();
 
-  /** The rows with these ids, null for each one that is gone. May ask the database. */
+  /**
+   * Returns the rows with the given ids, with null for each row that has been pruned. May query the
+   * database.
+   */
   @Nullable KeyValue[] values(long[] ids) throws LogException;
 
   /** Reads rows by their ids. */
@@ -43,7 +49,7 @@ public interface ReadView {
     @Nullable KeyValue[] read(long[] ids) throws LogException;
   }
 
-  /** A published view, with the values of its rows. */
+  /** A published view, together with a reader for the values of its rows. */
   record Published(KeyIndexView view, Rows rows) implements ReadView {
     @Override
     public long revision() {

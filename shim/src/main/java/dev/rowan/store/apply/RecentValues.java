@@ -16,29 +16,39 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of the last seconds, up to a number of bytes. The oldest row leaves first, however often
- * it is read. Any thread; a call holds the lock while it copies one row.
+ * A cache of the rows of the last few seconds, limited to a number of bytes. The oldest row is
+ * evicted first, regardless of how often it is read. This class is thread-safe; a call holds the
+ * lock while it copies one row.
  *
- * <p>The rows lie encoded, one behind the other, in chunks outside the heap. On the heap each would
- * live just long enough for the collector to copy it to the old generation.
+ * <p>The encoded rows are stored consecutively in off-heap chunks. On the heap, each row would live
+ * just long enough for the garbage collector to promote it to the old generation.
  */
 final class RecentValues {
-  /** A chunk that wasn't written for so long makes room. So a quiet store never needs many. */
+  /**
+   * A chunk that hasn't been written to for this long is reused, so that a store with few writes
+   * needs few chunks.
+   */
   static final Duration KEPT = Duration.ofSeconds(5);
 
   private static final int CHUNKS_MAX = 128;
 
-  /** The place of a row takes about 80 bytes of heap. So tiny rows count as this size. */
+  /**
+   * The minimum size that is charged for a row, because tracking a row's location takes about 80
+   * bytes of heap.
+   */
   private static final int ROW_BYTES_MIN = 256;
 
   private final int chunkBytes;
   private final long rowsMax;
   private final LongSupplier nanoTime;
 
-  // Guarded by this. A position counts all bytes that were ever added.
+  // Guarded by this. A position is an offset in the sequence of all bytes ever added.
   private final List<Chunk> chunks = new ArrayList<>();
 
-  /** Chunks whose rows have left. The collector would free them too late. */
+  /**
+   * Chunks whose rows have been evicted. They are reused because the garbage collector would free
+   * them too late.
+   */
   private final List<Chunk> spare = new ArrayList<>();
 
   private final SequencedMap<Long, Place> places = new LinkedHashMap<>();
@@ -64,7 +74,10 @@ final class RecentValues {
     this.nanoTime = nanoTime;
   }
 
-  /** Adds a row as the newest, unless it is too large. A row that is there already moves. */
+  /**
+   * Adds a row as the newest entry, unless it is too large. A row that is already cached becomes
+   * the newest entry.
+   */
   void put(long id, KeyValue row) {
     if (row.getSerializedSize() <= (CHUNKS_MAX - 1L) * chunkBytes) {
       append(id, row.toByteArray());
@@ -91,7 +104,9 @@ final class RecentValues {
     }
   }
 
-  /** Uses the oldest chunk again if its rows have to leave. */
+  /**
+   * Appends a chunk, reusing an old chunk if the cache is full or that chunk's rows have expired.
+   */
   private void addChunk(long now) {
     while (chunks.size() == CHUNKS_MAX
         || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > KEPT.toNanos())) {
@@ -115,7 +130,7 @@ final class RecentValues {
     try {
       return KeyValue.parseFrom(in);
     } catch (IOException e) {
-      throw new UncheckedIOException("a row changed in memory", e);
+      throw new UncheckedIOException("a cached row is corrupt", e);
     }
   }
 
@@ -148,7 +163,7 @@ final class RecentValues {
     return misses;
   }
 
-  /** The memory of all chunks. */
+  /** Returns the total size of all chunks in bytes. */
   synchronized long bytes() {
     return (long) (chunks.size() + spare.size()) * chunkBytes;
   }

@@ -9,21 +9,33 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the rows of one answer in pieces, and counts their memory. An answer for which there is no
- * memory is rejected, so that it cannot end the process. Close it once the answer is sent: from
- * then on it counts as its connection's memory. For one thread.
+ * Reads the rows of one response in pieces, and accounts for their memory. A response that doesn't
+ * fit into the memory budget is rejected, so that it cannot crash the process. Close this object
+ * once the response is sent, because the memory is then charged to the connection. Not thread-safe.
  */
 public final class ResponseRows implements AutoCloseable {
-  /** Rows of a piece: about as many as a page that clients ask for. */
+  /**
+   * The maximum number of rows read in one piece, which is about the page size that clients
+   * request.
+   */
   private static final int PIECE_ROWS = 1_000;
 
-  /** The same over a local file. Small pieces cost nothing there, and few are read twice. */
+  /**
+   * The maximum number of rows read in one piece from a local file. Small pieces add no cost there,
+   * and mean that fewer rows are read twice.
+   */
   static final int LOCAL_PIECE_ROWS = 128;
 
-  /** Bytes for each row of a piece that is read whatever its size. A value may have 1.5 MiB. */
+  /**
+   * The size assumed for each row of the smallest piece, which is read without a size limit. A
+   * value may be as large as 1.5 MiB.
+   */
   private static final int ROW_BYTES_MAX = 2 << 20;
 
-  /** An answer below this part of the limit is made even while large ones take all memory. */
+  /**
+   * A response smaller than the limit divided by this number is allowed even while large responses
+   * use all the memory.
+   */
   private static final int SMALL_PART = 64;
 
   private final ValueCache values;
@@ -32,7 +44,7 @@ public final class ResponseRows implements AutoCloseable {
   private final boolean events;
   private long bytes;
 
-  /** Rejects an answer for which there is no memory. */
+  /** Thrown if there is not enough memory for a response. */
   public static final class NoMemory extends StatusRuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -43,7 +55,7 @@ public final class ResponseRows implements AutoCloseable {
       this.temporary = temporary;
     }
 
-    /** Whether the answer will fit once the other answers are sent. */
+    /** Returns whether the response will fit once the other responses have been sent. */
     public boolean temporary() {
       return temporary;
     }
@@ -54,15 +66,15 @@ public final class ResponseRows implements AutoCloseable {
   }
 
   /**
-   * Reads rows for an answer.
+   * Creates a reader for the rows of one response.
    *
-   * @param progress runs after each piece, so that a long answer does not time out
+   * @param progress runs after each piece, so that a large response does not time out
    */
   public ResponseRows(ValueCache values, Runnable progress, long bytesMax) {
     this(values, progress, bytesMax, false);
   }
 
-  /** Reads rows for a watcher's events. */
+  /** Creates a reader for the rows of a watcher's events. */
   public static ResponseRows ofEvents(ValueCache values, long bytesMax) {
     return new ResponseRows(values, () -> {}, bytesMax, true);
   }
@@ -74,14 +86,14 @@ public final class ResponseRows implements AutoCloseable {
     this.bytesMax = bytesMax;
   }
 
-  /** The rows with these ids, null for each one that is gone. */
+  /** Returns the rows with the given ids, with null for each row that has been pruned. */
   public @Nullable KeyValue[] read(long[] ids) throws LogException {
     @Nullable KeyValue[] found = new KeyValue[ids.length];
     read(ids, found);
     return found;
   }
 
-  /** Fills the gaps in {@code found}, which has one place for each id. */
+  /** Reads the rows that are still null in {@code found}, which has one element for each id. */
   void read(long[] ids, @Nullable KeyValue[] found) throws LogException {
     int pieceRowsMax = values.isLocal() ? LOCAL_PIECE_ROWS : PIECE_ROWS;
     long pieceBytesMax = values.pieceBytes();
@@ -113,7 +125,10 @@ public final class ResponseRows implements AutoCloseable {
     }
   }
 
-  /** Rejects an answer that is too large, in the words of etcd's gRPC library. */
+  /**
+   * Accounts for additional memory. A response that is too large is rejected with the same message
+   * as in etcd's gRPC library.
+   */
   private void count(long more) {
     bytes += more;
     long held = values.responseBytes.addAndGet(more);
@@ -127,7 +142,7 @@ public final class ResponseRows implements AutoCloseable {
     }
   }
 
-  /** Memory of the rows that were read. */
+  /** Returns the memory used by the rows that have been read, in bytes. */
   long bytes() {
     return bytes;
   }

@@ -17,11 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that answer a range, as the index finds them, and how many keys there are. It needs no
- * database. {@link #answer} makes the response once the rows' values are there.
+ * The rows that match a range request, and the total number of matching keys. Both come from the
+ * index, without database access. {@link #answer} builds the response once the rows' values have
+ * been read.
  *
- * <p>Example: a page of 500 out of 100,000 keys selects 500 row ids, more = true, and the count
- * from the tree's subtree counts. Only the 500 values are fetched.
+ * <p>For example, a page of 500 out of 100,000 keys selects 500 row ids, sets more = true, and
+ * takes the count from the subtree counts of the index. Only those 500 values are fetched.
  */
 public final class Selection {
   private static final long[] NO_IDS = {};
@@ -42,10 +43,10 @@ public final class Selection {
   }
 
   /**
-   * Selects from a view.
+   * Selects the rows that match a request from a view.
    *
-   * @param currentRevision newest revision that the reader may see
-   * @param compactRevision oldest revision that may be read
+   * @param currentRevision the latest revision that the reader may see
+   * @param compactRevision the oldest revision that may be read
    * @throws dev.rowan.base.etcd.EtcdException if the request's revision is compacted or in the
    *     future
    */
@@ -91,7 +92,7 @@ public final class Selection {
         : view.count(range.from(), range.to(), revision);
   }
 
-  /** Takes rows in key order until there are enough. */
+  /** Collects rows in key order until the limit is reached. */
   private static final class Collector {
     private final RangeRequest request;
     private final long max;
@@ -140,16 +141,17 @@ public final class Selection {
     }
   }
 
-  /** Rows whose values {@link #answer} needs, in key order. */
+  /** Returns the ids of the rows whose values {@link #answer} needs, in key order. */
   public long[] ids() {
     return ids;
   }
 
   /**
-   * Makes the response, without a header.
+   * Builds the response, without a header.
    *
-   * @param values the row of each of {@link #ids}
-   * @throws dev.rowan.base.etcd.EtcdException if a row is missing: it was compacted since
+   * @param values the row for each of the {@link #ids}
+   * @throws dev.rowan.base.etcd.EtcdException if a row is missing because it was compacted after
+   *     the selection
    */
   public RangeResponse.Builder answer(@Nullable KeyValue[] values) {
     RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count);
@@ -221,7 +223,7 @@ public final class Selection {
 
   private List<KeyValue> keysOf(List<KeyValue> rows) {
     if (ids.length == 0) {
-      return rows; // made without values
+      return rows; // These rows came from the index and have no values.
     }
     List<KeyValue> keys = new ArrayList<>(rows.size());
     for (KeyValue kv : rows) {

@@ -26,15 +26,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an instance holds in memory of its log: the key index, recent values, leases and the other
- * meta state, and the head that they are at. The sequencer's thread changes it. Any thread may read
- * the head, the index's published view, and what each part says is committed.
+ * An instance's in-memory state of its log: the key index, recent values, leases and other meta
+ * state, and the head that they correspond to. Only the sequencer's thread changes this state. Any
+ * thread may read the head, the index's published view, and the committed state of each component.
  */
 public final class StoreState {
-  /** The meta bucket of the term. */
+  /** The meta bucket that stores the term. */
   public static final String TERM_BUCKET = Applier.TERM_BUCKET;
 
-  /** The meta bucket of the backup's notes. */
+  /** The meta bucket that stores the backup's metadata. */
   public static final String BACKUP_BUCKET = "backup";
 
   private final KeyIndex index;
@@ -45,7 +45,7 @@ public final class StoreState {
   private final List<MetaRow> backupNotes;
   private volatile Head head;
 
-  /** How often the index was replaced. */
+  /** The number of times that the index has been replaced. */
   private final AtomicInteger reloads = new AtomicInteger();
 
   private CommitListener listener = (_, _) -> {};
@@ -61,11 +61,11 @@ public final class StoreState {
   }
 
   /**
-   * Reads the log. Each lease gets its whole time to live from now (L-8).
+   * Loads the state from the log. Each lease is reset to its full TTL (L-8).
    *
-   * @param auth empty; the log's users and roles are loaded into it
-   * @param leaseGrace added to every lease's time: its holder could not renew it while no instance
-   *     was serving
+   * @param auth an empty auth store, into which the log's users and roles are loaded
+   * @param leaseGrace extra time added to every lease, because its client could not renew it while
+   *     no instance was serving
    */
   public static StoreState load(
       CommitLog log, ValueCache values, AuthStore auth, Host host, Duration leaseGrace)
@@ -103,7 +103,7 @@ public final class StoreState {
     return index;
   }
 
-  /** The values of keys; those that aren't in memory are read from the log. */
+  /** Returns the value cache, which reads values from the log if they aren't in memory. */
   public ValueCache values() {
     return values;
   }
@@ -112,45 +112,55 @@ public final class StoreState {
     return meta;
   }
 
-  /** The head that the index is at, or is just being published at. */
+  /**
+   * Returns the head that corresponds to the published index, or to the view that is being
+   * published.
+   */
   public Head head() {
     return head;
   }
 
-  /** The term of the instance that started last; 1 in a fresh store. */
+  /** Returns the term of the most recently started instance, or 1 for a new store. */
   public long newestTerm() {
     return newestTerm;
   }
 
-  /** What the store was imported from; null if it began empty or Rowan doesn't know it. */
+  /**
+   * Returns the source that the store was imported from, or null if the store started empty or the
+   * source is unknown.
+   */
   public @Nullable Origin origin() {
     return origin;
   }
 
-  /** The rows of {@link #BACKUP_BUCKET} when the log was read. */
+  /** Returns the rows that {@link #BACKUP_BUCKET} contained when the log was read. */
   public List<MetaRow> backupNotes() {
     return backupNotes;
   }
 
-  /** Begins a batch on top of what is published. */
+  /** Starts a batch on top of the published state. */
   public PendingBatch newBatch() {
     return new PendingBatch(index, meta, values, head);
   }
 
-  /** Takes back what a pending batch changed. */
+  /** Undoes the changes of a pending batch. */
   public void rollback() {
     index.discard();
     meta.rollback();
   }
 
-  /** Sets who receives what is published. Called before the first commit. */
+  /**
+   * Sets the listener that is notified of published changes. Must be called before the first
+   * commit.
+   */
   public void publishTo(CommitListener receiver) {
     listener = receiver;
   }
 
   /**
-   * Publishes durable changes that the index and the meta state hold already: first to the value
-   * cache, then to readers of the index, and last to the listener, which feeds the watchers.
+   * Publishes durable changes that have already been applied to the index and the meta state. They
+   * go first to the value cache, then to readers of the index, and finally to the listener, which
+   * feeds the watchers.
    */
   public void publish(Head newest, List<Change> changes) {
     changes.forEach(values::add);
@@ -163,7 +173,7 @@ public final class StoreState {
     index.publish(newest.revision(), newest.compactRevision(), newest.position());
   }
 
-  /** Takes over an index that was loaded next to this one. */
+  /** Replaces the index with another index that was loaded separately. */
   public void replaceBy(KeyIndex loaded, Head newest) {
     index.replaceBy(loaded);
     head = newest;
@@ -171,12 +181,12 @@ public final class StoreState {
     listener.reloaded(index.view());
   }
 
-  /** Changes after each {@link #replaceBy}. */
+  /** Returns a counter that is incremented by each call of {@link #replaceBy}. */
   public int reloads() {
     return reloads.get();
   }
 
-  /** Forgets pruned keys that have no revision left. */
+  /** Removes pruned keys from the index if they have no revisions left. */
   public void forget(byte[][] keys, long compactRevision) {
     for (byte[] key : keys) {
       index.forget(key, compactRevision);
@@ -184,7 +194,7 @@ public final class StoreState {
     publish(head);
   }
 
-  /** Exports the revisions, the keys, the leases and the cache. Called once. */
+  /** Registers the metrics for revisions, keys, leases and the cache. Must be called only once. */
   public void register(Registrar register) {
     KeyRange all = KeyRange.all();
     register.gauge(
@@ -210,27 +220,30 @@ public final class StoreState {
     values.register(register);
   }
 
-  /** Leases that have not ended. Other threads may see the number of a moment ago. */
+  /** Returns the number of active leases. Other threads may see a slightly outdated number. */
   public int leases() {
     return meta.leases().size();
   }
 
-  /** The bytes of the rows of all kept revisions and of the leases. Any thread. */
+  /**
+   * Returns the total size in bytes of the rows of all retained revisions and of the leases. May be
+   * called from any thread.
+   */
   public long rowBytes() {
     return index.view().bytes().kept() + (long) leases() * KeyEntry.ROW_BYTES;
   }
 
-  /** The alarms; for reading what is durable. */
+  /** Returns the alarm store, for reading the committed alarms. */
   public AlarmStore alarms() {
     return meta.alarms();
   }
 
-  /** The downgrade; for reading what is durable. */
+  /** Returns the downgrade job, for reading the committed target version. */
   public DowngradeJob downgrade() {
     return meta.downgrade();
   }
 
-  /** The ownership; for reading what is durable. */
+  /** Returns the ownership store, for reading the committed ownership. */
   public OwnershipStore ownership() {
     return meta.ownership();
   }

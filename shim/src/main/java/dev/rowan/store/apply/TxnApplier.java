@@ -27,8 +27,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies puts, deletions and whole transactions to a pending batch. Everything that can be
- * rejected is checked before the first change, so a rejected request leaves no trace.
+ * Applies puts, deletions and whole transactions to a pending batch. All checks run before the
+ * first change is made, so a rejected request has no effect.
  */
 public final class TxnApplier {
   private final PendingBatch pending;
@@ -41,7 +41,7 @@ public final class TxnApplier {
     this.identity = identity;
   }
 
-  /** Answers a transaction that writes nothing. */
+  /** Executes a read-only transaction. */
   public static TxnResponse.Builder read(TxnRequest txn, ReadView state) throws LogException {
     boolean success = Compares.decide(txn, state).get(0);
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(success);
@@ -115,11 +115,11 @@ public final class TxnApplier {
     }
   }
 
-  /** Walks the chosen branches of a transaction and of those nested in it. */
+  /** Traverses the chosen branches of a transaction and of its nested transactions. */
   private final class Path {
     private final BitSet branches;
 
-    /** The puts that {@link #check} has passed. */
+    /** The puts that have passed {@link #check}. */
     private final List<PutRequest> puts = new ArrayList<>();
 
     private int met;
@@ -132,7 +132,7 @@ public final class TxnApplier {
       return branches.get(met++) ? txn.getSuccessList() : txn.getFailureList();
     }
 
-    /** Checks every operation (KV-56) and counts the changes that there can be at most. */
+    /** Checks every operation (KV-56), and returns an upper bound on the number of changes. */
     long check(TxnRequest txn) throws LogException {
       long changes = 0;
       for (RequestOp op : enter(txn)) {
@@ -190,7 +190,8 @@ public final class TxnApplier {
   }
 
   /**
-   * The pending batch as a later operation of the same transaction sees it: with earlier writes.
+   * The pending batch as seen by an operation inside a transaction, including the transaction's
+   * earlier writes.
    */
   private record Within(PendingBatch pending) implements ReadView {
     @Override
@@ -284,7 +285,7 @@ public final class TxnApplier {
 
   private static KeyValue present(@Nullable KeyValue kv) {
     if (kv == null) {
-      throw new IllegalStateException("the log lacks the newest row of a live key");
+      throw new IllegalStateException("the latest row of a live key is missing from the log");
     }
     return kv;
   }

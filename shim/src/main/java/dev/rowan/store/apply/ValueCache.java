@@ -15,32 +15,40 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of rows: two caches in front of the log. One holds the newest row of each key. When a
- * key changes, its old row leaves that cache, since only watchers and reads of older revisions ask
- * for it. The other cache holds the rows that were written last and the rows that they replaced.
- * Any thread.
+ * Provides the values of rows, using two caches in front of the log. The first cache contains the
+ * latest row of each key. When a key changes, its old row is evicted from that cache, because only
+ * watchers and reads of older revisions need it. The second cache contains the most recently
+ * written rows and the rows that they replaced. This class is thread-safe.
  */
 public final class ValueCache {
 
   /**
-   * Bytes that a cached row takes in addition to its key and value: message, byte strings, cache
-   * node.
+   * The overhead of a cached row in bytes, beyond its key and value: the message, the byte strings
+   * and the cache node.
    */
   private static final int ENTRY_BYTES = 192;
 
-  /** G1 gives whole regions to an array of more than half a region. jvm.options sets their size. */
+  /**
+   * The size of a G1 region, as set in jvm.options. G1 allocates whole regions for any array larger
+   * than half a region.
+   */
   private static final int REGION_BYTES = 1 << 20;
 
-  /** The part of the cache that is for recent rows: one in so many bytes. */
+  /** The cache size is divided by this number to get the share that is reserved for recent rows. */
   private static final int RECENT_SHARE = 4;
 
   /**
-   * Bytes of the newest rows over a local file. The kernel caches its pages, and a row from there
-   * takes some microseconds. Each byte on the heap needs as much again as room for the collector.
+   * The maximum size of the cache of latest rows if the log is a local file. A small cache is
+   * enough, because the kernel caches the file's pages and reading a row takes only a few
+   * microseconds. In contrast, each byte on the heap needs another byte of headroom for the garbage
+   * collector.
    */
   private static final long LOCAL_BYTES_MAX = 32L << 20;
 
-  /** Bytes of recent rows that an event loop or the hub copies for one answer. */
+  /**
+   * The maximum number of bytes of recent rows that an event loop or the watch hub copies for one
+   * response.
+   */
   private static final int COPIED_BYTES_MAX = 512 << 10;
 
   private static final long PIECE_BYTES_MAX = 16L << 20;
@@ -49,7 +57,7 @@ public final class ValueCache {
   private final Cache<Long, KeyValue> newest;
   private final RecentValues recent;
 
-  /** Bytes of all responses that are being made from these values. */
+  /** The total size in bytes of all responses that are currently being built from these values. */
   final AtomicLong responseBytes = new AtomicLong();
 
   final long responseBytesMax;
@@ -58,7 +66,7 @@ public final class ValueCache {
     this(log, memory.cacheBytes(), memory.responseBytes());
   }
 
-  /** A cache of a command, whose responses may use the whole budget. */
+  /** Creates a cache for a command-line tool, whose responses may use the whole memory budget. */
   public ValueCache(CommitLog log, long cacheBytes) {
     this(log, cacheBytes, MemoryBudget.ofHeap().responseBytes());
   }
@@ -73,7 +81,8 @@ public final class ValueCache {
             .maximumWeight(
                 Math.min(cacheBytes - recentBytes, log.local() ? LOCAL_BYTES_MAX : Long.MAX_VALUE))
             .weigher((Long id, KeyValue kv) -> weight(kv))
-            // Eviction takes microseconds; another thread for it would cost more.
+            // Eviction runs on the calling thread, because it takes only microseconds and a
+            // separate thread would cost more.
             .executor(Runnable::run)
             .recordStats()
             .build();
@@ -87,20 +96,21 @@ public final class ValueCache {
     return ENTRY_BYTES + kv.getKey().size() + value;
   }
 
-  /** Whether the log is a file on this machine. */
+  /** Returns whether the log is a local file. */
   boolean isLocal() {
     return log.local();
   }
 
   /**
-   * The bytes that a reader fetches at a time. They count towards the responses' limit only
-   * afterwards, so they are a small part of it.
+   * Returns the number of bytes that a reader fetches at a time. This is a small fraction of the
+   * memory limit for responses, because the bytes count towards that limit only after they have
+   * been fetched.
    */
   public long pieceBytes() {
     return Math.min(PIECE_BYTES_MAX, responseBytesMax / 16);
   }
 
-  /** The memory that rows take. */
+  /** Returns the heap memory used by the given rows, in bytes. */
   public static long heapBytes(@Nullable KeyValue[] rows) {
     long bytes = 0;
     for (@Nullable KeyValue row : rows) {
@@ -110,9 +120,9 @@ public final class ValueCache {
   }
 
   /**
-   * Adds the row of a change that is about to be published. Over a local file, a row gets onto the
-   * heap only if somebody reads it later. Most rows are replaced unread within seconds, and the
-   * collector would copy each of them several times.
+   * Adds the row of a change that is about to be published. If the log is a local file, the row is
+   * cached on the heap only if it is read later. Most rows are replaced within seconds without
+   * being read, and the garbage collector would copy each of them several times.
    */
   public void add(Change change) {
     if (change.previousId() != 0) {
@@ -134,34 +144,43 @@ public final class ValueCache {
     }
   }
 
-  /** Forgets all rows, because the log has lost some and may have others with their ids. */
+  /**
+   * Evicts all rows. This is needed when the log has lost rows, because new rows may reuse their
+   * ids.
+   */
   public void clear() {
     newest.invalidateAll();
     recent.clear();
   }
 
-  /** The row if it is in memory. A recent one may have to be copied. */
+  /**
+   * Returns the row if it is in memory, or null. A recent row may have to be copied onto the heap.
+   */
   public @Nullable KeyValue cached(long id) {
     KeyValue row = onHeap(id);
     return row == null ? recent.get(id) : row;
   }
 
-  /** The row if it is there without a copy. */
+  /** Returns the row if it is cached on the heap and therefore needs no copying, or null. */
   public @Nullable KeyValue onHeap(long id) {
     return newest.getIfPresent(id);
   }
 
   /**
-   * Fills the gaps in {@code found} by one query.
+   * Reads the rows that are still null in {@code found}, using at most one query.
    *
-   * @param found one place for each id. A place stays null if the log no longer has the row
-   * @return false if the missing values have more than {@code bytesMax} bytes; their gaps stay
+   * @param found one element for each id. An element stays null if the log no longer has the row
+   * @return false if the uncached values exceed {@code bytesMax} bytes, in which case their
+   *     elements stay null
    */
   public boolean read(long[] ids, @Nullable KeyValue[] found, long bytesMax) throws LogException {
     return read(ids, found, bytesMax, newest::put);
   }
 
-  /** Reads the rows of events. Other watchers may need them in a moment, but nobody later. */
+  /**
+   * Reads the rows of watch events. They are cached only as recent rows, because other watchers may
+   * need them soon, but they won't be needed later.
+   */
   public boolean readEvents(long[] ids, @Nullable KeyValue[] found, long bytesMax)
       throws LogException {
     return read(ids, found, bytesMax, recent::put);
@@ -199,8 +218,9 @@ public final class ValueCache {
   }
 
   /**
-   * The rows with these ids, for a thread that must not wait. The rest is null from the first row
-   * on that isn't in memory, or that would be one copy too many.
+   * Returns the cached rows with the given ids, for a thread that must not block. The lookup stops
+   * at the first row that isn't in memory or that would exceed the copy limit, and the remaining
+   * elements are null.
    */
   public @Nullable KeyValue[] cached(long[] ids) {
     @Nullable KeyValue[] found = new KeyValue[ids.length];
@@ -219,17 +239,19 @@ public final class ValueCache {
     return found;
   }
 
-  /** Rows that were found in memory so far. */
+  /** Returns the number of rows that have been found in memory. */
   public long hits() {
     return newest.stats().hitCount() + recent.hits();
   }
 
-  /** Rows that were asked for and not in memory. */
+  /** Returns the number of requested rows that were not in memory. */
   public long misses() {
     return recent.misses();
   }
 
-  /** Bytes of the cached rows. A row that is in both caches counts twice. */
+  /**
+   * Returns the size of the cached rows in bytes. A row that is in both caches is counted twice.
+   */
   public long bytes() {
     long bytes = newest.policy().eviction().orElseThrow().weightedSize().orElse(0);
     return bytes + recent.bytes();

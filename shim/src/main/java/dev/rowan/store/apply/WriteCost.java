@@ -5,9 +5,9 @@ import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 
-/** The bytes that etcd's quota counts for a request (M-10). */
+/** Computes the number of bytes that etcd charges against its quota for a request (M-10). */
 public final class WriteCost {
-  /** What etcd counts for a put in addition to its key and value. */
+  /** The overhead that etcd charges for a put, in addition to its key and value. */
   private static final long PUT_BYTES = 256;
 
   private WriteCost() {}
@@ -16,7 +16,7 @@ public final class WriteCost {
     return PUT_BYTES + put.getKey().size() + put.getValue().size();
   }
 
-  /** The cost of the dearer branch; 0 if the transaction has no put. */
+  /** Returns the cost of the more expensive branch, or 0 if the transaction has no put. */
   public static long of(TxnRequest txn) {
     return Math.max(of(txn.getSuccessList()), of(txn.getFailureList()));
   }

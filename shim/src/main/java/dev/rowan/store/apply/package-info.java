@@ -1,4 +1,4 @@
-/** Applies commands to the store's state in memory. */
+/** Applies commands to the store's in-memory state. */
 @NullMarked
 package dev.rowan.store.apply;
 

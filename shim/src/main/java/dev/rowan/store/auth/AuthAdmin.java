@@ -28,11 +28,14 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * Applies commands to the auth store, as part of a pending batch. A command is checked completely
- * before its first change. Used by the sequencer's thread alone.
+ * Applies commands to the auth store, as part of a pending batch. A command is fully validated
+ * before it changes anything. Only the sequencer's thread may use this class.
  */
 public final class AuthAdmin {
-  /** The longest name of a user or role. PostgreSQL's indexes take 2,704 bytes, MySQL's 3,072. */
+  /**
+   * The maximum length of a user or role name in bytes. An index entry is limited to 2,704 bytes in
+   * PostgreSQL and 3,072 bytes in MySQL.
+   */
   static final int NAME_BYTES_MAX = 2_500;
 
   private final AuthStore store;
@@ -40,10 +43,10 @@ public final class AuthAdmin {
   private final long position;
 
   /**
-   * Creates an admin for one batch.
+   * Creates an instance for one batch.
    *
    * @param rows receives the meta rows to write
-   * @param position the log's, once the batch is appended
+   * @param position the position that the log will have once the batch is appended
    */
   public AuthAdmin(AuthStore store, AuthRows.Sink rows, long position) {
     this.store = store;
@@ -51,7 +54,10 @@ public final class AuthAdmin {
     this.position = position;
   }
 
-  /** Applies a command and returns its response. A rejection is thrown, and changes nothing. */
+  /**
+   * Applies a command and returns its response. A rejected command throws an exception and changes
+   * nothing.
+   */
   public Object apply(AuthCommand<?> command, Caller caller, ResponseHeader header) {
     return switch (command) {
       case AuthCommand.Status _ -> status(header);
@@ -70,7 +76,7 @@ public final class AuthAdmin {
   private Object administer(AuthCommand.OfClient<?> command, ResponseHeader header) {
     return switch (command) {
       case AuthCommand.Status _, AuthCommand.UserGet _, AuthCommand.RoleGet _ ->
-          throw new IllegalArgumentException("not only for root");
+          throw new IllegalArgumentException("the command does not require the root role");
       case AuthCommand.Enable _ -> enable(header);
       case AuthCommand.Disable _ -> disable(header);
       case AuthCommand.UserAdd add -> userAdd(add.request(), header);
@@ -91,7 +97,7 @@ public final class AuthAdmin {
     return new RoleAdmin(store, rows);
   }
 
-  /** */
+  /** Enables auth, which requires a root user that has the root role. */
   private AuthEnableResponse enable(ResponseHeader header) {
     if (!store.working().enabled()) {
       User root = store.working().user(AuthState.ROOT);
@@ -106,7 +112,7 @@ public final class AuthAdmin {
     return AuthEnableResponse.newBuilder().setHeader(header).build();
   }
 
-  /** all simple tokens become invalid. */
+  /** Disables auth and invalidates all simple tokens. */
   private AuthDisableResponse disable(ResponseHeader header) {
     if (store.working().enabled()) {
       store.setEnabled(false, rows);
@@ -124,7 +130,7 @@ public final class AuthAdmin {
         .build();
   }
 
-  /** */
+  /** Adds a user. */
   private AuthUserAddResponse userAdd(AuthUserAddRequest request, ResponseHeader header) {
     if (request.getName().isEmpty()) {
       throw EtcdError.USER_EMPTY.exception();
@@ -143,7 +149,10 @@ public final class AuthAdmin {
     return AuthUserAddResponse.newBuilder().setHeader(header).build();
   }
 
-  /** Encodes the name of a new user or role. Rejects it if a database couldn't store it. */
+  /**
+   * Encodes the name of a new user or role, and rejects a name that is too long for a database to
+   * store.
+   */
   static ByteString storable(String name) {
     ByteString bytes = ByteString.copyFromUtf8(name);
     if (bytes.size() > NAME_BYTES_MAX) {
@@ -160,7 +169,10 @@ public final class AuthAdmin {
     }
   }
 
-  /** users may query themselves. */
+  /**
+   * Returns a user's roles. Users may query themselves; querying another user requires the root
+   * role (A-14).
+   */
   private AuthUserGetResponse userGet(
       AuthUserGetRequest request, Caller caller, ResponseHeader header) {
     String name = caller instanceof Caller.Named named ? named.name() : "";
@@ -188,7 +200,10 @@ public final class AuthAdmin {
         .build();
   }
 
-  /** */
+  /**
+   * Deletes a user and the user's tokens. The root user cannot be deleted while auth is enabled
+   * (A-3, A-7).
+   */
   private AuthUserDeleteResponse userDelete(AuthUserDeleteRequest request, ResponseHeader header) {
     if (store.working().enabled() && request.getName().equals(AuthState.ROOT)) {
       throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();
@@ -200,7 +215,7 @@ public final class AuthAdmin {
     return AuthUserDeleteResponse.newBuilder().setHeader(header).build();
   }
 
-  /** */
+  /** Changes a user's password and invalidates the user's simple tokens. */
   private AuthUserChangePasswordResponse changePassword(
       AuthUserChangePasswordRequest request, ResponseHeader header) {
     User user = requireUser(request.getName());
@@ -214,7 +229,7 @@ public final class AuthAdmin {
     return AuthUserChangePasswordResponse.newBuilder().setHeader(header).build();
   }
 
-  /** the role root may be granted before it exists. */
+  /** Grants a role to a user. The root role may be granted before it exists. */
   private AuthUserGrantRoleResponse grantRole(
       AuthUserGrantRoleRequest request, ResponseHeader header) {
     User user = requireUser(request.getUser());
@@ -232,7 +247,10 @@ public final class AuthAdmin {
     return AuthUserGrantRoleResponse.newBuilder().setHeader(header).build();
   }
 
-  /** */
+  /**
+   * Revokes a role from a user. The root user cannot lose the root role while auth is enabled (A-4,
+   * A-7).
+   */
   private AuthUserRevokeRoleResponse revokeRole(
       AuthUserRevokeRoleRequest request, ResponseHeader header) {
     boolean root =
@@ -249,7 +267,10 @@ public final class AuthAdmin {
     return AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build();
   }
 
-  /** the password was right. Checks that it hasn't changed since, and issues a token. */
+  /**
+   * Completes a login whose password has already been verified: checks that the password hasn't
+   * changed since, and issues a token (A-8).
+   */
   private AuthCommand.LoggedIn login(AuthCommand.Login login, ResponseHeader header) {
     AuthState state = store.working();
     if (!state.enabled()) {

@@ -46,7 +46,7 @@ class PeerTlsOptionsTest {
   }
 
   @Test
-  void allFlagsArrive() throws UsageException {
+  void allPeerTlsFlagsReachTheConfiguration() throws UsageException {
     PeerTlsConfig tls =
         tls(
             serve(
@@ -66,10 +66,10 @@ class PeerTlsOptionsTest {
         .containsExactly("h", "10.0.0.9");
   }
 
-  /** As in etcd, a CA file alone requires certificates too. */
+  /** As in etcd, setting a CA file is enough to make certificates mandatory. */
   @ParameterizedTest
   @CsvSource({"--peer-client-cert-auth, true", "--peer-trusted-ca-file=ca.pem, true", "'', false"})
-  void membersNeedACertificateByEitherFlag(String flag, boolean required) throws UsageException {
+  void clientCertAuthOrCaFileMakesPeerCertificatesMandatory(String flag, boolean required) throws UsageException {
     Invocation.Serve serve = serve(HTTPS + PAIR + flag);
 
     assertThat(tls(serve).own().clients().required()).isEqualTo(required);
@@ -77,7 +77,7 @@ class PeerTlsOptionsTest {
   }
 
   @Test
-  void selfSignedCertificateIsKeptNextToTheDataAndNamesTheMembersHosts() throws UsageException {
+  void selfSignedCertificateIsInDataDirectoryAndNamesTheMemberHosts() throws UsageException {
     Invocation.Serve serve =
         serve(HTTPS + "--peer-auto-tls --data-dir=/d --self-signed-cert-validity=2");
 
@@ -119,7 +119,7 @@ class PeerTlsOptionsTest {
         "--peer-auto-tls --peer-client-cert-auth | --peer-auto-tls and --peer-client-cert-auth"
             + " cannot be used together"
       })
-  void anErrorNamesTheFlags(String line, String message) {
+  void usageErrorNamesTheOffendingFlags(String line, String message) {
     assertThatThrownBy(() -> serve(HTTPS + line))
         .isInstanceOf(UsageException.class)
         .hasMessage(message);
@@ -127,7 +127,7 @@ class PeerTlsOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"http://10.0.0.1:2380", "http://0.0.0.0:1"})
-  void aNewMemberWithAnHttpsUrlListensWithTls(String listen) {
+  void newMemberWithHttpsUrlAndHttpListenerIsRefused(String listen) {
     assertThatThrownBy(() ->
             serve(
                 "--name=a --initial-cluster=a=https://h:1 --listen-peer-urls="
@@ -139,7 +139,7 @@ class PeerTlsOptionsTest {
   }
 
   @Test
-  void aMemberThatListensWithoutTlsKeepsItsCertificateAndStartsWithoutTheFiles() throws Exception {
+  void memberWithHttpListenerStartsEvenIfCertificateFilesAreMissing() throws Exception {
     var quorum = Objects.requireNonNull(serve(HTTP + PAIR + CA).config().quorum());
 
     var contexts = Objects.requireNonNull(quorum.openTls());
@@ -148,7 +148,7 @@ class PeerTlsOptionsTest {
   }
 
   @Test
-  void theConfigurationFileNestsTlsAsEtcds() throws Exception {
+  void configFileAcceptsEtcdPeerTransportSecuritySection() throws Exception {
     Path file =
         Files.writeString(
             directory.resolve("config.yml"),

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** CFG-1, CFG-2. */
+/** Tests the flags that configure a quorum member (CFG-1, CFG-2). */
 class QuorumOptionsTest {
   private static final String THREE =
       "--name=a"
@@ -41,7 +41,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void defaultsAreEtcds() throws UsageException {
+  void defaultsMatchEtcd() throws UsageException {
     QuorumConfig quorum = quorum(THREE);
 
     assertThat(quorum.name()).isEqualTo("a");
@@ -56,9 +56,9 @@ class QuorumOptionsTest {
     assertThat(quorum.limits().catchUpEntries()).isEqualTo(5_000);
   }
 
-  /** C-6. */
+  /** Verifies contract rule C-6. */
   @Test
-  void membersHaveTheIdsThatEtcdGivesThem() throws UsageException {
+  void memberIdsAreComputedAsInEtcd() throws UsageException {
     QuorumConfig quorum = quorum(THREE + "--initial-cluster-token=token-1");
 
     assertThat(quorum.members())
@@ -88,7 +88,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void allFlagsArrive() throws UsageException {
+  void allQuorumFlagsReachTheConfiguration() throws UsageException {
     QuorumConfig quorum =
         quorum(
             THREE
@@ -111,21 +111,21 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void folderIsNextToTheSqliteFile() throws UsageException {
+  void raftDirectoryIsNextToTheSqliteFile() throws UsageException {
     assertThat(quorum(ONE + "--endpoint=sqlite:///a/b.db").folder()).isEqualTo(Path.of("/a/raft"));
   }
 
-  /** As in etcd, 0 stands for the default. Rowan uses its maximum for larger numbers. */
+  /** As in etcd, 0 selects the default. Rowan caps numbers that exceed its maximum. */
   @ParameterizedTest
   @CsvSource({"0, 10000", "1, 1", "18446744073709, 2147483647"})
-  void aSnapshotCountIsANumber(String given, int entries) throws UsageException {
+  void snapshotCountUsesDefaultForZeroAndIsCapped(String given, int entries) throws UsageException {
     assertThat(quorum(ONE + "--snapshot-count=" + given).limits().snapshotEntries())
         .isEqualTo(entries);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 1_572_864, 64 << 20})
-  void halfOfAnEntryHoldsTheLargestRequest(int requestBytes) throws UsageException {
+  void largestRequestFitsInHalfOfTheRaftEntryLimit(int requestBytes) throws UsageException {
     RaftConfig.Limits limits = quorum(ONE + "--max-request-bytes=" + requestBytes).limits();
 
     assertThat(limits.entryBytesMax() / 2L).isEqualTo((1L << 20) + requestBytes);
@@ -139,11 +139,14 @@ class QuorumOptionsTest {
     "--initial-cluster-state=new, NEW",
     "--initial-cluster-state existing, JOIN"
   })
-  void clusterStateDeterminesTheStart(String line, Start start) throws UsageException {
+  void clusterStateFlagsSelectTheStartMode(String line, Start start) throws UsageException {
     assertThat(quorum(ONE + line).start()).isEqualTo(start);
   }
 
-  /** The URLs with which the member was added count. etcd doesn't compare them either. */
+  /**
+   * A joining member keeps the URLs with which it was added. etcd doesn't compare them with the
+   * advertised URLs either.
+   */
   @Test
   void joiningMemberMayAdvertiseOtherUrls() throws UsageException {
     String line = "--initial-cluster-state=existing --initial-advertise-peer-urls=http://h:1";
@@ -211,7 +214,7 @@ class QuorumOptionsTest {
         "--name=a --initial-cluster=a=http://h:1 --election-timeout=499 | --election-timeout must"
             + " be at least 5 times --heartbeat-interval"
       })
-  void anErrorNamesTheFlagsAndWhatIsExpected(String line, String message) {
+  void usageErrorNamesTheFlagsAndTheExpectedValue(String line, String message) {
     assertThatThrownBy(() -> serve(line)).isInstanceOf(UsageException.class).hasMessage(message);
   }
 
@@ -229,7 +232,7 @@ class QuorumOptionsTest {
         "--peer-skip-client-san-verification=false",
         "--peer-auto-tls"
       })
-  void withoutAnInitialClusterAMembersFlagHasNoEffect(String line) throws UsageException {
+  void memberFlagsHaveNoEffectWithoutInitialCluster(String line) throws UsageException {
     var note =
         new Flags.Note("these flags have no effect in Rowan", "flags", line.split("=", 2)[0]);
 
@@ -237,7 +240,7 @@ class QuorumOptionsTest {
     assertThat(serve(line + " --endpoint=postgres://h/d").notes()).containsExactly(note);
   }
 
-  /** A server that shares its database with no other lists them. */
+  /** A server that doesn't share its database reports these URLs in its member list. */
   @Test
   void peerUrlsHaveAnEffectOnASingleServer() throws UsageException {
     String line = "--initial-advertise-peer-urls=http://10.0.0.1:2380";
@@ -247,7 +250,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void withoutAnInitialClusterNobodyIsJoined() {
+  void joiningWithoutInitialClusterIsRefused() {
     String line = "--initial-cluster-state=existing";
 
     assertThatThrownBy(() -> serve(line))
@@ -262,7 +265,7 @@ class QuorumOptionsTest {
 
   /** These flags are in etcd's sample configuration file. */
   @Test
-  void withoutAnInitialClusterDefaultsMayBeGiven() throws UsageException {
+  void memberFlagsWithDefaultValuesAreAcceptedWithoutInitialCluster() throws UsageException {
     Invocation.Serve serve =
         serve(
             "--initial-cluster= --initial-cluster-state=new --initial-cluster-token=etcd-cluster"
@@ -276,7 +279,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void aLogThatNamesNoMemberIsNotServedAlone() throws Exception {
+  void singleServerRefusesDataDirectoryThatContainsRaftDirectory() throws Exception {
     Path folder = Files.createDirectory(directory.resolve("raft"));
 
     assertThatThrownBy(() -> serve("--data-dir=" + directory))
@@ -310,7 +313,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void aSingleServerWithDataIgnoresTheState() throws Exception {
+  void singleServerWithDataIgnoresInitialClusterState() throws Exception {
     Files.createFile(directory.resolve("rowan.db"));
 
     Invocation.Serve serve = serve("--initial-cluster-state=existing --data-dir=" + directory);
@@ -322,7 +325,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void variablesAndAConfigurationFileWorkLikeFlags() throws Exception {
+  void environmentVariablesAndConfigFileYieldTheSameQuorumConfig() throws Exception {
     Map<String, String> env =
         Map.of(
             "ETCD_NAME", "a",

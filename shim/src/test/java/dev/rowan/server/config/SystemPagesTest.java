@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** The files on the pages about other systems, and what these systems start an etcd with. */
+/**
+ * Checks the YAML examples in the manual's pages about other systems, and the flags and environment
+ * variables with which those systems start etcd.
+ */
 class SystemPagesTest {
   private static final Path FOLDER = Documents.CONFIGURATION.resolveSibling("systems");
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```yaml\n(.*?)^```$");
@@ -43,7 +46,7 @@ class SystemPagesTest {
   }
 
   @Test
-  void filesAreYaml() throws IOException {
+  void yamlExamplesAreValid() throws IOException {
     try (Stream<Path> pages = Files.list(FOLDER)) {
       for (Path page : pages.toList()) {
         assertThat(files(page))
@@ -54,7 +57,7 @@ class SystemPagesTest {
   }
 
   @Test
-  void apisixStartsRowan() throws Exception {
+  void apisixEnvironmentVariablesAreAccepted() throws Exception {
     Object compose = files(FOLDER.resolve("apisix.md")).getLast();
     Map<String, String> variables = new HashMap<>();
     ((Map<?, ?>) in(compose, "services", "etcd", "environment"))
@@ -67,9 +70,12 @@ class SystemPagesTest {
         .isEqualTo(new Retention.Period(Duration.ofHours(1)));
   }
 
-  /** The command and the variables of Milvus' own file, of which the page changes the image. */
+  /**
+   * The command and the environment variables come from Milvus' own Compose file. The manual's page
+   * overrides the image in that file.
+   */
   @Test
-  void milvusStartsRowan() throws Exception {
+  void milvusCommandAndEnvironmentVariablesAreAccepted() throws Exception {
     String command =
         "etcd -advertise-client-urls=http://etcd:2379 -listen-client-urls http://0.0.0.0:2379"
             + " --data-dir /etcd";

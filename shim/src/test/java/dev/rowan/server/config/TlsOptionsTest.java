@@ -25,7 +25,7 @@ class TlsOptionsTest {
   @TempDir Path directory;
 
   @Test
-  void withoutTlsThereIsNoConfiguration() throws UsageException {
+  void tlsConfigIsAbsentWithoutHttpsListener() throws UsageException {
     assertThat(serve("").config().tls()).isNull();
     assertThat(serve("--auto-tls").config().tls()).isNull();
   }
@@ -42,15 +42,15 @@ class TlsOptionsTest {
     assertThat(tls.cipherSuites()).isEmpty();
   }
 
-  /** As in etcd, a CA file alone requires certificates too. */
+  /** As in etcd, setting a CA file is enough to make certificates mandatory. */
   @ParameterizedTest
   @CsvSource({"--client-cert-auth", "--trusted-ca-file=ca.pem"})
-  void clientsNeedACertificateByEitherFlag(String flag) throws UsageException {
+  void clientCertAuthOrCaFileMakesClientCertificatesMandatory(String flag) throws UsageException {
     assertThat(tls(HTTPS + PAIR + flag).clients().required()).isTrue();
   }
 
   @Test
-  void allFlagsArrive() throws UsageException {
+  void allTlsFlagsReachTheConfiguration() throws UsageException {
     Invocation.Serve serve =
         serve(
             HTTPS
@@ -72,7 +72,7 @@ class TlsOptionsTest {
   }
 
   @Test
-  void selfSignedCertificateIsKeptNextToTheDataAndNamesTheHosts() throws UsageException {
+  void selfSignedCertificateIsInDataDirectoryAndNamesTheListenHosts() throws UsageException {
     String line =
         "--auto-tls --self-signed-cert-validity=3 --data-dir=/d"
             + " --listen-client-urls=https://10.0.0.1:1,https://[::1]:2,https://10.0.0.1:3";
@@ -85,7 +85,7 @@ class TlsOptionsTest {
   }
 
   @Test
-  void wildcardAddsLocalhost() throws UsageException {
+  void wildcardAddressAddsLocalhostToSelfSignedCertificate() throws UsageException {
     assertThat(tls("--auto-tls --listen-client-urls=https://0.0.0.0:1").selfSigned())
         .isEqualTo(new TlsConfig.SelfSigned(1, List.of("0.0.0.0", "localhost", "127.0.0.1")));
   }
@@ -119,7 +119,7 @@ class TlsOptionsTest {
         "--listen-client-http-urls=http://127.0.0.1:2379 | --listen-client-http-urls and"
             + " --listen-client-urls must differ: both have http://127.0.0.1:2379"
       })
-  void anErrorNamesTheFlagAndWhatIsExpected(String line, String message) {
+  void usageErrorNamesTheFlagAndTheExpectedValue(String line, String message) {
     assertThatThrownBy(() -> serve(line)).isInstanceOf(UsageException.class).hasMessage(message);
   }
 
@@ -147,7 +147,7 @@ class TlsOptionsTest {
 
   /** etcd's clients use absolute paths and paths relative to the working directory. */
   @Test
-  void unixUrlsMayBeMixedWithOthers() throws UsageException {
+  void unixSocketUrlsCanBeMixedWithTcpUrls() throws UsageException {
     String urls = "unix:///a/b.sock,unix://rel.sock,unixs://localhost:2379,http://127.0.0.1:1";
 
     assertThat(serve("--auto-tls --listen-client-urls=" + urls).config().addresses().listen())
@@ -155,7 +155,7 @@ class TlsOptionsTest {
   }
 
   @Test
-  void theConfigurationFileNestsTlsAsEtcds() throws Exception {
+  void configFileAcceptsEtcdClientTransportSecuritySection() throws Exception {
     Path file = directory.resolve("config.yml");
     Files.writeString(
         file,

@@ -26,7 +26,7 @@ class TracingOptionsTest {
   }
 
   @Test
-  void defaultsAreEtcds() throws UsageException {
+  void defaultsMatchEtcd() throws UsageException {
     assertThat(tracing("--enable-distributed-tracing"))
         .isEqualTo(new TracingConfig("localhost:4317", "etcd", null, 0));
   }
@@ -34,7 +34,7 @@ class TracingOptionsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"otel_collector:4317", "collector.traces.svc:4317", "10.0.0.1:1", "[::1]:65535"})
-  void addressesAreHostsAndPorts(String address) throws UsageException {
+  void tracingAddressAcceptsHostAndPort(String address) throws UsageException {
     String line = "--enable-distributed-tracing --distributed-tracing-address=" + address;
 
     assertThat(tracing(line + " --distributed-tracing-instance-id=a"))

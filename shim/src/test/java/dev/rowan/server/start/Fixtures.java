@@ -25,7 +25,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes the data that a start may find. The value of the key {@link #WHICH} names each of them.
+ * Creates the kinds of data that a server may find at startup. The value of the key {@link #WHICH}
+ * identifies each data set.
  */
 final class Fixtures {
   static final String WHICH = "/which";
@@ -41,7 +42,7 @@ final class Fixtures {
     execute(file, "DROP VIEW IF EXISTS kine");
   }
 
-  /** Replaces etcd's data in a directory. Its newest revision is one above the number of puts. */
+  /** Replaces etcd's data in a directory. The latest revision is the number of puts plus one. */
   static void etcd(Path directory, int puts) throws Exception {
     Path written = Files.createTempDirectory(directory.getParent(), "etcd");
     try (SmallStore etcd = new SmallStore(written)) {
@@ -56,7 +57,7 @@ final class Fixtures {
     var _ = Export.write(Endpoint.parse("", written), file, null, Progress.IGNORED);
   }
 
-  /** Replaces kine's table in a file. Its newest revision is two above the number of puts. */
+  /** Replaces kine's table in a file. The latest revision is the number of puts plus two. */
   static void kine(Path file, int puts) throws SQLException {
     execute(
         file,
@@ -73,7 +74,7 @@ final class Fixtures {
     }
   }
 
-  /** The statement with which kine creates a key. The value is an SQL expression. */
+  /** Returns the statement with which kine creates a key. The value is an SQL expression. */
   static String put(String key, String value) {
     return "INSERT INTO kine VALUES (NULL, '%s', 1, 0, 0, 0, 0, CAST(%s AS BLOB), NULL)"
         .formatted(key, value);
@@ -92,7 +93,7 @@ final class Fixtures {
     }
   }
 
-  /** The arguments of {@code rowan kine} on a free port. */
+  /** Returns the arguments that run {@code rowan kine} on a free port. */
   static List<String> asKine(Path file, String... more) {
     List<String> arguments =
         new ArrayList<>(
@@ -105,7 +106,7 @@ final class Fixtures {
     return arguments;
   }
 
-  /** A whole server, and a client of it. */
+  /** A complete running server, and a client that is connected to it. */
   record Running(Server server, ManagedChannel channel) implements AutoCloseable {
     static Running start(List<String> arguments, Map<String, String> env) throws Exception {
       var serve = (Invocation.Serve) CommandLine.parse(arguments, env, false);
@@ -125,7 +126,7 @@ final class Fixtures {
       return kv().put(SmallStore.request(key, value).build()).getHeader().getRevision();
     }
 
-    /** Names the data that is served. */
+    /** Returns the name of the data set that the server is serving. */
     String which() {
       RangeResponse response =
           kv().range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(WHICH)).build());

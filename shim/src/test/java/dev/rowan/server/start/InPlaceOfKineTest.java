@@ -34,7 +34,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole servers that {@code rowan kine} starts on kine's file. KineSwapIT uses a real kine. */
+/**
+ * Tests complete servers that {@code rowan kine} starts on kine's file. KineSwapIT does the same
+ * with a real kine server.
+ */
 class InPlaceOfKineTest {
   @TempDir Path folder;
   private Path file;
@@ -56,14 +59,14 @@ class InPlaceOfKineTest {
     }
   }
 
-  /** Backs a file up as k0s does, and returns the copy in a directory of its own. */
+  /** Backs up a file as k0s does, and returns the copy, which is in a separate directory. */
   private Path backUp(Path database) throws Exception {
     Path copy = Files.createTempDirectory(folder, "restored").resolve("state.db");
     Fixtures.execute(database, "VACUUM INTO '" + copy + "'");
     return copy;
   }
 
-  /** Leaves the files as a released version did after it had replaced kine. */
+  /** Creates the files that an earlier release left behind after replacing kine. */
   private void serveInTheLegacyFile() throws Exception {
     Fixtures.kine(file, 2);
     var _ =
@@ -72,7 +75,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void backupOfTheNamedFileHasTheWritesAfterTheImport() throws Exception {
+  void backupOfEndpointFileContainsWritesMadeAfterTheImport() throws Exception {
     Fixtures.kine(file, 1);
     Path beforeImport = backUp(file);
 
@@ -106,7 +109,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void restoreThatTurnedTheLinkIntoACopyIsServed() throws Exception {
+  void storeIsServedAfterRestoreReplacedTheLinkWithACopy() throws Exception {
     serveInTheLegacyFile();
     start(file).close();
     Files.copy(backUp(file), legacy, StandardCopyOption.REPLACE_EXISTING);
@@ -116,7 +119,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void legacyStoreIsServedInPlaceWhileAnotherProcessHasKinesFileOpen() throws Exception {
+  void legacyStoreIsNotMovedWhileAnotherProcessHasTheKineFileOpen() throws Exception {
     serveInTheLegacyFile();
 
     try (Connection litestream = Fixtures.connect(file);
@@ -146,7 +149,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void importIsRepeatedIfKineHasOnlyDeletedSince() throws Exception {
+  void importIsRepeatedIfKineDeletedAKeyAfterIt() throws Exception {
     Fixtures.kine(file, 1);
     var _ =
         KineImport.read(new Endpoint.Sqlite(file), new Endpoint.Sqlite(legacy), Progress.IGNORED);
@@ -157,7 +160,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void restoreOfOnlyTheLinkIsRefused() throws Exception {
+  void startupIsRefusedIfOnlyTheLinkWasRestored() throws Exception {
     Files.createSymbolicLink(legacy, file.getFileName());
 
     assertThatThrownBy(() -> served(file))
@@ -165,7 +168,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void restoreThatWritesBothFilesIntoOneIsRefused() throws Exception {
+  void startupIsRefusedIfRestoreWroteBothFilesIntoOne() throws Exception {
     serveInTheLegacyFile();
     byte[] kine = Files.readAllBytes(file);
     byte[] store = Files.readAllBytes(legacy);
@@ -183,7 +186,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void restoreThroughTheLinkIsRefusedWhileTheWalOfACrashRemains() throws Exception {
+  void startupIsRefusedIfStaleWalRemainsAfterRestoreThroughTheLink() throws Exception {
     serveInTheLegacyFile();
     Path backup = backUp(legacy);
     Path wal = Path.of(file + "-wal");
@@ -203,7 +206,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void missingFileNextToKinesKeptDataIsRefused() throws Exception {
+  void startupIsRefusedIfStoreIsMissingButRetainedKineFileExists() throws Exception {
     Fixtures.kine(folder.resolve("state.db.kine"), 1);
 
     assertThatThrownBy(() -> served(file))
@@ -211,7 +214,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void objectAsLargeAsKubeApiserverAcceptsCanBeWritten() throws Exception {
+  void largestObjectThatKubeApiserverAcceptsCanBeWritten() throws Exception {
     String value = "x".repeat(3_000_000);
     try (Running rowan = start(file)) {
       var _ = rowan.put(Fixtures.WHICH, value);
@@ -247,7 +250,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void alarmThatAnEarlierVersionRaisedIsDisarmed() throws Exception {
+  void noSpaceAlarmRaisedByEarlierVersionIsDisarmed() throws Exception {
     try (SmallStore full = new SmallStore(new Endpoint.Sqlite(file).open(true))) {
       full.run(
           new Command.Alarm(
@@ -266,7 +269,7 @@ class InPlaceOfKineTest {
     }
   }
 
-  /** The manual's pages for K3s and k0s promise this. */
+  /** The manual's pages for K3s and k0s promise this behaviour. */
   @Test
   void importShrinksABloatedFileAndSkipsDamageInOldRows() throws Exception {
     Fixtures.kine(file, 0);
@@ -278,7 +281,7 @@ class InPlaceOfKineTest {
         Fixtures.put(Fixtures.WHICH, "'kine'"));
     long bloated = Files.size(file);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      // 13 is the type of a page that holds rows of a table.
+      // In SQLite's file format, page type 13 is a leaf page that stores the rows of a table.
       channel.write(ByteBuffer.allocate(4096), firstPageOfType(13, bloated / 2));
     }
     assertThatThrownBy(() -> Fixtures.execute(file, "SELECT sum(length(value)) FROM kine"))

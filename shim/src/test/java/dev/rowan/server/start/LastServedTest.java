@@ -21,7 +21,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An older SQLite file is put back, or the file disappears. */
+/** Tests startup after the SQLite file has been replaced with an older copy, or has disappeared. */
 class LastServedTest {
   private static final long SKIPPED = 1_000_000;
 
@@ -46,7 +46,7 @@ class LastServedTest {
     }
   }
 
-  /** Returns the revision that the file has lost. */
+  /** Replaces the store's file with an older copy, and returns the revision that was lost. */
   private long putBackOlderFile(String... flags) throws Exception {
     long _ = put("old", flags);
     Path copy = Files.copy(file(), folder.resolve("copy"));
@@ -69,7 +69,7 @@ class LastServedTest {
   }
 
   @Test
-  void olderFileIsServedAboveTheLostRevisionsOnce() throws Exception {
+  void restoringAnOlderFileSkipsTheLostRevisionsOnlyOnce() throws Exception {
     long lost = putBackOlderFile();
 
     long raised;
@@ -86,7 +86,7 @@ class LastServedTest {
   }
 
   @Test
-  void olderFileIsRefusedWithStopUntilItsRevisionIsRaised() throws Exception {
+  void stopPolicyRefusesAnOlderFileUntilItsRevisionIsBumped() throws Exception {
     long lost = putBackOlderFile();
 
     for (int attempt = 0; attempt < 2; attempt++) {
@@ -98,7 +98,7 @@ class LastServedTest {
   }
 
   @Test
-  void archiveThatIsAheadRaisesTheRevisionWithoutARecord() throws Exception {
+  void newerArchiveRaisesTheRevisionEvenWithoutLocalRecord() throws Exception {
     String backup = "--backup-url=file://" + Files.createDirectory(folder.resolve("bucket"));
     long lost = putBackOlderFile(backup);
     Files.delete(Path.of(file() + "-served"));
@@ -109,7 +109,7 @@ class LastServedTest {
   }
 
   @Test
-  void storeThatIsDeletedWhileStoppedIsReplacedByAnEmptyOne() throws Exception {
+  void storeDeletedWhileServerIsStoppedIsReplacedByEmptyStore() throws Exception {
     long first = put("old");
     Files.delete(file());
 
@@ -117,7 +117,7 @@ class LastServedTest {
   }
 
   @Test
-  void storeThatIsDeletedWhileServedNeedsBeginEmpty() throws Exception {
+  void restartRequiresBeginEmptyFlagIfStoreWasDeletedWhileRunning() throws Exception {
     long lost;
     try (Running running = start()) {
       lost = running.put("old", "");
@@ -131,7 +131,7 @@ class LastServedTest {
   }
 
   @Test
-  void backupOfKineReplacesAStoreThatWasDeletedWhileServed() throws Exception {
+  void kineBackupIsImportedAfterStoreWasDeletedWhileRunning() throws Exception {
     Path file = folder.resolve("state.db");
     long lost = 0;
     try (Running running = Running.start(Fixtures.asKine(file), Map.of())) {
@@ -141,7 +141,8 @@ class LastServedTest {
       Files.delete(file);
     }
     Files.deleteIfExists(Path.of(file + "-wal"));
-    // A stray start of kine writes only its own keys, and is no backup.
+    // A kine server that was started by accident writes only its own keys, so its table doesn't
+    // count as a backup.
     Fixtures.kine(file, 0);
     assertThatThrownBy(() -> Running.start(Fixtures.asKine(file), Map.of()))
         .hasMessageContaining("disappeared while Rowan served it");
@@ -154,7 +155,7 @@ class LastServedTest {
   }
 
   @Test
-  void damagedRecordIsIgnoredAndAnotherProgramsFileIsKept() throws Exception {
+  void unrecognizedRecordFileIsIgnoredAndNotOverwritten() throws Exception {
     long first = put("a");
     Path record = Files.writeString(Path.of(file() + "-served"), "another program's");
 
@@ -163,7 +164,7 @@ class LastServedTest {
   }
 
   @Test
-  void bumpRejectsAStoreThatIsMissingOrServed() throws Exception {
+  void bumpRejectsMissingOrRunningStore() throws Exception {
     assertThat(bump()).isEqualTo(1);
     assertThat(file()).doesNotExist();
     try (Running running = start()) {

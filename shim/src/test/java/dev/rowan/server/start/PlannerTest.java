@@ -34,8 +34,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Plans every combination of findings in every mode, and checks the rules that must always apply.
- * {@link StartTableTest} has the answers for real files.
+ * Computes the plan for every combination of findings in every mode, and checks the invariants that
+ * every plan must satisfy. {@link StartTableTest} checks the expected outcomes with real files.
  */
 class PlannerTest {
   private static final long IMPORTED = 100;
@@ -155,7 +155,7 @@ class PlannerTest {
         (bits & 8) != 0 ? failure : null);
   }
 
-  /** The combinations that flag parsing allows. */
+  /** Returns the combinations of flags that the command line accepts. */
   static Stream<StartFlags> modes() {
     return Stream.of(Role.values())
         .flatMap(role ->
@@ -169,7 +169,7 @@ class PlannerTest {
 
   @ParameterizedTest
   @MethodSource("modes")
-  void everyPlanKeepsTheRules(StartFlags flags) {
+  void everyPlanSatisfiesTheInvariants(StartFlags flags) {
     List<Stored> stores = List.of(Stored.values());
     List<Data> data = List.of(Data.values());
     int planned = 0;

@@ -37,7 +37,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The messages of refused starts, and the commands in them. PredecessorIT uses a real etcd. */
+/**
+ * Tests the error messages of a refused startup, and runs the commands that they suggest.
+ * PredecessorIT does the same with a real etcd server.
+ */
 class RefusalsTest {
   private static final String ANY_PORT = "--listen-client-urls=http://127.0.0.1:0";
 
@@ -73,7 +76,7 @@ class RefusalsTest {
     }
   }
 
-  /** Runs the commands that follow a text in a message. */
+  /** Runs the commands that the message suggests directly after the given text. */
   private static void obey(String message, String text) throws Exception {
     assertThat(message).contains(text);
     String commands = message.substring(message.indexOf(text) + text.length()).split("\\. ", -1)[0];
@@ -94,7 +97,7 @@ class RefusalsTest {
   }
 
   @Test
-  void etcdsDefaultDirectoryIsFoundNextToRowans() throws Exception {
+  void etcdDefaultDirectoryNextToRowanDirectoryIsDetected() throws Exception {
     Fixtures.etcd(data, 1);
 
     assertThat(served(single(folder.resolve("b.rowan")))).isEqualTo("empty");
@@ -106,9 +109,12 @@ class RefusalsTest {
     assertThat(folder.resolve("a.rowan")).doesNotExist();
   }
 
-  /** The members of a quorum are restored from one copy, which never changes. */
+  /**
+   * This matters for a quorum, whose members are all restored from a single copy that never
+   * changes.
+   */
   @Test
-  void etcdThatWritesAgainIsNoticedAlthoughTheStoreCameFromACopy() throws Exception {
+  void laterEtcdWritesAreDetectedEvenIfStoreWasImportedFromACopy() throws Exception {
     Path copy = Files.createDirectory(folder.resolve("copy"));
     Fixtures.etcd(data, 1);
     Fixtures.etcd(copy, 1);
@@ -125,7 +131,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @CsvSource({"a.etcd", "a.rowan"})
-  void etcdThatWritesBeforeTheFirstStartIsNoticedAndCanBeImportedAgain(String directory)
+  void etcdWritesBeforeFirstStartupAreDetectedAndCanBeReimported(String directory)
       throws Exception {
     Path copy = Files.createDirectory(folder.resolve("copy"));
     Path own = folder.resolve(directory);
@@ -145,7 +151,7 @@ class RefusalsTest {
   }
 
   @Test
-  void tableThatAStoreHasReplacedIsNotOfferedForImport() throws Exception {
+  void refusalDoesNotSuggestImportingAnAlreadyImportedKineTable() throws Exception {
     Fixtures.kine(kine, 1);
     obey(
         "run: rowan import --from kine:sqlite://%1$s --endpoint sqlite://%1$s.rowan"
@@ -156,7 +162,7 @@ class RefusalsTest {
   }
 
   @Test
-  void tableThatAPlainStartHasImportedIsNotImportedAgain() throws Exception {
+  void rowanKineRefusesTableAlreadyImportedIntoTheDefaultFile() throws Exception {
     Fixtures.kine(kine, 1);
     obey(refusal(single(data)), "run: ");
 
@@ -164,7 +170,7 @@ class RefusalsTest {
   }
 
   @Test
-  void storeRestoredFromAnSqlDumpIsServedAfterTheNamedCommand() throws Exception {
+  void storeRestoredFromSqlDumpIsServedAfterTheSuggestedCommand() throws Exception {
     Fixtures.kine(kine, 1);
     try (Running running = Running.start(Fixtures.asKine(kine), Map.of())) {
       long _ = running.put(Fixtures.WHICH, "store");
@@ -180,7 +186,7 @@ class RefusalsTest {
   }
 
   @Test
-  void storeThatWasTruncatedIsRefusedUntilItsFileIsDeleted() throws Exception {
+  void truncatedStoreIsRefusedUntilItsFileIsDeleted() throws Exception {
     assertThat(served(single(data))).isEqualTo("empty");
     Files.write(store, new byte[0]);
 
@@ -190,7 +196,7 @@ class RefusalsTest {
   }
 
   @Test
-  void commandAsksForALogThatIsElsewhere() throws Exception {
+  void suggestedCommandIncludesWalDirIfEtcdWalIsElsewhere() throws Exception {
     Fixtures.etcd(data, 1);
     Files.move(data.resolve("member/wal"), folder.resolve("wal"));
 
@@ -201,7 +207,7 @@ class RefusalsTest {
   }
 
   @Test
-  void commandForAMemberHasItsFlags() throws Exception {
+  void suggestedCommandForMemberIncludesItsClusterFlags() throws Exception {
     Fixtures.etcd(data, 1);
     String peer = "http://127.0.0.1:2380";
     String restore =
@@ -215,7 +221,7 @@ class RefusalsTest {
         .contains("lists nobody but a. " + data + " has the data of an etcd.")
         .endsWith(restore + ". Then start Rowan without --initial-cluster-state=existing");
 
-    // A restore that fails leaves an empty store.
+    // A failed restore leaves an empty store behind.
     new Endpoint.Sqlite(store).open(false).close();
     assertThat(refusal(member(peer))).contains(restore);
     assertThat(refusal(member(peer, "--initial-cluster-state=existing")))
@@ -224,7 +230,7 @@ class RefusalsTest {
   }
 
   @Test
-  void commandForOneOfSeveralMembersDoesNotNameItsOwnDirectoryAsTheSource() throws Exception {
+  void suggestedCommandForSeveralMembersRestoresFromASingleCopy() throws Exception {
     Fixtures.etcd(data, 1);
     String cluster = "--initial-cluster=a=http://127.0.0.1:2380,b=http://127.0.0.1:2381";
 
@@ -234,7 +240,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--log-level=info", "--initial-cluster=a=http://127.0.0.1:2380"})
-  void commandNamesEtcdsMembersIfTheFlagsNameFewer(String flag) throws Exception {
+  void suggestedCommandListsAllEtcdMembersIfTheFlagsListFewer(String flag) throws Exception {
     Fixtures.etcd(data, 1);
     try (FileChannel file =
         FileChannel.open(
@@ -258,7 +264,7 @@ class RefusalsTest {
   }
 
   @Test
-  void newNameDoesNotHideTheStoreOfTheDefaultName() throws Exception {
+  void startupWithNewNameIsRefusedIfDefaultDirectoryHasAStore() throws Exception {
     Path unnamed = data.resolveSibling("default.rowan");
     try (SmallStore store = new SmallStore(unnamed)) {
       store.put("a", "1");
@@ -270,7 +276,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void namedStoreWithoutAWriteDoesNotHideAnImportIntoTheDefaultName(boolean member)
+  void unwrittenStoreIsRefusedIfDefaultDirectoryHasAnImport(boolean member)
       throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     data = data.resolveSibling("a.rowan");
@@ -287,7 +293,7 @@ class RefusalsTest {
   }
 
   @Test
-  void memberThatGotNoWriteNoticesLaterWritesOfEtcdAndCanBeRestoredAgain() throws Exception {
+  void memberWithoutWritesDetectsLaterEtcdWritesAndCanBeRestoredAgain() throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     String restore =
         "run: rowan restore %1$s/member/snap/db --data-dir %1$s --name a --initial-cluster a=%2$s --skip-hash-check"
@@ -303,7 +309,8 @@ class RefusalsTest {
     obey(message, "To use the other data, on every member, run: ");
     obey(restore, "run: ");
     try (Stream<Path> files = Files.walk(data)) {
-      // A member that catches up at its first start would take the old mark for its own.
+      // The old marker must have been moved, because a member that catches up at its first startup
+      // would mistake it for its own.
       assertThat(files.filter(file -> file.toString().endsWith("neighbours")))
           .containsExactly(data.resolve("unused-1/raft/neighbours"));
     }
@@ -311,7 +318,7 @@ class RefusalsTest {
   }
 
   @Test
-  void commandForAnotherImportAsksForANewArchive() throws Exception {
+  void adviceForReimportAsksForANewBackupPrefix() throws Exception {
     importEtcd();
     Fixtures.etcd(data, 3);
 
@@ -320,7 +327,7 @@ class RefusalsTest {
   }
 
   @Test
-  void memberNextToKinesFileServesItAfterTheCommand() throws Exception {
+  void memberServesKineDataAfterTheSuggestedImport() throws Exception {
     Fixtures.kine(kine, 1);
     List<String> member = member("http://127.0.0.1:" + Ports.free());
 
@@ -330,7 +337,7 @@ class RefusalsTest {
   }
 
   @Test
-  void noFlagStartsAStoreInKinesOwnFile() throws Exception {
+  void startupInKineFileIsRefusedEvenWithBeginEmptyOrInitialCluster() throws Exception {
     Fixtures.kine(kine, 1);
     String peer = "http://127.0.0.1:2380";
     String message =
@@ -345,7 +352,7 @@ class RefusalsTest {
   }
 
   @Test
-  void newerSourceIsListedWithTheCommandForEachChoice() throws Exception {
+  void refusalForNewerSourceGivesWorkingCommandsForBothChoices() throws Exception {
     importEtcd();
     Fixtures.store(store, "store");
     Fixtures.etcd(data, 2);
@@ -369,7 +376,7 @@ class RefusalsTest {
   }
 
   @Test
-  void expiredLeasesAtTheSourceAreNotNewerData() throws Exception {
+  void deletionsAtTheSourceDoNotCountAsNewerData() throws Exception {
     importEtcd();
     Path written = folder.resolve("written");
     try (SmallStore etcd = new SmallStore(written)) {
@@ -384,7 +391,7 @@ class RefusalsTest {
   }
 
   @Test
-  void sourceThatIsDamagedOrDeletedIsIgnored() throws Exception {
+  void damagedOrDeletedSourceIsIgnored() throws Exception {
     importEtcd();
 
     Files.writeString(data.resolve("member/snap/db"), "damaged");
@@ -404,7 +411,7 @@ class RefusalsTest {
   }
 
   @Test
-  void originInAnUnknownFormIsIgnored() {
+  void originInUnknownFormatIsIgnored() {
     Origin origin = new Origin(Origin.Program.KINE, 7, 8, "/a file");
 
     assertThat(Origin.decode(requireNonNull(origin.row().blob()))).isEqualTo(origin);
@@ -413,7 +420,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @CsvSource({"first, named", "second, legacy"})
-  void eachOfTwoStoresCanBeChosen(String choice, String expected) throws Exception {
+  void eitherOfTwoConflictingStoresCanBeChosen(String choice, String expected) throws Exception {
     Fixtures.store(kine, "named");
     Fixtures.store(data.resolve("state.db.rowan"), "legacy");
 
@@ -427,7 +434,7 @@ class RefusalsTest {
   }
 
   @Test
-  void kinesTableInsideAStoreCanBeChosen() throws Exception {
+  void kineTableInStoreFileIsServedAfterTheSuggestedCommand() throws Exception {
     Fixtures.store(kine, "store");
     Fixtures.kine(kine, 1);
 
@@ -437,7 +444,7 @@ class RefusalsTest {
   }
 
   @Test
-  void choiceOfTheStoreOverKinesTableInsideItIsPermanent() throws Exception {
+  void choosingTheStoreOverKineTableInItsFilePersistsAcrossRestarts() throws Exception {
     Fixtures.store(kine, "store");
     Fixtures.kine(kine, 1);
 
@@ -447,7 +454,7 @@ class RefusalsTest {
   }
 
   @Test
-  void importIsRefusedOnceRowanKineHasReplacedItsSource() throws Exception {
+  void importedStoreIsRefusedOnceRowanKineHasReplacedItsSource() throws Exception {
     Fixtures.kine(kine, 1);
     obey(refusal(single(data)), "run: ");
     Path aside = Files.move(store, folder.resolve("aside"));
@@ -460,7 +467,7 @@ class RefusalsTest {
   }
 
   @Test
-  void storeInTheLegacyFileIsNamedInsteadOfAnImport() throws Exception {
+  void refusalSuggestsTheStoreInTheLegacyFileInsteadOfAnImport() throws Exception {
     Fixtures.kine(kine, 1);
     Fixtures.store(data.resolve("state.db.rowan"), "legacy");
 
@@ -468,9 +475,12 @@ class RefusalsTest {
         .endsWith("start Rowan with --endpoint sqlite://" + kine + ".rowan");
   }
 
-  /** A source in the same directory gets data during a takeover. */
+  /**
+   * A mirror writes no marker, because a source in the same directory keeps receiving writes until
+   * the takeover.
+   */
   @Test
-  void mirrorKeepsNoMark() throws Exception {
+  void mirrorDeletesTheNeighbourMarker() throws Exception {
     assertThat(served(single(data))).isEqualTo("empty");
     Path mark = data.resolve("rowan.db-neighbours");
     assertThat(mark).exists();
@@ -486,7 +496,7 @@ class RefusalsTest {
   }
 
   @Test
-  void markOfADeletedStoreDoesNotRefuseARestore() throws Exception {
+  void markerOfDeletedStoreDoesNotBlockARestoredStore() throws Exception {
     assertThat(served(single(data))).isEqualTo("empty");
     Files.delete(store);
     Fixtures.etcd(data, 1);

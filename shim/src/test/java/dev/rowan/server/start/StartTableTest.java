@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Starts whole servers in each mode on real files, and compares the data that they serve with the
- * table in starts.txt. Each start runs twice, because a supervisor restarts the server.
+ * Starts complete servers in each mode on real files, and compares the data that they serve with
+ * the table in starts.txt. Each server is started twice, because a supervisor would restart it.
  */
 @Suite.Backup
 class StartTableTest {
@@ -81,7 +81,7 @@ class StartTableTest {
       Fixtures.etcd(directory, putsAfterwards);
     }
 
-    /** Imports as a released version did. */
+    /** Imports kine's table in the way that an earlier release did. */
     void importKine(int putsAfterwards) throws Exception {
       Path store = mode.replacesKine() ? legacy() : named();
       Fixtures.kine(kine(), 2);
@@ -154,7 +154,7 @@ class StartTableTest {
 
   @Test
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void eachModeServesTheDataThatTheTableNames() throws Exception {
+  void eachModeServesTheDataListedInTheExpectationTable() throws Exception {
     try (Running archived = single("archived", "--backup-url=" + archiveUrl(root))) {
       var _ = archived.put(Fixtures.WHICH, "archive");
       await().until(() -> hasBackup());

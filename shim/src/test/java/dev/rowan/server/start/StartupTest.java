@@ -22,7 +22,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Another process changes the data between the survey and the lock. */
+/**
+ * Tests startup when another process changes the data after the survey but before the store is
+ * locked.
+ */
 class StartupTest {
   @TempDir Path folder;
 
@@ -30,7 +33,7 @@ class StartupTest {
     void make() throws Exception;
   }
 
-  /** Starts as rowan kine, and returns the revision of the store. */
+  /** Runs the startup of {@code rowan kine}, and returns the store's revision. */
   private long start(Change beforeFirstLock) throws Exception {
     List<String> arguments = Fixtures.asKine(folder.resolve("state.db"));
     ServerConfig config =
@@ -54,12 +57,12 @@ class StartupTest {
   }
 
   @Test
-  void storeThatAppearsAfterThePlanToStartEmptyIsServed() throws Exception {
+  void storeThatAppearsAfterPlanningIsServedInsteadOfAnEmptyStore() throws Exception {
     assertThat(start(() -> Fixtures.store(folder.resolve("state.db.rowan"), "late"))).isEqualTo(3);
   }
 
   @Test
-  void writeOfKineAfterThePlanToServeIsRefused() throws Exception {
+  void startupIsRefusedIfKineWritesAfterPlanning() throws Exception {
     Path file = folder.resolve("state.db");
     Fixtures.store(file, "store");
 

@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** M-1, M-2, M-8: how alarms and downgrades are stored. */
+/** Tests how alarms and downgrades are stored (M-1, M-2, M-8). */
 class AlarmTest {
   private static final AlarmMember NO_SPACE =
       AlarmMember.newBuilder().setMemberID(-1).setAlarm(AlarmType.NOSPACE).build();
@@ -58,7 +58,7 @@ class AlarmTest {
   }
 
   @Test
-  void whatIsNotCommittedCanBeTakenBackAndIsNotShown() {
+  void uncommittedAlarmChangesAreInvisibleAndCanBeRolledBack() {
     AlarmStore book = new AlarmStore();
     book.activate(NO_SPACE);
     book.commit();
@@ -80,7 +80,7 @@ class AlarmTest {
   }
 
   @Test
-  void statusNamesAlarmsInProtobufsText() {
+  void statusFormatsAlarmsAsProtobufText() {
     AlarmMember unknown = AlarmMember.newBuilder().setMemberID(3).setAlarmValue(7).build();
 
     assertThat(Alarms.text(NO_SPACE)).isEqualTo("memberID:18446744073709551615 alarm:NOSPACE");

@@ -18,12 +18,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** KV-50 to KV-52: which branch of a transaction runs. */
+/** Tests which branch of a transaction runs (KV-50 to KV-52). */
 class ComparesTest {
   @TempDir Path folder;
   private SmallStore store;
 
-  /** a: created at 2, changed at 3, version 2. b: created and changed at 4. */
+  /**
+   * Creates key a at revision 2 and updates it at revision 3 (version 2), then creates key b at
+   * revision 4.
+   */
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
@@ -81,7 +84,7 @@ class ComparesTest {
     "missing, MOD, GREATER, 0, false",
     "missing, LEASE, EQUAL, 0, true"
   })
-  void numbersOfAKeyAreComparedAndAMissingKeyHasZeros(
+  void numericComparesUseKeyMetadataAndZeroForAMissingKey(
       String key, CompareTarget target, CompareResult result, long given, boolean expected) {
     assertThat(holds(number(key, target, result, given))).isEqualTo(expected);
   }
@@ -95,7 +98,7 @@ class ComparesTest {
     "missing, EQUAL, '', false",
     "missing, NOT_EQUAL, 2, false"
   })
-  void valuesAreComparedByBytesAndNothingHoldsForAMissingKey(
+  void valueCompareIsBytewiseAndAlwaysFailsForAMissingKey(
       String key, CompareResult result, String given, boolean expected) {
     Compare.Builder compare =
         compare(key, CompareTarget.VALUE, result).setValue(ByteString.copyFromUtf8(given));
@@ -110,7 +113,7 @@ class ComparesTest {
     "a, b, EQUAL, 3, true",
     "c, d, EQUAL, 0, true"
   })
-  void everyKeyOfARangeHasToPass(
+  void rangeCompareSucceedsOnlyIfEveryKeyMatches(
       String from, String to, CompareResult result, long given, boolean expected) {
     Compare.Builder compare =
         number(from, CompareTarget.MOD, result, given).setRangeEnd(ByteString.copyFromUtf8(to));
@@ -119,7 +122,7 @@ class ComparesTest {
   }
 
   @Test
-  void allComparesHaveToHoldAndNoneIsEnough() {
+  void transactionSucceedsOnlyIfNoCompareFails() {
     Compare.Builder holding = number("a", CompareTarget.VERSION, CompareResult.EQUAL, 2);
     Compare.Builder failing = number("b", CompareTarget.VERSION, CompareResult.EQUAL, 2);
 
@@ -128,7 +131,7 @@ class ComparesTest {
     assertThat(holds(holding, failing)).isFalse();
   }
 
-  /** The nested transaction compares the state before the put that stands in front of it. */
+  /** The compare in the nested transaction doesn't see the put that precedes it. */
   @Test
   void nestedComparesSeeTheStateBeforeTheTransaction() {
     TxnRequest.Builder nested =

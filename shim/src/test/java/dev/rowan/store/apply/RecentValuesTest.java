@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class RecentValuesTest {
-  /** Chunks of 128 bytes, so that most rows lie in several. */
+  /** This size results in chunks of 128 bytes, so that most rows span several chunks. */
   private static final int BYTES = 16 << 10;
 
   private final AtomicLong nanos = new AtomicLong();
@@ -32,7 +32,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void rowIsWholeOrGoneWhileChunksAreUsedAgain() {
+  void rowsAreEitherIntactOrEvictedWhenChunksAreReused() {
     Map<Long, KeyValue> written = new HashMap<>();
     for (long id = 1; id <= 2_000; id++) {
       written.put(id, put(id, random.nextInt(1_000)));
@@ -48,7 +48,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void rowThatWasReadKeepsItsValue() {
+  void returnedRowIsUnaffectedByLaterWrites() {
     KeyValue written = put(1, 1_000);
     KeyValue read = recent.get(1);
 
@@ -60,7 +60,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void rowThatIsAddedAgainLeavesLater() {
+  void addingARowAgainDelaysItsEviction() {
     KeyValue first = put(1, 5_000);
     put(2, 5_000);
     recent.put(1, first);
@@ -71,7 +71,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void rowThatIsTooLargePushesNothingOut() {
+  void oversizedRowIsNotCachedAndEvictsNothing() {
     KeyValue small = put(1, 100);
     put(2, BYTES);
 
@@ -80,7 +80,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void burstsUseTheSameChunks() {
+  void laterBurstsReuseExpiredChunks() {
     for (long id = 1; id <= 10; id++) {
       KeyValue last = put(id, 4_000);
       assertThat(recent.get(id)).isEqualTo(last);
@@ -91,7 +91,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void tinyRowsAreLimitedByTheirNumber() {
+  void tinyRowsAreEvictedWhenTheRowCountLimitIsReached() {
     for (long id = 1; id <= 100; id++) {
       put(id, 0);
     }

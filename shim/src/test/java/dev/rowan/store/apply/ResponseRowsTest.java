@@ -50,7 +50,7 @@ class ResponseRowsTest {
   }
 
   @Test
-  void allRowsAreReadInOrderAndEachPieceIsProgress() throws Exception {
+  void rowsAreReadInOrderAndProgressIsReportedAfterEachPiece() throws Exception {
     try (ResponseRows rows = new ResponseRows(values, pieces::incrementAndGet)) {
       assertThat(rows.read(ids))
           .extracting(KeyValue::getKey)
@@ -60,7 +60,7 @@ class ResponseRowsTest {
   }
 
   @Test
-  void answerForWhichThereIsNoMemoryIsRejectedBeforeAllOfItIsRead() {
+  void oversizedResponseIsRejectedBeforeItIsFullyRead() {
     try (ResponseRows rows = new ResponseRows(values, pieces::incrementAndGet, 1_000)) {
       assertThatThrownBy(() -> rows.read(ids))
           .isInstanceOf(StatusRuntimeException.class)
@@ -72,7 +72,7 @@ class ResponseRowsTest {
   }
 
   @Test
-  void answersThatHaveNoRoomTogetherWaitForEachOther() throws Exception {
+  void secondResponseIsRejectedUntilTheFirstReleasesItsMemory() throws Exception {
     long bytes = ValueCache.heapBytes(values.cached(ids));
     try (ResponseRows first = new ResponseRows(values, pieces::incrementAndGet)) {
       assertThat(first.read(ids)).hasSize(ROWS);
@@ -87,7 +87,7 @@ class ResponseRowsTest {
   }
 
   @Test
-  void smallAnswerIsMadeWhileLargeOnesTakeAllMemory() throws Exception {
+  void smallResponseSucceedsWhileLargeResponsesUseAllMemory() throws Exception {
     long bytes = ValueCache.heapBytes(values.cached(ids));
     try (ResponseRows large = new ResponseRows(values, () -> {}, bytes);
         ResponseRows small = new ResponseRows(values, () -> {}, bytes)) {

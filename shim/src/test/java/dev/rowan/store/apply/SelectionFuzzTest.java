@@ -20,17 +20,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ranges over a small history, next to a model that does what etcd's {@code executeRange} does: it
- * takes the visible keys in order, filters, sorts and cuts them.
+ * Compares range results over a short sequence of revisions with a model of etcd's {@code
+ * executeRange}. The model takes the visible keys in order, and then filters, sorts and truncates
+ * them.
  */
 class SelectionFuzzTest extends FuzzContract {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /** Few letters, so that keys meet: the least and the greatest byte among them. */
+  /**
+   * The alphabet of the keys. It is small so that keys collide, and it includes the smallest and
+   * the largest byte.
+   */
   private static final byte[] LETTERS = {0, 'a', 'b', (byte) 0x80, (byte) 0xff};
 
-  /** Every change by its row id, and the visible keys after each revision. */
+  /** All changes keyed by row id, and the keys that are visible after each revision. */
   private record History(
       KeyIndex index, TreeMap<Long, KeyValue> rows, List<TreeMap<ByteString, KeyValue>> states) {}
 
@@ -189,7 +193,10 @@ class SelectionFuzzTest extends FuzzContract {
     };
   }
 
-  /** Without its value if only keys are asked for, and without its lease unless values sort. */
+  /**
+   * Returns the key as it appears in the response. A keys-only request omits the value, and also
+   * the lease unless it sorts by value.
+   */
   private static KeyValue shown(KeyValue kv, RangeRequest request) {
     if (!request.getKeysOnly()) {
       return kv;

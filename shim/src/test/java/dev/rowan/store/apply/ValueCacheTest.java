@@ -17,14 +17,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which rows stay in memory. */
+/** Tests which rows stay in memory. */
 class ValueCacheTest {
   private static final int CACHE_BYTES = 64 << 10;
 
-  /** With values of 1 KiB, about half of what fits. */
+  /** With values of 1 KiB, these keys fill about half of the cache. */
   private static final int KEYS = 24;
 
-  /** That fit into a quarter. */
+  /** A number of rows that fits into the quarter of the cache that is reserved for recent rows. */
   private static final int RECENT_ROWS = 12;
 
   private static final int UPDATES = 2_000;
@@ -48,7 +48,7 @@ class ValueCacheTest {
     log.close();
   }
 
-  /** Has a key's row published, and returns its id. */
+  /** Adds a put of the key to the cache, as a commit would, and returns the row's id. */
   private long put(int key, long previousId) {
     return put(key, previousId, 1024);
   }
@@ -78,7 +78,7 @@ class ValueCacheTest {
   }
 
   @Test
-  void updatesDoNotPushOutWhatOtherKeysHave() {
+  void updatesToOneKeyDoNotEvictOtherKeys() {
     List<Long> newest = new ArrayList<>();
     for (int key = 0; key < KEYS; key++) {
       newest.add(put(key, 0));
@@ -107,9 +107,11 @@ class ValueCacheTest {
     assertThat(newest).allSatisfy(id -> assertThat(values.cached(id)).isNotNull());
   }
 
-  /** Watchers that want it ask for it after it is published, a whole batch later. */
+  /**
+   * Watchers that want previous values request them only after the whole batch has been published.
+   */
   @Test
-  void whatABatchSupersedesIsInMemoryAfterIt() {
+  void recentlySupersededRowsStayCached() {
     List<Long> rows = new ArrayList<>();
     for (int i = 0; i < UPDATES; i++) {
       rows.add(put(i % KEYS, i < KEYS ? 0 : rows.get(i - KEYS)));
@@ -121,9 +123,12 @@ class ValueCacheTest {
     assertThat(values.cached(rows.get(UPDATES - KEYS))).isNotNull();
   }
 
-  /** Where the newest rows are more than fit, too: what came last is asked for first. */
+  /**
+   * The most recent writes are the first to be requested, so they must be cached even if the latest
+   * rows of all keys don't fit.
+   */
   @Test
-  void whatWasWrittenLastIsInMemory() {
+  void mostRecentlyWrittenRowsAreCached() {
     for (int i = 0; i < UPDATES; i++) {
       long id = put(i, 0);
       assertThat(values.cached(id)).isNotNull();
@@ -139,7 +144,7 @@ class ValueCacheTest {
   }
 
   @Test
-  void overAFileOnlyRowsThatWereReadStayOnTheHeap() throws Exception {
+  void rowsOfLocalFileAreCachedOnHeapOnlyAfterBeingRead() throws Exception {
     try (SmallStore store = new SmallStore(folder.resolve("store"))) {
       ValueCache cache = store.state.values();
       store.put("read", "1");
@@ -157,7 +162,7 @@ class ValueCacheTest {
     }
   }
 
-  /** Writes more than the store's whole cache holds. */
+  /** Writes more data than fits into the store's whole cache. */
   private static void pushOutRecentRows(SmallStore store) {
     for (int i = 0; i < 20; i++) {
       store.put("written" + i, "x".repeat(64 << 10));
@@ -165,7 +170,7 @@ class ValueCacheTest {
   }
 
   @Test
-  void threadThatMustNotWaitCopiesLittle() {
+  void nonBlockingLookupStopsAtTheCopyLimit() {
     values = new ValueCache(log, 16 << 20);
     long[] ids = {put(1, 0, 600 << 10), put(2, 0, 600 << 10)};
 
