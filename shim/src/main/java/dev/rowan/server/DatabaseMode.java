@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A server over a file or a shared database. */
+/** The mode of a server whose store is in a local file or a shared database. */
 final class DatabaseMode implements Mode {
   private final ServerConfig config;
   final InstanceCluster cluster;
@@ -41,7 +41,7 @@ final class DatabaseMode implements Mode {
   /**
    * Opens the store.
    *
-   * @param copier null unless the store follows another one
+   * @param copier makes the initial copy of a mirror's source; null if the store isn't a mirror
    */
   Store open(Opening opening, Startup.@Nullable Copier copier) throws StartException {
     return opening

@@ -16,7 +16,10 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A server over a file or a shared database that follows another store, or has taken over. */
+/**
+ * The mode of a server that mirrors another store into a local file or a shared database, or that
+ * has taken over from its source.
+ */
 final class FollowMode implements Mode {
   private final ServerConfig config;
   private final FollowConfig source;
@@ -37,7 +40,7 @@ final class FollowMode implements Mode {
           .metrics()
           .register()
           .gauge(
-              "The part of the first copy that is done.", first::done, "rowan_follow_copy_ratio");
+              "The completed fraction of the initial copy.", first::done, "rowan_follow_copy_ratio");
       Store store = database.open(opening, first::attempt);
       try {
         Duration timeout = config.timing().requestTimeout();

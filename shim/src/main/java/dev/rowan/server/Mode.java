@@ -13,49 +13,64 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a server gets its store and shares it with other processes. {@link Server} chooses one, and
- * calls {@link #open} first.
+ * Determines how a server opens its store and shares it with other processes. {@link Server}
+ * chooses a mode and calls {@link #open} before any other method.
  */
 interface Mode {
-  /** Opens the store, which is not started yet. May wait for a database or for other members. */
+  /**
+   * Opens the store without starting it. May block while waiting for the database or for other
+   * members.
+   */
   Store open(Opening opening) throws StartException;
 
-  /** Starts the mode's own work, after the store has started. The parts close before the store. */
+  /**
+   * Starts the mode's background work after the store has started. Anything added to {@code parts}
+   * is closed before the store.
+   */
   default void start(Parts parts) {}
 
-  /** Whether this server continues a quorum alone, without the writes that it has missed. */
+  /**
+   * Returns whether this server was forced to continue as the only member of its quorum, discarding
+   * any writes that it missed.
+   */
   default boolean isForced() {
     return false;
   }
 
-  /** Makes the service behind {@code rowan switch}. */
+  /** Creates the service that {@code rowan switch} calls. */
   default BindableService takeoverService() {
     return TakeoverService.absent();
   }
 
-  /** Null without {@code --follow}. Any thread. */
+  /** Returns the state of the mirror, or null without {@code --follow}. Thread-safe. */
   default @Nullable FollowState followState() {
     return null;
   }
 
-  /** Makes etcd's Cluster service. */
+  /** Creates etcd's Cluster service. */
   BindableService clusterService(Store store);
 
-  /** Adds this mode's rejections to a service. */
+  /** Wraps a service so that it rejects the calls that must not be served in this mode. */
   default ServerServiceDefinition guard(ServerServiceDefinition service) {
     return service;
   }
 
-  /** Null if this process has no copy of its own that could outlive the others. */
+  /**
+   * Returns the survivor gate, or null if this process has no local copy of the store that could
+   * outlive the other processes.
+   */
   default @Nullable SurvivorGate survivorGate(Store store, Host host) {
     return null;
   }
 
-  /** Completed once the others count this server as started. */
+  /** Returns a future that completes once the other members regard this server as started. */
   default CompletableFuture<Void> announced() {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Runs first at a stop, so that others take over the calls that still run. */
+  /**
+   * Runs as the first step of shutdown, so that other servers can handle the calls that are still
+   * in flight.
+   */
   default void handOver() throws InterruptedException {}
 }

@@ -19,14 +19,17 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The start of a server, as its {@link Mode} sees it.
+ * The context that a {@link Mode} needs during server startup.
  *
- * @param pages show what the start waits for
- * @param stopAsked completed when the process is to stop
+ * @param pages the HTTP pages that show what startup is waiting for
+ * @param stopAsked completed when the process is asked to stop
  */
 record Opening(
     ServerConfig config, Host host, StartPages pages, CompletableFuture<Void> stopAsked) {
-  /** Opens and starts the store, with its local record and the mode's own work. */
+  /**
+   * Opens and starts the store, the writer of its local last-served record, and the mode's
+   * background work.
+   */
   Store start(Mode mode, Parts parts) throws StartException {
     Store store = parts.add(mode.open(this));
     LostWrites lostWrites = store.lostWrites();
@@ -39,17 +42,16 @@ record Opening(
     return store;
   }
 
-  /**
-   * @param member null unless the server is a member of a quorum
-   */
+  /** @param member the quorum configuration, or null if the server isn't a member of a quorum */
   Startup startup(@Nullable QuorumConfig member) {
     return new Startup(config, member, pages, stopAsked);
   }
 
   /**
-   * Reads an open log, and closes it if that fails. A request to stop aborts the read.
+   * Loads the store from an open log, and closes the log if loading fails. A shutdown request
+   * aborts the load.
    *
-   * @return a store that is not started yet
+   * @return a store that has not been started yet
    */
   Store read(RevisionLog opened, Cluster cluster) throws LogException {
     pages.reached(Stage.LOADING);
@@ -69,7 +71,7 @@ record Opening(
     }
     try {
       if (config.follow() == null && FollowRows.owns(store.replica().ownership())) {
-        // A first copy or a switch may have been interrupted.
+        // An interrupted initial copy or switch may have left the log marked as a mirror.
         opened.markFollower(false);
       }
       return store;

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A server that is a member of a quorum. */
+/** The mode of a server that is a member of a quorum. */
 final class QuorumMode implements Mode {
   private final ServerConfig config;
   private final QuorumConfig member;
@@ -28,9 +28,7 @@ final class QuorumMode implements Mode {
   private final Runnable removed;
   private @Nullable QuorumCluster cluster;
 
-  /**
-   * @param removed runs if the other members remove this one
-   */
+  /** @param removed runs if this member is removed from the quorum */
   QuorumMode(
       ServerConfig config,
       QuorumConfig member,
@@ -44,7 +42,7 @@ final class QuorumMode implements Mode {
 
   @Override
   public Store open(Opening opening) throws StartException {
-    // The options reject a quorum over anything but a file.
+    // The cast is safe because option validation allows a quorum only with a SQLite file.
     return opening.startup(member).run(store -> join(opening, (Endpoint.Sqlite) store), null);
   }
 

@@ -58,17 +58,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server and the wiring of its parts. Its port opens first, so that a process that waits for its
- * database or for other members can be told from a dead one. Clients are served once the log is
- * read. Started and closed by one thread.
+ * A server, which creates its components and wires them together. The port opens first, so that a
+ * process that is waiting for its database or for other members can be distinguished from a dead
+ * one. Clients are served once the log has been loaded. A single thread starts and closes the
+ * server.
  *
- * <p>With --socket-reuse-port the port opens last, because until then another process on the same
- * port gets all connections.
+ * <p>With --socket-reuse-port the port opens last, so that another process on the same port
+ * receives all connections until this one is ready.
  */
 public final class Server implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Server.class);
 
-  /** How long running calls may take after a signal, as in etcd. */
+  /** How long in-flight calls may continue after a shutdown signal, as in etcd. */
   private static final Duration STOP_GRACE = Duration.ofSeconds(7);
 
   private final Parts parts = new Parts();
@@ -78,19 +79,20 @@ public final class Server implements AutoCloseable {
 
   private Server() {}
 
-  /** Starts a server whose start can't be stopped, and whose failure is only logged. */
+  /** Starts a server. The startup can't be aborted, and a later fatal error is only logged. */
   public static Server start(ServerConfig config) throws StartException {
-    return start(config, new CompletableFuture<>(), e -> LOG.error("the store cannot go on", e));
+    return start(config, new CompletableFuture<>(), e -> LOG.error("the store cannot continue", e));
   }
 
   /**
    * Starts a server. Its threads belong to the calling thread's group.
    *
-   * @param stopAsked completed when the server must stop. This ends the wait for a database or for
-   *     a quorum's other members
-   * @param failed receives the error after which the server cannot continue. See {@link Host}
-   * @return once clients are served
-   * @throws StartException if it can't start. The parts that had started are stopped
+   * @param stopAsked completed when the server must stop, which aborts any wait for a database or
+   *     for the other members of a quorum
+   * @param failed receives a fatal error, after which the server cannot continue. See {@link Host}
+   * @return the server, once it is serving clients
+   * @throws StartException if the server can't start. Any components that had already started are
+   *     stopped
    */
   public static Server start(
       ServerConfig config, CompletableFuture<Void> stopAsked, Consumer<Throwable> failed)
@@ -113,7 +115,8 @@ public final class Server implements AutoCloseable {
     Metrics metrics = metrics(config);
     EventLoops loops = parts.add(EventLoops.open(reusePort));
     CallTracers tracers = tracers(config, metrics);
-    // For what would hold up an event loop: scrapes of the metrics, and large JSON.
+    // These threads run work that would block an event loop: metrics scrapes and large JSON
+    // messages.
     ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     parts.add(threads::shutdownNow);
     HealthMetrics checks = new HealthMetrics(metrics.registry());
@@ -140,7 +143,7 @@ public final class Server implements AutoCloseable {
     }
     reportIfOverQuota(store);
     BackupConfig backup = config.backup();
-    // It closes after the port, so it uploads the last acknowledged write.
+    // The backup is closed after the port, so that it uploads the last acknowledged write.
     BackupStatus backups =
         backup == null
             ? null
@@ -167,7 +170,8 @@ public final class Server implements AutoCloseable {
       listen(port, addresses, monitors);
     }
     parts.add(mode::handOver);
-    // As in etcd, a member is ready once it counts as started: installers then add the next one.
+    // As in etcd, a member is ready only once the cluster regards it as started, because installers
+    // then go on to add the next member.
     CompletableFuture.anyOf(mode.announced(), stopAsked, removed)
         .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
         .join();
@@ -207,7 +211,10 @@ public final class Server implements AutoCloseable {
         : new QuorumMode(config, quorum, () -> advertised(config), () -> removed.complete(null));
   }
 
-  /** An import doesn't check the quota, and kine has none. */
+  /**
+   * Logs an error if the store exceeds its quota. This can happen because an import doesn't check
+   * the quota and kine doesn't have one.
+   */
   private static void reportIfOverQuota(Store store) {
     long quotaBytes = store.status().getDbSizeQuota();
     if (quotaBytes > 0 && store.bytesInUse() > quotaBytes && !store.view().awaitsPruning()) {
@@ -215,12 +222,12 @@ public final class Server implements AutoCloseable {
           .addKeyValue("quotaBytes", quotaBytes)
           .addKeyValue("bytesInUse", store.bytesInUse())
           .log(
-              "the store is larger than its quota, so puts fail. Unless a compaction makes room,"
-                  + " raise --quota-backend-bytes or ETCD_QUOTA_BACKEND_BYTES");
+              "the store exceeds its quota, so puts will fail. Unless a compaction frees "
+                  + "enough space, raise --quota-backend-bytes or ETCD_QUOTA_BACKEND_BYTES");
     }
   }
 
-  /** Warns if a file would fill its volume before the quota raises the alarm. */
+  /** Warns if the store's file would fill its volume before the quota raises the alarm. */
   private static void warnIfLargerThanVolume(long quotaBytes, StoreConfig store, Path file) {
     long room = file.toFile().getUsableSpace() + file.toFile().length();
     boolean fair = store.quotaPolicy().fair();
@@ -229,14 +236,17 @@ public final class Server implements AutoCloseable {
           .addKeyValue("quotaBytes", quotaBytes)
           .addKeyValue("roomBytes", room)
           .log(
-              "the volume has less room than the quota may need, and a full volume can't be"
-                  + " compacted. Set --quota-backend-bytes to "
+              "the volume has less space than the quota may require, and a store on a "
+                  + "full volume can't be compacted. Set --quota-backend-bytes to "
                   + (fair ? "a quarter" : "half")
-                  + " of the room, or enlarge the volume");
+                  + " of the available space, or enlarge the volume");
     }
   }
 
-  /** Adds two services that call the other ones, with their caller's credentials. */
+  /**
+   * Adds the Lock and Election services, which call the other services with their caller's
+   * credentials.
+   */
   private void addLockAndElection(ServerConfig config, Services made) throws StartException {
     Channel channel = localChannel(config, CallTracers.none());
     services.add(made.guarded(new LockService(channel).bindService()));
@@ -278,8 +288,8 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Completed when the other members have removed this one from the quorum. The server must then be
-   * closed.
+   * Returns a future that completes when this member has been removed from the quorum. The server
+   * must then be closed.
    */
   public CompletableFuture<Void> removed() {
     return removed;
@@ -290,12 +300,12 @@ public final class Server implements AutoCloseable {
     return (advertised.isEmpty() ? clientUrls : advertised).stream().map(URI::toString).toList();
   }
 
-  /** The URLs at which clients are served, with the ports that were bound. */
+  /** Returns the URLs at which clients are served, with the ports that were actually bound. */
   public List<URI> clientUrls() {
     return clientUrls;
   }
 
-  /** Stops serving, waits for running calls for at most seven seconds, and closes every part. */
+  /** Stops serving, waits up to seven seconds for in-flight calls, and closes all components. */
   @Override
   public void close() {
     parts.close();

@@ -50,14 +50,14 @@ final class Services {
             store, mode.survivorGate(store, host), config.isOn(Flag.CLIENT_CERT_AUTH));
   }
 
-  /** Adds the checks of callers to a service. */
+  /** Wraps a service in the interceptors that check each call and its caller. */
   ServerServiceDefinition guarded(ServerServiceDefinition service) {
     return mode.guard(interceptor.guard(service));
   }
 
   /**
-   * Runs the password code once if there are users. Otherwise the first login takes many times as
-   * long.
+   * Warms up the password hashing code if authentication is enabled. Otherwise the first login
+   * would take many times longer than later ones.
    */
   void prepareLogins() {
     if (authEnabled()) {
@@ -69,7 +69,7 @@ final class Services {
     return store.authenticator().enabled();
   }
 
-  /** Makes the services, except Lock and Election. Each one checks its callers. */
+  /** Creates all services except Lock and Election. Each service checks its callers. */
   List<ServerServiceDefinition> all() {
     int messageBytesMax = config.limits().messageBytesMax();
     var snapshots = new Snapshots(store, config.endpoint().spoolFolder());
@@ -88,10 +88,10 @@ final class Services {
   }
 
   /**
-   * Makes the HTTP pages. Called once.
+   * Creates the HTTP pages. Must be called only once.
    *
    * @param checks counts the results of health checks
-   * @param threads collect the metrics
+   * @param threads the executor on which metrics are collected
    */
   Pages pages(Metrics metrics, HealthMetrics checks, Executor threads) {
     store.resourceMetrics(this::isPublic).forEach(metrics.registry()::register);
@@ -101,14 +101,14 @@ final class Services {
     return new Pages(health, metrics.registry(), threads, () -> versions, this::raftStatus);
   }
 
-  /** Whether /metrics, which needs no login, may name a key prefix. */
+  /** Returns whether /metrics, which requires no login, may expose the given key prefix. */
   private boolean isPublic(String prefix) {
     return !authEnabled()
         || config.http().metricsPrefixes().stream()
             .anyMatch(each -> each.equals("*") || prefix.startsWith(each));
   }
 
-  /** The parts of etcd's Raft status that have a meaning in Rowan. */
+  /** Returns the fields of etcd's Raft status that are meaningful in Rowan. */
   private JsonObject raftStatus() {
     Leadership.Place place = store.leadership().place();
     JsonObject status = new JsonObject();

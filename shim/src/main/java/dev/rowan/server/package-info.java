@@ -1,4 +1,4 @@
-/** A server: opens a store and serves it on ports. */
+/** The server, which opens a store and serves it on network ports. */
 @NullMarked
 package dev.rowan.server;
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The console's files, as a browser gets them. */
+/** Tests how the console's files are served to a browser. */
 class ConsoleTest {
   @TempDir Path folder;
   private final HttpClient client = HttpClient.newHttpClient();
@@ -41,7 +41,7 @@ class ConsoleTest {
   }
 
   @Test
-  void thePageLoadsNothingFromElsewhereAndCannotBeFramed() throws Exception {
+  void pageHeadersForbidExternalResourcesAndFraming() throws Exception {
     HttpResponse<byte[]> page = get("/console/");
 
     assertThat(page.statusCode()).isEqualTo(200);
@@ -61,7 +61,7 @@ class ConsoleTest {
   }
 
   @Test
-  void scriptsStylesAndImagesHaveTheirTypes() throws Exception {
+  void scriptsStylesAndImagesHaveCorrectContentTypes() throws Exception {
     assertThat(header(get("/console/main.js"), "Content-Type"))
         .isEqualTo("text/javascript; charset=utf-8");
     assertThat(header(get("/console/console.css"), "Content-Type"))
@@ -71,7 +71,7 @@ class ConsoleTest {
   }
 
   @Test
-  void aFileIsCompressedForWhoTakesThat() throws Exception {
+  void fileIsCompressedOnlyIfClientAcceptsGzip() throws Exception {
     HttpResponse<byte[]> plain = get("/console/console.css", "Accept-Encoding", "br, gzip;q=0");
     HttpResponse<byte[]> compressed = get("/console/console.css", "Accept-Encoding", "br, gzip");
 
@@ -85,7 +85,7 @@ class ConsoleTest {
   }
 
   @Test
-  void aBrowserThatHasTheFileGetsNoOther() throws Exception {
+  void requestWithMatchingEtagReturnsNotModified() throws Exception {
     String tag = header(get("/console/main.js"), "ETag");
     String other = header(get("/console/main.js", "Accept-Encoding", "gzip"), "ETag");
 
@@ -98,16 +98,19 @@ class ConsoleTest {
   }
 
   @Test
-  void aHeadHasTheHeadersOnly() throws Exception {
+  void headRequestReturnsOnlyHeaders() throws Exception {
     assertThat(raw("HEAD /console/ HTTP/1.1\r\nHost: 127.0.0.1"))
         .startsWith("HTTP/1.1 200 OK\r\n")
         .contains("\r\nETag: \"")
         .endsWith("\r\n\r\n");
   }
 
-  /** Relative, so that it's right behind a proxy that serves Rowan below a path of its own. */
+  /**
+   * The redirect is relative, so that it also works behind a proxy that serves Rowan under a path
+   * prefix.
+   */
   @Test
-  void thePathWithoutSlashLeadsToThePage() throws Exception {
+  void pathWithoutTrailingSlashRedirectsToConsole() throws Exception {
     HttpResponse<byte[]> answer = get("/console");
 
     assertThat(answer.statusCode()).isEqualTo(301);
@@ -115,7 +118,7 @@ class ConsoleTest {
   }
 
   @Test
-  void otherFilesAndMethodsAreRejected() throws Exception {
+  void unknownFilesAndUnsupportedMethodsAreRejected() throws Exception {
     assertThat(get("/console/nothing.js").statusCode()).isEqualTo(404);
     assertThat(get("/console/..%2fdev").statusCode()).isEqualTo(404);
     assertThat(get("/console/../Console.class").statusCode()).isEqualTo(404);
@@ -125,7 +128,7 @@ class ConsoleTest {
   }
 
   @Test
-  void hostsAndOriginsAreLimitedAsForTheGateway() throws Exception {
+  void hostWhitelistAndCorsApplyToConsole() throws Exception {
     assertThat(raw("GET /console/ HTTP/1.1\r\nHost: evil.example")).startsWith("HTTP/1.1 421 ");
     assertThat(
             header(
@@ -139,7 +142,7 @@ class ConsoleTest {
   }
 
   @Test
-  void itIsOffByDefault() throws Exception {
+  void consoleIsDisabledByDefault() throws Exception {
     server.close();
     server = SingleServer.start(folder);
 

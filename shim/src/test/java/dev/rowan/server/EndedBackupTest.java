@@ -14,9 +14,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class EndedBackupTest {
-  /** A rolling restart starts each member as a follower. */
+  /** During a rolling restart, every member starts as a follower. */
   @Test
-  void followerEndsTheBackupOnceItLeads(@TempDir Path folder) throws Exception {
+  void followerMarksBackupAsEndedOnceItBecomesLeader(@TempDir Path folder) throws Exception {
     try (var members = new TwoMembers(folder)) {
       Store follower = members.other.instance;
       var note =

@@ -37,8 +37,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Writers, lease holders and a watch cache like kube-apiserver's, with all that servers have told
- * them. One thread drives them, and answers arrive on others.
+ * Simulated clients that record every response from the servers: writers, lease holders, and a
+ * watch cache like kube-apiserver's. One thread drives the clients, while responses arrive on other
+ * threads.
  */
 final class FailoverClients {
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
@@ -52,7 +53,10 @@ final class FailoverClients {
   private int values;
 
   // Guarded by this object.
-  /** What each revision was said to be. A revision with a put has no other change. */
+  /**
+   * The change that the servers reported for each revision. A revision that contains a put contains
+   * no other change.
+   */
   private final Map<Long, String> meanings = new HashMap<>();
 
   private final Map<String, Long> revisions = new HashMap<>();
@@ -60,7 +64,7 @@ final class FailoverClients {
   private final List<String> violations = new ArrayList<>();
   private final Map<ByteString, KeyValue> cache = new HashMap<>();
 
-  /** The revision that the cache is at; 0 if it must list. */
+  /** The cache's current revision, or 0 if the cache must list the keys again. */
   private long cached;
 
   private boolean watching;
@@ -69,7 +73,7 @@ final class FailoverClients {
     this.random = random;
   }
 
-  /** Sends a random request, and doesn't wait for its answer. */
+  /** Sends a random request without waiting for its response. */
   void request(Channel server) {
     var kv = KVGrpc.newFutureStub(server);
     var leases = LeaseGrpc.newFutureStub(server);
@@ -90,7 +94,7 @@ final class FailoverClients {
     }
   }
 
-  /** Creates a key that nobody changes again. */
+  /** Creates a key that is never changed again. */
   void create(Channel server) {
     put(KVGrpc.newFutureStub(server), ByteString.copyFromUtf8("once" + values), 0);
   }
@@ -152,7 +156,8 @@ final class FailoverClients {
               .formatted(row.getModRevision(), before, meaning));
     }
     Long other = value.isEmpty() ? null : revisions.put(value, row.getModRevision());
-    // After a loss, a write whose outcome was unknown may be applied again beyond the skip.
+    // After writes were lost, a write with an unknown outcome may be applied again beyond the
+    // skipped revisions.
     if (other != null
         && other != row.getModRevision()
         && Math.abs(other - row.getModRevision()) < 1_000_000) {
@@ -161,7 +166,10 @@ final class FailoverClients {
     }
   }
 
-  /** Resumes the cache's watch at a server if it has ended, after a list if that is needed. */
+  /**
+   * Resumes the cache's watch on the given server if the watch has been closed. The keys are listed
+   * first if necessary.
+   */
   void watch(Channel server) {
     long from;
     synchronized (this) {
@@ -256,7 +264,10 @@ final class FailoverClients {
     }
   }
 
-  /** Returns the acknowledged creations that the database lacks, and forgets them. */
+  /**
+   * Returns the acknowledged key creations that are missing from the database, and stops tracking
+   * them.
+   */
   synchronized Map<ByteString, Long> takeLost(Map<ByteString, LogRow> stored) {
     Map<ByteString, Long> lost = new HashMap<>(acknowledged);
     lost.keySet().removeAll(stored.keySet());

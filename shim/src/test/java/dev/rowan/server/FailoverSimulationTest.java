@@ -23,20 +23,20 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Seeded histories of failovers, restores, crashes and returning primaries, with whole servers over
- * a simulated database. {@link SimulatedFailovers} lists what must hold.
+ * Runs seeded scenarios of failovers, restores, crashes and returning primaries, using complete
+ * servers over a simulated database. {@link SimulatedFailovers} lists the invariants.
  *
- * <p>{@code -Drowan.failover.histories} sets their number.
+ * <p>{@code -Drowan.failover.histories} sets the number of scenarios.
  */
 @Suite.Ci
 @Suite.Seeds
 class FailoverSimulationTest {
   private static final int HISTORIES = Integer.getInteger("rowan.failover.histories", 40);
 
-  /** Histories at a time. Each one waits most of its time. */
+  /** The number of scenarios that run concurrently. Each one spends most of its time waiting. */
   private static final int PARALLEL = 4;
 
-  /** With so many histories, each kind of event must have happened. */
+  /** With at least this many scenarios, every kind of event must occur at least once. */
   private static final int COVERING = 200;
 
   @TempDir Path folder;
@@ -78,16 +78,19 @@ class FailoverSimulationTest {
     }
   }
 
-  /** Such a server exits when the database goes backwards, and its supervisor restarts it. */
+  /**
+   * A server without recovery exits when the database loses committed writes, and its supervisor
+   * restarts it.
+   */
   @Test
-  void simulationFindsTheReusedRevisionsOfServersWithoutRecovery() throws Exception {
+  void simulationDetectsReusedRevisionsWhenRecoveryIsDisabled() throws Exception {
     try (var history = new SimulatedFailovers(1, folder, seen, false)) {
       assertThatThrownBy(history::loseWriteAndContinue).hasMessageContaining("has two meanings");
     }
   }
 
   @Test
-  void deletedKeyDoesNotReturnWhenThePromotedStandbyLacksAPruning() throws Exception {
+  void deletedKeyDoesNotReappearWhenPromotedStandbyMissedPruning() throws Exception {
     try (var history = new SimulatedFailovers(68606659, folder, seen, true)) {
       history.pruneDeletionAfterPromotion();
     }

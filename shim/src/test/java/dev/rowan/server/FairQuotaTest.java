@@ -31,7 +31,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The fair policy's queue, baseline and early compaction. See also {@link FloodSimulationTest}. */
+/**
+ * Tests the queue, the baseline and the early compaction of the fair quota policy. See also {@link
+ * FloodSimulationTest}.
+ */
 final class FairQuotaTest {
   private static final String REPORT = "/registry/example.com/reports/team-a/r";
   private static final String LEASE = "/registry/leases/kube-node-lease/node";
@@ -43,7 +46,7 @@ final class FairQuotaTest {
 
   @TempDir Path folder;
 
-  /** How far the server's clock is ahead. */
+  /** The offset by which the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
   private LocalServer start(String... flags) throws Exception {
@@ -53,7 +56,7 @@ final class FairQuotaTest {
     return LocalServer.single(all, host.withClock(() -> System.nanoTime() + nanos.get()));
   }
 
-  /** Returns the revision of the put. */
+  /** Puts a key and returns the resulting revision. */
   private static CompletableFuture<Long> put(LocalServer server, String key, String value) {
     var revision = new CompletableFuture<Long>();
     server
@@ -67,7 +70,10 @@ final class FairQuotaTest {
     return revision;
   }
 
-  /** Sends a flood and then a lease, while the sequencer is busy. The lease is the last result. */
+  /**
+   * Sends a flood of puts and then a node lease update while the sequencer is blocked. The last
+   * element of the result belongs to the lease update.
+   */
   private static List<CompletableFuture<Long>> floodQueue(LocalServer server) {
     var blocked = new CompletableFuture<Boolean>();
     var released = new CompletableFuture<Boolean>();
@@ -87,7 +93,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void leaseOvertakesAFloodThatHasFilledTheQueue() throws Exception {
+  void leaseUpdateOvertakesFloodThatFilledTheQueue() throws Exception {
     try (LocalServer server = start("--quota-policy=fair")) {
       List<CompletableFuture<Long>> puts = floodQueue(server);
 
@@ -100,7 +106,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void withTheAlarmPolicyAFullQueueRejectsWhateverComesNext() throws Exception {
+  void fullQueueRejectsLeaseUpdateUnderAlarmPolicy() throws Exception {
     try (LocalServer server = start()) {
       assertThatThrownBy(floodQueue(server).getLast()::join)
           .hasMessageContaining("too many requests");
@@ -108,7 +114,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void loopIsAdmittedAgainAfterFiveMinutesAlthoughNoClientCompacts() throws Exception {
+  void writeLoopIsReadmittedAfterFiveMinutesWithoutClientCompaction() throws Exception {
     try (LocalServer server = start("--quota-policy=fair", QUOTA)) {
       assertThatThrownBy(
               () -> IntStream.range(0, 100).forEach(_ -> put(server, REPORT, LARGE).join()))
@@ -154,7 +160,7 @@ final class FairQuotaTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/k0s/", "/clusters/a/"})
-  void floodInAClusterWithAnotherPrefixIsChargedToItsNamespace(String root) throws Exception {
+  void floodUnderCustomRootPrefixIsChargedToItsNamespace(String root) throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       var _ = put(server, root + "namespaces/kube-system", "x").join();
 
@@ -167,7 +173,7 @@ final class FairQuotaTest {
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(doubles = {0.64, 0.73})
-  void ownerThatHasGrownInPlaceOfAnotherIsNotBlamedForALaterFlood(double share) throws Exception {
+  void ownerThatGrewIntoFreedSpaceIsNotBlamedForLaterFlood(double share) throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel());
       fill(server, SECRETS, 0.72);
@@ -198,11 +204,11 @@ final class FairQuotaTest {
     }
   }
 
-  /** Rewrites in a random order leave gaps in SQLite's pages, which no compaction frees. */
+  /** Rewriting keys in random order leaves gaps in SQLite's pages that compaction doesn't free. */
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(ints = {500, 1_000})
-  void loopOverManySmallObjectsIsRefusedAndOthersAreNot(int valueBytes) throws Exception {
+  void loopRewritingManySmallObjectsIsRefusedButOtherWritesSucceed(int valueBytes) throws Exception {
     int quotaBytes = 2 << 20;
     String value = "x".repeat(valueBytes);
     int objects = (int) (0.64 * quotaBytes / (valueBytes + 100));
@@ -226,7 +232,7 @@ final class FairQuotaTest {
     }
   }
 
-  /** Creates an object among renewals of a lease, and sometimes compacts. */
+  /** Creates one object, renews a node lease several times, and occasionally compacts. */
   private static void leak(LocalServer server, int number) {
     long revision = put(server, REPORT + number, "x".repeat(1_400)).join();
     IntStream.range(0, 5).forEach(_ -> put(server, LEASE, "x".repeat(400)).join());
@@ -244,7 +250,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void churnOfManyKeysIsCompactedAwayUnlessThatIsNeededTwiceInAMinute() throws Exception {
+  void keyChurnTriggersEarlyCompactionAtMostOncePerMinute() throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       fill(server, SECRETS, 0.4);
       fill(server, PODS, 0.6);
@@ -261,7 +267,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void leasesAreRenewedAndCreatedWhileTheRowsOfALargeDeletionExceedTheQuota() throws Exception {
+  void leaseWritesSucceedWhileUnprunedDeletionExceedsQuota() throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       String prefix = "/registry/events/" + "e".repeat(900);
       for (int i = 0; server.store().bytesInUse() < 0.7 * QUOTA_BYTES; i++) {
@@ -270,7 +276,7 @@ final class FairQuotaTest {
       try (var _ = server.store().holdPruning("a slow disk", Duration.ofMinutes(5))) {
         delete(server, prefix);
 
-        // Together they take 3 % of the quota, which is more than the room that is left.
+        // These renewals add up to 3 % of the quota, which is more than the remaining space.
         IntStream.range(0, 400).forEach(i -> put(server, LEASE + i % 20, "x".repeat(500)).join());
         assertThat(put(server, LEASE + "-new", "x").join()).isPositive();
         assertThat(
@@ -289,10 +295,11 @@ final class FairQuotaTest {
   }
 
   @Test
-  void writeWaitsUntilTheSizeShowsAPruning() throws Exception {
+  void writeWaitsUntilPruningIsReflectedInStoreSize() throws Exception {
     try (LocalServer server = start()) {
       fill(server, PODS, 0.7);
-      // The index forgets the large rows first, and the database deletes them last.
+      // Pruning removes the large rows from the index first, but deletes them from the database
+      // last.
       IntStream.range(0, 300).forEach(i -> put(server, "/z/small/" + i, "").join());
       fill(server, "/z/large/", 0.98);
       delete(server, "/z/");

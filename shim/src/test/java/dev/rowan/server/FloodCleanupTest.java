@@ -19,7 +19,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The exempt updates of a refused owner never take the reserve of the others. */
+/**
+ * Tests that the updates which a refused owner may still make never use up the space reserved for
+ * other owners.
+ */
 @Suite.Clients
 final class FloodCleanupTest {
   private static final int QUOTA_BYTES = 1 << 20;
@@ -55,7 +58,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void deletionWhoseFinalizersStayLeavesTheReserveAndContinuesOnceTheyAreRemoved()
+  void deletionStuckOnFinalizersSparesReserveAndResumesAfterTheirRemoval()
       throws Exception {
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(object(FINALIZER, 20), FILLED);
@@ -80,7 +83,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void encryptedObjectsThatKeepGrowingLeaveTheReserve() throws Exception {
+  void growingEncryptedObjectsCannotUseUpReserve() throws Exception {
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(encrypted(250), FILLED);
 
@@ -91,7 +94,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void encryptedObjectsThatGrowBeyondTheirLimitLeaveTheReserve() throws Exception {
+  void encryptedObjectsGrowingPastTheirLimitCannotUseUpReserve() throws Exception {
     start(QUOTA_BYTES, "/registry/example.com/=" + QUOTA_BYTES * 3 / 4);
     List<String> keys = flood(encrypted(250), "would exceed the limit");
 
@@ -117,7 +120,7 @@ final class FloodCleanupTest {
     }
   }
 
-  /** Creates objects until their owner is refused, and returns their keys in a random order. */
+  /** Creates objects until their owner is refused, and returns their keys in random order. */
   private List<String> flood(String value, String refusal) {
     List<String> keys = new ArrayList<>();
     try {

@@ -17,17 +17,20 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Seeded histories of runaway clients, with whole servers. {@link SimulatedFloods} lists what must
- * hold.
+ * Runs seeded scenarios of runaway clients against complete servers. {@link SimulatedFloods} lists
+ * the invariants.
  *
- * <p>{@code -Drowan.flood.histories} sets their number.
+ * <p>{@code -Drowan.flood.histories} sets the number of scenarios.
  */
 @Suite.Ci
 @Suite.Seeds
 class FloodSimulationTest {
   private static final int HISTORIES = Integer.getInteger("rowan.flood.histories", 8);
 
-  /** Histories at a time. Each one waits for compactions most of its time. */
+  /**
+   * The number of scenarios that run concurrently. Each one spends most of its time waiting for
+   * compactions.
+   */
   private static final int PARALLEL = 8;
 
   @TempDir Path folder;
@@ -58,7 +61,7 @@ class FloodSimulationTest {
   }
 
   @Test
-  void simulationFindsThatTheAlarmStopsTheCluster() throws Exception {
+  void simulationDetectsThatAlarmPolicyStopsTheCluster() throws Exception {
     try (var history = new SimulatedFloods(0, folder, "alarm")) {
       assertThatThrownBy(history::run).hasMessageContaining("database space exceeded");
     }

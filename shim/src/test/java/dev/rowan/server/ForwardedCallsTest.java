@@ -59,7 +59,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every call that is put in order, asked of a member that does not lead. */
+/** Tests every RPC that must go through the leader by sending it to a follower. */
 class ForwardedCallsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
@@ -83,7 +83,10 @@ class ForwardedCallsTest {
     members.close();
   }
 
-  /** C-5: with this member's header, and by one call to the one that leads. */
+  /**
+   * Asserts that the response has the follower's header and that it took exactly one call to the
+   * leader (C-5).
+   */
   private <R extends Message> R here(R response) {
     Object header = response.getField(response.getDescriptorForType().findFieldByName("header"));
     long revision = ((ResponseHeader) header).getRevision();
@@ -98,7 +101,7 @@ class ForwardedCallsTest {
   }
 
   @Test
-  void kv() {
+  void kvCallsAreForwardedToLeader() {
     KVBlockingStub kv = KVGrpc.newBlockingStub(members.other.channel());
 
     assertThat(here(kv.put(put("a"))).getHeader().getRevision()).isEqualTo(2);
@@ -125,13 +128,13 @@ class ForwardedCallsTest {
         here(kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).setPrevKv(true).build()));
     assertThat(deleted.getPrevKvs(0).getValue().toStringUtf8()).isEqualTo("c");
     here(kv.compact(CompactionRequest.newBuilder().setRevision(3).build()));
-    // Its answer waits for this member's own pruning too.
+    // The response to a physical compaction also waits for the follower's own pruning.
     here(kv.compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
     assertThat(members.other.instance.view().compactRevision()).isEqualTo(4);
   }
 
   @Test
-  void lease() throws Exception {
+  void leaseCallsAreForwardedToLeader() throws Exception {
     Channel channel = members.other.channel();
     var leases = LeaseGrpc.newBlockingStub(channel);
 
@@ -158,7 +161,7 @@ class ForwardedCallsTest {
   }
 
   @Test
-  void maintenance() {
+  void alarmAndDowngradeCallsAreForwardedToLeader() {
     var maintenance = MaintenanceGrpc.newBlockingStub(members.other.channel());
     AlarmRequest.Builder alarm =
         AlarmRequest.newBuilder().setMemberID(7).setAlarm(AlarmType.NOSPACE);
@@ -183,7 +186,7 @@ class ForwardedCallsTest {
   }
 
   @Test
-  void auth() {
+  void authCallsAreForwardedToLeader() {
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(members.other.channel());
     addUsersAndRoles(auth);
 

@@ -20,7 +20,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Commands between members over Raft's connections, to whoever Raft says leads. */
+/**
+ * Tests that commands are forwarded over Raft's connections to the member that Raft reports as the
+ * leader.
+ */
 class ForwardingOverRaftTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int ROUNDS = 6;
@@ -31,7 +34,7 @@ class ForwardingOverRaftTest {
   @TempDir Path folder;
 
   @Test
-  void leadershipMovesAndEveryWriteIsCarriedOutOnce() throws Exception {
+  void everyWriteIsAppliedExactlyOnceAcrossLeadershipTransfers() throws Exception {
     try (TwoMembers members =
         new TwoMembers(folder, "--election-timeout=" + Orderless.ELECTION.toMillis())) {
       List<Peer> peers = Orderless.peers(members.one.id(), members.other.id());

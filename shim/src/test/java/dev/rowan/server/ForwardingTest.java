@@ -42,7 +42,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of a member that does not lead: the other one puts in order what they ask. */
+/**
+ * Tests clients that are connected to a follower, which forwards their requests to the leader for
+ * sequencing.
+ */
 class ForwardingTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
@@ -81,9 +84,12 @@ class ForwardingTest {
         .range(RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build());
   }
 
-  /** C-5: of the member that was asked; KV-3: and it has what it answered. */
+  /**
+   * The header comes from the member that received the request (C-5), and that member has applied
+   * the write by the time it responds (KV-3).
+   */
   @Test
-  void theLeaderPutsInOrderAndTheMemberThatWasAskedAnswers() {
+  void putOnFollowerIsAppendedByLeaderAndReturnsFollowerHeader() {
     int before = members.other.access.appends.get();
     for (int i = 1; i <= 20; i++) {
       PutResponse response = kv.put(put("v" + i));
@@ -100,7 +106,7 @@ class ForwardingTest {
   }
 
   @Test
-  void anAnswerWaitsUntilTheMemberThatWasAskedHasReadIt() throws Exception {
+  void followerRespondsOnlyAfterApplyingTheWrite() throws Exception {
     kv.put(put("known"));
     members.other.access.hold();
     Future<PutResponse> written = asked("written");
@@ -115,7 +121,7 @@ class ForwardingTest {
   }
 
   @Test
-  void renewalIsAnsweredWhileTheMemberThatWasAskedLags() throws Exception {
+  void leaseRenewalSucceedsWhileFollowerLags() throws Exception {
     var grant = LeaseGrantRequest.newBuilder().setTTL(100).build();
     long lease = LeaseGrpc.newBlockingStub(members.other.channel()).leaseGrant(grant).getID();
     members.other.access.hold();
@@ -131,7 +137,7 @@ class ForwardingTest {
   }
 
   @Test
-  void rejectionsComeBackAsTheyAre() {
+  void leaderErrorsReachClientUnchanged() {
     LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(members.other.channel());
 
     assertThatThrownBy(() -> leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(5).build()))
@@ -143,9 +149,12 @@ class ForwardingTest {
     assertThat(members.other.calls.get()).isEqualTo(3);
   }
 
-  /** T-8: the caller goes along, and the leader decides. */
+  /**
+   * The caller's identity is forwarded with the command, and the leader checks the permissions
+   * (T-8).
+   */
   @Test
-  void whoeverAsksHereIsKnownThere() {
+  void leaderChecksPermissionsOfForwardedCaller() {
     var auth = AuthGrpc.newBlockingStub(members.other.channel());
     for (String name : List.of("root", "alice")) {
       var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build());
@@ -160,7 +169,8 @@ class ForwardingTest {
     assertThatThrownBy(() -> as("alice").put(put("alice's")))
         .hasMessage("PERMISSION_DENIED: etcdserver: permission denied");
     assertThat(as("root").put(put("root's")).getHeader().getRevision()).isGreaterThan(1);
-    assertThat(members.other.access.appends.get()).isLessThanOrEqualTo(1); // its term
+    // The follower appended only its term.
+    assertThat(members.other.access.appends.get()).isLessThanOrEqualTo(1);
   }
 
   private KVBlockingStub as(String name) {
@@ -172,7 +182,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatComesWhileCallsAreUnderWayGoesTogether() throws Exception {
+  void commandsQueuedBehindInFlightCallsAreForwardedInBatches() throws Exception {
     members.other.way = Way.HOLDS;
     List<Future<PutResponse>> asked = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
@@ -190,7 +200,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatNeverGotThereIsTriedAgainAndCarriedOutOnce() throws Exception {
+  void undeliveredCommandsAreRetriedAndAppliedOnce() throws Exception {
     members.other.way = Way.LOSES_CALLS;
     List<Future<PutResponse>> asked = List.of(asked("a"), asked("b"), asked("c"));
     await().until(() -> members.other.calls.get() >= 3);
@@ -204,7 +214,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatNeverGotThereIsCarriedOutHereOnceThisMemberLeads() throws Exception {
+  void undeliveredCommandIsAppliedLocallyAfterBecomingLeader() throws Exception {
     members.other.way = Way.LOSES_CALLS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.calls.get() >= 1);
@@ -217,7 +227,7 @@ class ForwardingTest {
   }
 
   @Test
-  void aMemberThatLeadsNoMoreCarriesNothingOut() throws Exception {
+  void formerLeaderDoesNotApplyForwardedCommands() throws Exception {
     members.one.relay.changed(7, 0);
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.calls.get() >= 2);
@@ -229,7 +239,10 @@ class ForwardingTest {
     assertThat(serializable(members.other).getKvs(0).getVersion()).isEqualTo(1);
   }
 
-  /** Its own clients' commands, and those that the other one forwarded to it. */
+  /**
+   * This applies both to commands from its own clients and to commands that the other member
+   * forwarded to it.
+   */
   @Test
   void aLeaderThatCannotAppendForwardsItsCommandsToTheNextLeader() throws Exception {
     members.one.access.leaderless = true;
@@ -244,9 +257,11 @@ class ForwardingTest {
     assertThat(serializable(members.other).getKvs(0).getVersion()).isEqualTo(2);
   }
 
-  /** The next leader does it: revoking leases, ending tokens. */
+  /**
+   * Internal commands, such as revoking leases and expiring tokens, are left to the next leader.
+   */
   @Test
-  void whatALeaderDoesByItselfEndsWithItsLeadership() {
+  void internalCommandFailsWhenLeadershipIsLost() {
     members.one.access.leaderless = true;
     var term = members.one.instance.submit(new Command.BeginTerm(9));
     members.lead(members.other);
@@ -260,7 +275,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatIsLostOnTheWayBackIsReportedAsUnknownAndNeverRepeated() throws Exception {
+  void writeWithLostResponseTimesOutAndIsNotRetried() throws Exception {
     members.other.way = Way.LOSES_REPLIES;
 
     assertThatThrownBy(() -> kv.put(put("a")))
@@ -273,7 +288,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatChangesNothingIsAskedAgain() throws Exception {
+  void readOnlyCommandWithLostResponseIsRetried() throws Exception {
     var leases = LeaseGrpc.newFutureStub(members.other.channel());
     get(leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build()));
     members.other.way = Way.LOSES_REPLIES;
@@ -285,7 +300,7 @@ class ForwardingTest {
   }
 
   @Test
-  void withoutALeaderCommandsWaitUntilTheirTimeIsOver() throws Exception {
+  void commandsWaitForLeaderUntilTheirDeadline() throws Exception {
     members.one.relay.changed(7, 0);
     members.other.relay.changed(7, 0);
     Future<PutResponse> late = asked("late");
@@ -303,9 +318,11 @@ class ForwardingTest {
     assertThat(serializable(members.other).getKvs(0).getVersion()).isEqualTo(1);
   }
 
-  /** C-10: as etcd tells them apart. */
+  /**
+   * As in etcd, the error depends on whether the leader changed after the request was sent (C-10).
+   */
   @Test
-  void whatALeaderNeverAnswersIsRejectedWhenItsTimeIsOver() {
+  void commandTimesOutIfLeaderNeverResponds() {
     members.other.way = Way.HOLDS;
     Future<PutResponse> before = asked("before");
     await().until(() -> members.other.heldCalls() == 1);
@@ -323,7 +340,7 @@ class ForwardingTest {
   }
 
   @Test
-  void whatWasUnderWayWhenTheLastLeaderWasLostIsRejectedWhenItsTimeIsOver() {
+  void inFlightCommandTimesOutWithConnectionLostIfNoLeaderRemains() {
     members.other.way = Way.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
@@ -337,7 +354,7 @@ class ForwardingTest {
   }
 
   @Test
-  void noMoreWaitThanMayWait() {
+  void commandIsRejectedWhenForwardingQueueIsFull() {
     members.other.relay.changed(7, 0);
     List<TestCall<PutResponse>> calls = new ArrayList<>();
     for (int i = 0; i <= 10_000; i++) {
@@ -364,7 +381,7 @@ class ForwardingTest {
   }
 
   @Test
-  void aCommandThatCannotBeReadIsRejectedAlone() throws Exception {
+  void malformedCommandIsRejectedWithoutAffectingOthersInCall() throws Exception {
     Call call =
         Call.newBuilder()
             .addCommands(dev.rowan.proto.rowanpb.Command.getDefaultInstance())
@@ -383,9 +400,11 @@ class ForwardingTest {
         .failsWithin(Duration.ofSeconds(20));
   }
 
-  /** What each does for itself goes to nobody: terms, ends of leases, pruning. */
+  /**
+   * Internal commands, such as starting a term, expiring leases and pruning, are never forwarded.
+   */
   @Test
-  void eachMemberDoesItsOwn() throws Exception {
+  void internalCommandsAreNotForwarded() throws Exception {
     int before = members.other.calls.get();
     long term = get(members.other.instance.submit(new Command.BeginTerm(9)));
     int ended = get(members.other.instance.submit(new Command.ExpireLeases(10, Duration.ZERO)));
@@ -396,7 +415,7 @@ class ForwardingTest {
   }
 
   @Test
-  void aMemberThatStopsAnswersItsClients() {
+  void shutdownFailsPendingCommandsWithServerStopped() {
     members.other.way = Way.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);

@@ -34,7 +34,10 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Manifests as users of {@code rowan deleted} get them. */
+/**
+ * Tests the history commands from a user's point of view, in particular the manifests that {@code
+ * rowan deleted} prints.
+ */
 class HistoryCommandsTest {
   private static final String SETTINGS = "/registry/configmaps/shop/settings";
   private static final String PASSWORD = "/registry/secrets/shop/password";
@@ -74,7 +77,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void allThatIsKnownComesBackWithoutATimeAndTheRestIsNoted() throws Exception {
+  void deletedWithoutTimePrintsAllManifestsAndReportsEncryptedObjects() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       URI url = server.clientUrl();
       ManagedChannel channel =
@@ -104,7 +107,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void anExcludedPrefixIsALossAndComesFirst() throws Exception {
+  void excludedPrefixIsReportedFirstAndCountedAsLeftOut() throws Exception {
     withServer(
         (channel, at) -> {
           for (String name : List.of("settings", "kube-root-ca.crt")) {
@@ -137,7 +140,7 @@ class HistoryCommandsTest {
         "--history-exclude=/registry/events/,/registry/secrets/");
   }
 
-  /** Runs a test against a server with a history. */
+  /** Runs a test against a server that retains history. */
   private void withServer(BiConsumer<ManagedChannel, String> test, String... flags)
       throws Exception {
     try (EmbeddedRowan server =
@@ -156,7 +159,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void aNameThatFindsNothingGetsItsOwnReason() throws Exception {
+  void failedLookupByNameReportsSpecificReason() throws Exception {
     withServer((channel, at) -> {
       put(channel, "/tenant1/namespaces/shop", "{}");
       put(channel, "/tenant1/deployments/shop/web", "kept");
@@ -203,7 +206,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void undeleteKeepsALeaseAndDoesNotDropOneSilently() throws Exception {
+  void undeleteKeepsLeaseAndDropsRevokedLeaseOnlyOnRequest() throws Exception {
     withServer((channel, at) -> {
       var leases = LeaseGrpc.newBlockingStub(channel);
       var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
@@ -227,7 +230,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void undeleteSaysThatItsWriteWasDenied() throws Exception {
+  void undeleteReportsPermissionDeniedOnWrite() throws Exception {
     withServer((channel, at) -> {
       put(channel, SETTINGS, "one");
       delete(channel, SETTINGS);

@@ -45,7 +45,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The history as clients and users of the commands see it. */
+/** Tests the history through the API and through the command line. */
 class HistoryServerTest {
   @TempDir Path folder;
 
@@ -66,7 +66,7 @@ class HistoryServerTest {
             .put(PutRequest.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build());
   }
 
-  /** Puts a key twice, deletes it, and prunes all that. */
+  /** Puts a key twice, deletes it, and then compacts and prunes all three changes. */
   private static void live(ManagedChannel channel) {
     put(channel, "greeting", "hello");
     put(channel, "greeting", "bye");
@@ -123,7 +123,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void commandsReadAServerAndItsDatabase() throws Exception {
+  void historyCommandsReadFromServerOrDataDirectory() throws Exception {
     String changes;
     try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
@@ -159,7 +159,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void commandsShowWhatIsKnownOfAStoreThatIsOlderThanItsHistory() throws Exception {
+  void queryFromBeforeHistoryStartShowsKnownChangesAndWarns() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "older", "");
@@ -182,9 +182,9 @@ class HistoryServerTest {
     }
   }
 
-  /** They are read in several pages. */
+  /** There are enough objects that they are read in several pages. */
   @Test
-  void manifestsBringBackAllThatWasDeleted() throws Exception {
+  void manifestsIncludeAllDeletedObjects() throws Exception {
     int objects = 600;
     String prefix = "/registry/configmaps/shop/";
     try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
@@ -221,7 +221,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void theGatewayServesItToo() throws Exception {
+  void jsonGatewayServesHistory() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       live(channel);
@@ -242,7 +242,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void resourcesAreCounted() throws Exception {
+  void resourcesReportKeysBytesAndWritesPerPrefix() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/pods/default/a", "12345");
@@ -283,7 +283,7 @@ class HistoryServerTest {
     return MetadataUtils.newAttachHeadersInterceptor(headers);
   }
 
-  /** Enables users: root, and a reader of one range. */
+  /** Enables authentication with two users: root, and a user that may read only the given range. */
   private static void addReader(ManagedChannel channel, String from, String to) {
     var auth = AuthGrpc.newBlockingStub(channel);
     for (String name : List.of("root", "reader")) {
@@ -300,7 +300,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void aShortNameNeedsOnlyThePermissionForWhatItMeans() throws Exception {
+  void shortNameNeedsPermissionOnlyForResolvedKey() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/deployments/shop/web", "here");
@@ -321,7 +321,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void permissionsAreThoseOfARange() throws Exception {
+  void historyRequiresSamePermissionsAsRangeRequest() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "a/1", "");

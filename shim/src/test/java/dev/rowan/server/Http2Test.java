@@ -20,7 +20,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** H-1: pages and JSON over HTTP/2, as reverse proxies, browsers and .NET ask for them. */
+/**
+ * Tests the HTTP pages and the JSON gateway over HTTP/2, which reverse proxies, browsers and .NET
+ * use (H-1).
+ */
 class Http2Test {
   @TempDir Path folder;
   private HttpClient client;
@@ -74,14 +77,14 @@ class Http2Test {
   }
 
   @Test
-  void aHeadHasNoBody() throws Exception {
+  void headResponseHasNoBody() throws Exception {
     assertThat(answer(request("/health").HEAD().build(), 405)).isEmpty();
     assertThat(answer(request("/health").build(), 200)).isNotEmpty();
   }
 
-  /** Larger than the window of the stream, in both directions. */
+  /** The bodies are larger than the stream's flow-control window, in both directions. */
   @Test
-  void largeBodiesAreWhole() throws Exception {
+  void largeBodiesAreTransferredCompletely() throws Exception {
     String value = Base64.getEncoder().encodeToString(new byte[1_500_000]);
 
     answer(post("/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"" + value + "\"}"), 200);
@@ -94,7 +97,7 @@ class Http2Test {
   }
 
   @Test
-  void aStreamGoesOnBesideOtherRequests() throws Exception {
+  void watchStreamRunsConcurrentlyWithOtherRequests() throws Exception {
     HttpResponse<InputStream> watch =
         client.send(
             post("/v3/watch", "{\"create_request\":{\"key\":\"YQ==\"}}"),

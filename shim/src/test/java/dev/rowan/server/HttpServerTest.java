@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** H-1, H-4 to H-6: HTTP for clients, over a whole server. */
+/** Tests the client HTTP API against a complete server (H-1, H-4 to H-6). */
 class HttpServerTest {
   private static final String HEADER =
       "\"header\":\\{\"cluster_id\":\"\\d+\",\"member_id\":\"\\d+\","
@@ -53,7 +53,7 @@ class HttpServerTest {
   }
 
   @Test
-  void callsAnswerJson() throws Exception {
+  void putAndRangeReturnJson() throws Exception {
     HttpResponse<String> put = post("/v3/kv/put", "{\"key\":\"Zm9v\",\"value\":\"YmFy\"}");
 
     assertThat(put.statusCode()).isEqualTo(200);
@@ -72,7 +72,7 @@ class HttpServerTest {
   }
 
   @Test
-  void errorsAreThoseOfGrpcWithAStatusOfHttp() throws Exception {
+  void grpcErrorsAreMappedToHttpStatuses() throws Exception {
     assertError(post("/v3/kv/put", ""), 400, 3, "etcdserver: key is not provided");
     assertError(
         post("/v3/kv/put", "{\"key\":\"YQ==\",\"lease\":5}"),
@@ -103,9 +103,12 @@ class HttpServerTest {
     assertThat(error.get("message").getAsString()).isEqualTo(text);
   }
 
-  /** C-9, in the order of sizes: the request's limit, the message's, the body's. */
+  /**
+   * Exceeds the three size limits in ascending order: for the request, the gRPC message and the
+   * HTTP body (C-9).
+   */
   @Test
-  void whatIsTooLargeIsRejectedAndTheConnectionGoesOn() throws Exception {
+  void oversizedRequestsAreRejectedAndConnectionRemainsUsable() throws Exception {
     assertError(post("/v3/kv/put", put(1_600_000)), 400, 3, "etcdserver: request is too large");
     assertError(
         post("/v3/kv/put", put(3_000_000)),
@@ -126,7 +129,7 @@ class HttpServerTest {
   }
 
   @Test
-  void largeAnswersAreWhole() throws Exception {
+  void largeResponseIsNotTruncated() throws Exception {
     assertThat(post("/v3/kv/put", put(1_000_000)).statusCode()).isEqualTo(200);
 
     String answer = post("/v3/kv/range", "{\"key\":\"YQ==\"}").body();
@@ -137,7 +140,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aWatchGoesOnAfterItsRequest() throws Exception {
+  void watchContinuesAfterRequestBodyIsComplete() throws Exception {
     try (var watch = connect()) {
       watch.send(chunkedHead("/v3/watch")).send(chunk("{\"create_request\":{\"key\":\"Zm9v\"}}"));
       watch.readUntil("\"created\":true}}\n\r\n");
@@ -150,7 +153,7 @@ class HttpServerTest {
   }
 
   @Test
-  void messagesOfAStreamAreAnsweredAsTheyCome() throws Exception {
+  void eachStreamedKeepAliveGetsAnImmediateResponse() throws Exception {
     post("/v3/lease/grant", "{\"ID\":7,\"TTL\":100}");
     try (var keepAlive = connect()) {
       keepAlive.send(chunkedHead("/v3/lease/keepalive"));
@@ -166,7 +169,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aStreamWithoutAMessageIsEmpty() throws Exception {
+  void emptyRequestStreamReturnsEmptyResponse() throws Exception {
     HttpResponse<String> answer = post("/v3/lease/keepalive", "");
 
     assertThat(answer.statusCode()).isEqualTo(200);
@@ -174,7 +177,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aMessageOfAStreamThatIsNotJsonEndsIt() throws Exception {
+  void invalidJsonTerminatesStream() throws Exception {
     assertThat(post("/v3/watch", "{\"create_request\":{").statusCode()).isEqualTo(400);
     try (var watch = connect()) {
       watch.send(chunkedHead("/v3/watch")).send(chunk("{\"create_request\":{\"key\":\"Zm9v\"}}"));
@@ -185,10 +188,13 @@ class HttpServerTest {
     }
   }
 
-  /** The watcher falls behind instead of filling memory, and gets everything in the end. */
+  /**
+   * The watcher falls behind instead of buffering events in memory, and eventually receives all of
+   * them.
+   */
   @Test
   @Suite.Ci
-  void aStreamThatIsNotReadHoldsNothingUp() throws Exception {
+  void unreadWatchStreamDoesNotBlockWrites() throws Exception {
     int puts = 100;
     try (var watch = connect()) {
       String create = "{\"create_request\":{\"key\":\"YQ==\"}}";
@@ -205,7 +211,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aConnectionThatClosesEndsItsCall() throws Exception {
+  void closingConnectionCancelsItsWatch() throws Exception {
     try (var watch = connect()) {
       watch.send(chunkedHead("/v3/watch")).send(chunk("{\"create_request\":{\"key\":\"YQ==\"}}"));
       watch.readUntil("\"created\":true}}\n\r\n");
@@ -221,7 +227,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aWebSocketCarriesAStream() throws Exception {
+  void watchWorksOverWebSocket() throws Exception {
     var lines = new Lines();
     URI uri = URI.create("ws://127.0.0.1:" + address().getPort() + "/v3/watch");
     WebSocket socket =
@@ -243,7 +249,7 @@ class HttpServerTest {
   }
 
   @Test
-  void aWebSocketOfOneCallEndsWithItsAnswer() throws Exception {
+  void webSocketForUnaryCallClosesAfterResponse() throws Exception {
     var answer = new Lines();
     URI uri = URI.create("ws://127.0.0.1:" + address().getPort());
     client
@@ -290,9 +296,9 @@ class HttpServerTest {
     }
   }
 
-  /** H-1. */
+  /** Tests --cors (H-1). */
   @Test
-  void pagesOfTheListedOriginsMayReadAnswers() throws Exception {
+  void corsAllowsOnlyListedOrigins() throws Exception {
     HttpRequest.Builder options =
         request("/v3/kv/range").method("OPTIONS", HttpRequest.BodyPublishers.noBody());
     HttpResponse<String> allowed =
@@ -315,9 +321,9 @@ class HttpServerTest {
     assertThat(other.headers().firstValue("Access-Control-Allow-Origin")).isEmpty();
   }
 
-  /** H-1. */
+  /** Tests --host-whitelist (H-1). */
   @Test
-  void hostsThatAreNotListedAreMisdirected() throws Exception {
+  void unlistedHostIsRejectedWithStatus421() throws Exception {
     assertThat(statusFor("evil.example")).startsWith("HTTP/1.1 421 ");
     assertThat(statusFor("evil.example:80")).startsWith("HTTP/1.1 421 ");
     assertThat(statusFor("rowan.example:2379")).startsWith("HTTP/1.1 200 ");
@@ -332,9 +338,9 @@ class HttpServerTest {
     }
   }
 
-  /** H-4. */
+  /** Tests the version and debug pages (H-4). */
   @Test
-  void versionsAreEtcds() throws Exception {
+  void versionAndDebugVarsUseEtcdFormat() throws Exception {
     assertThat(send("GET", "/version", "").body())
         .isEqualTo("{\"etcdserver\":\"3.7.3\",\"etcdcluster\":\"3.7.0\",\"storage\":\"3.7.0\"}");
     assertThat(send("GET", "/debug/vars", "").body())
@@ -343,7 +349,7 @@ class HttpServerTest {
   }
 
   @Test
-  void theGatewayMayBeOff() throws Exception {
+  void disabledGatewayReturnsNotFound() throws Exception {
     server.close();
     server = start("--enable-grpc-gateway=false");
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An import from a server that runs, and in which something changes meanwhile. */
+/** Tests an import from a running server whose state changes during the import. */
 class LiveImportTest {
   private static final String ROOT = "root";
   private static final String PASSWORD = "secret";
@@ -71,7 +71,7 @@ class LiveImportTest {
     var _ = AuthGrpc.newBlockingStub(channel).authEnable(AuthEnableRequest.getDefaultInstance());
   }
 
-  /** Tokens that were issued before are good for nothing afterwards. */
+  /** Disables and re-enables authentication, which invalidates all existing tokens. */
   private void disableAndEnable() {
     var auth = AuthGrpc.newBlockingStub(channel);
     Metadata headers = new Metadata();
@@ -87,7 +87,7 @@ class LiveImportTest {
   }
 
   @Test
-  void aTokenThatEndsMeanwhileIsRenewed() throws Exception {
+  void tokenInvalidatedDuringImportIsRenewed() throws Exception {
     LiveSource from =
         new LiveSource(
             server.clientUrl(), null, null, null, ROOT + ":" + PASSWORD, ByteString.EMPTY);

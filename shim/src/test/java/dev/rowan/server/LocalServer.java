@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A whole server in this process: its start, store, services and backup, without a port. */
+/**
+ * A complete in-process server without a network port. It includes the startup logic, the store,
+ * the services and the backup.
+ */
 public final class LocalServer implements AutoCloseable {
   private final LocalStore local;
   private final @Nullable Backups backups;
@@ -41,10 +44,10 @@ public final class LocalServer implements AutoCloseable {
   }
 
   /**
-   * Starts a member of a quorum, and returns once it has found a leader.
+   * Starts a member of a quorum, and returns once the member has found a leader.
    *
-   * @param quorum replaces the settings that the flags have given
-   * @param ended receives the reason for which the process would exit
+   * @param quorum overrides the quorum settings from the flags
+   * @param ended receives the error that would cause a real process to exit
    */
   public static LocalServer member(
       ServerConfig config,
@@ -61,7 +64,7 @@ public final class LocalServer implements AutoCloseable {
     return new LocalServer(mode, config, Host.of(MemoryBudget.ofHeap(), ended), stopAsked);
   }
 
-  /** Returns the settings of a quorum with other timeouts and limits. */
+  /** Returns a copy of the quorum settings with different timeouts and limits. */
   public static QuorumConfig with(
       QuorumConfig given, RaftConfig.Timing timing, RaftConfig.Limits limits) {
     return new QuorumConfig(
@@ -89,7 +92,10 @@ public final class LocalServer implements AutoCloseable {
     return backups == null ? List.of() : BackupErrors.of(backups.status());
   }
 
-  /** Stops without a transfer of the leadership. The store closes first, so a last upload fails. */
+  /**
+   * Stops the server without transferring leadership. The store closes first, so the backup's final
+   * upload fails.
+   */
   @Override
   public void close() {
     local.close();

@@ -15,9 +15,9 @@ import dev.rowan.telemetry.metrics.HealthMetrics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A store and its services within the process, without a port. */
+/** An in-process store and its services, without a network port. */
 record LocalStore(Store store, LocalChannel local, Parts parts) implements AutoCloseable {
-  /** Opens an instance over a log. */
+  /** Opens an instance on the given log. */
   static LocalStore open(RevisionLog log, ServerConfig config) throws Exception {
     var mode = new DatabaseMode(config, List::of);
     Host host = SmallStore.host();
@@ -28,7 +28,7 @@ record LocalStore(Store store, LocalChannel local, Parts parts) implements AutoC
     return open(mode, config, SmallStore.host(), new CompletableFuture<>());
   }
 
-  /** Starts a store as a server does. */
+  /** Starts a store the same way that a server does. */
   static LocalStore open(
       Mode mode, ServerConfig config, Host host, CompletableFuture<Void> stopAsked)
       throws Exception {
@@ -55,7 +55,7 @@ record LocalStore(Store store, LocalChannel local, Parts parts) implements AutoC
         new ForwardedCredentials());
   }
 
-  /** Whether the check of {@code /readyz} passes. */
+  /** Returns whether the {@code /readyz} check passes. */
   boolean isReady() {
     var ready = new CompletableFuture<Boolean>();
     store.whenHealthy(LinearizableRead.of(() -> ready.complete(true), _ -> ready.complete(false)));

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** /metrics needs no login, so it must not name the keys of other tenants. */
+/** Tests that /metrics, which requires no login, doesn't expose the keys of other tenants. */
 class MetricsPrefixesTest {
   private static final Pattern LABEL = Pattern.compile("resource=\"([^\"]*)\"");
 
@@ -32,7 +32,7 @@ class MetricsPrefixesTest {
         "--metrics-key-prefixes=/acme/,/absent | /acme/ other",
         "--metrics-key-prefixes=*              | /registry/pods/ /acme/ globex/"
       })
-  void withUsersOnlyTheListedPrefixesAreNamed(String flag, String named) throws Exception {
+  void metricsExposeOnlyListedPrefixesWhenAuthIsEnabled(String flag, String named) throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, flag, "--bcrypt-cost=4");
         HttpClient client = HttpClient.newHttpClient()) {
       for (String key : List.of("/registry/pods/a/b", "/acme/a", "globex/a")) {

@@ -17,13 +17,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A whole store whose SQLite file is moved away while it is served. */
+/** Tests a running store whose SQLite file is moved to another path. */
 @Suite.Ci
 class MovedFileTest {
   @TempDir Path folder;
 
   @Test
-  void serverIsNotReadyUntilTheFileIsBack() throws Exception {
+  void serverIsNotReadyUntilFileIsMovedBack() throws Exception {
     List<String> flags = List.of("--data-dir=" + folder);
     ServerConfig config = ((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config();
     Path file = folder.resolve("rowan.db");

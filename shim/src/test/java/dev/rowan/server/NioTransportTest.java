@@ -17,8 +17,8 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /**
- * Repeats tests of the ports and of whole servers without epoll, as on macOS. Netty chooses its
- * transport once, so they run in another JVM.
+ * Repeats some of the port and server tests without epoll, as on macOS. The tests run in a separate
+ * JVM because Netty chooses its transport only once.
  */
 @Suite.Ci
 final class NioTransportTest {
@@ -47,7 +47,7 @@ final class NioTransportTest {
     assertThat(tests.output()).contains("epoll: false").doesNotContain("Unknown channel option");
   }
 
-  /** Runs the tests. Its exit status is the number of failures. */
+  /** Runs the tests, and exits with the number of failures as its status. */
   static final class Runner {
     public static void main(String[] arguments) {
       List<? extends DiscoverySelector> tests =

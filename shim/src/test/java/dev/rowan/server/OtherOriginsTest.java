@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** H-1: which pages may call the gateway. */
+/** Tests which web origins may call the gateway (H-1). */
 class OtherOriginsTest {
   private static final String OTHER = "Origin: https://other.example\r\n";
 
@@ -34,7 +34,7 @@ class OtherOriginsTest {
 
   @ParameterizedTest
   @CsvSource({
-    // origin, Sec-Fetch-Site, allowed
+    // The columns are the origin, the Sec-Fetch-Site header, and whether the call is allowed.
     ",, true",
     "http://rowan.example:2379,, true",
     "http://rowan.example:2379, same-origin, true",
@@ -74,7 +74,7 @@ class OtherOriginsTest {
 
   @ParameterizedTest
   @CsvSource({"--name=default, 403", "--cors=, 403", "--cors=*, 200"})
-  void theConsoleClosesOtherOriginsUnlessTheyAreNamed(String flag, int status) throws Exception {
+  void enablingConsoleBlocksOtherOriginsUnlessCorsAllowsThem(String flag, int status) throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--enable-console", flag)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" " + status + " ");
       assertThat(send(server, "GET /metrics", OTHER + "\r\n").contains("allow-origin"))
@@ -96,7 +96,7 @@ class OtherOriginsTest {
             + "Sec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\n\r\n");
   }
 
-  /** Returns the head of the response. */
+  /** Sends a request and returns the status line and headers of the response. */
   private static String send(EmbeddedRowan server, String line, String rest) throws Exception {
     URI url = server.clientUrl();
     try (var connection = new RawConnection(new InetSocketAddress(url.getHost(), url.getPort()))) {

@@ -22,17 +22,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One instance's access to a log that several share within this process. It learns of what others
- * append when something asks for it, never by looking now and then; and reads it in pages as small
- * and as late as a test likes.
+ * One instance's handle on a log that several instances in this process share. The instance sees
+ * other instances' appends only when a request needs them, never by polling. A test controls the
+ * size of the pages in which they are read, and when each page is returned.
  */
 final class PagedLog implements SharedLog {
   private final RevisionLog log;
 
-  /** Rows of a page at most. */
+  /** The maximum number of rows in a page. */
   volatile int pageRows = Integer.MAX_VALUE;
 
-  /** What each page takes one of, if set. */
+  /** If set, reading a page requires one permit from this semaphore. */
   volatile @Nullable Semaphore pages;
 
   PagedLog(RevisionLog log) {

@@ -11,7 +11,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** CL-1: tools that know etcd's members by their peer URLs find some. */
+/**
+ * Tests that the member list contains peer URLs, because some tools identify etcd's members by them
+ * (CL-1).
+ */
 class PeerUrlsTest {
   @TempDir Path folder;
 
@@ -26,7 +29,7 @@ class PeerUrlsTest {
   }
 
   @Test
-  void aSingleServerListsWhatEtcdWouldList() throws Exception {
+  void singleServerListsSamePeerUrlsAsEtcd() throws Exception {
     assertThat(members()).contains("\"peerURLs\":[\"http://localhost:2380\"]");
     assertThat(members("--initial-advertise-peer-urls=http://10.0.0.1:2380,http://10.0.0.2:2380"))
         .contains("\"peerURLs\":[\"http://10.0.0.1:2380\",\"http://10.0.0.2:2380\"]");

@@ -42,11 +42,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three stores, each over its own file, that are one. */
+/** Tests a quorum of three members, each of which keeps the store in its own file. */
 @Suite.Ci
 class QuorumStoreTest {
 
-  /** A log that is soon short of what a member that was away has missed. */
+  /**
+   * These limits keep the log so short that it soon drops the entries that a stopped member has
+   * missed.
+   */
   private static final RaftConfig.Limits LIMITS =
       new RaftConfig.Limits(1 << 20, 1000, 8 << 20, 20, 5, 16 << 10);
 
@@ -99,7 +102,7 @@ class QuorumStoreTest {
     }
   }
 
-  /** Starts them at once: none serves before another runs. */
+  /** Starts the members concurrently, because a member can't serve until another one is running. */
   private List<Member> open(Integer... ids) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       return Stream.of(ids).map(id -> threads.submit(() -> open(id))).toList().stream()
@@ -158,7 +161,7 @@ class QuorumStoreTest {
   }
 
   @Test
-  void whatOneMemberAcknowledgedAllOthersRead() {
+  void writeAcknowledgedByOneMemberIsReadableOnOthers() {
     for (int i = 0; i < 30; i++) {
       members.get(i % 3).put("k" + i, "v" + i);
       assertThat(members.get((i + 1) % 3).get("k" + i)).containsExactly("v" + i);
@@ -175,7 +178,7 @@ class QuorumStoreTest {
         .untilAsserted(() -> assertThat(members.stream().map(Member::hash).distinct()).hasSize(1));
   }
 
-  /** Makes a member lead. */
+  /** Transfers leadership to the given member. */
   private void lead(Member next) {
     await()
         .atMost(SOON)
@@ -190,9 +193,12 @@ class QuorumStoreTest {
         });
   }
 
-  /** Each member's clients write without a pause, also those of the member that just led. */
+  /**
+   * The clients of every member write continuously, including those of the member that has just
+   * lost leadership.
+   */
   @Test
-  void everyWriteIsCarriedOutOnceWhileLeadershipMoves() throws Exception {
+  void everyWriteIsAppliedExactlyOnceAcrossLeadershipTransfers() throws Exception {
     int writes = 300;
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Long>> written = new ArrayList<>();
@@ -219,7 +225,7 @@ class QuorumStoreTest {
   }
 
   @Test
-  void aMovedMemberServesAndAnnouncesItsUrlsItself() throws Exception {
+  void movedMemberCanUpdateItsOwnPeerUrlsAndServeWrites() throws Exception {
     String socket = "unix://" + folder.resolve("peer.sock");
     members.get(2).close();
     moved.put(3, socket);
@@ -240,7 +246,7 @@ class QuorumStoreTest {
   }
 
   @Test
-  void memberThatWasAwayHasMissedNothing() throws Exception {
+  void restartedMemberCatchesUpOnMissedWrites() throws Exception {
     members.get(0).put("k", "before");
     members.get(2).close();
     members.get(0).put("k", "meanwhile");
@@ -252,7 +258,7 @@ class QuorumStoreTest {
   }
 
   @Test
-  void memberThatTheLogDoesNotReachTakesAnothersFile() throws Exception {
+  void memberTooFarBehindTheLogInstallsSnapshot() throws Exception {
     members.get(2).close();
     String value = "v".repeat(1000);
     for (int i = 0; i < 200; i++) {
@@ -268,7 +274,7 @@ class QuorumStoreTest {
   }
 
   @Test
-  void allMembersGoOnWithWhatWasAcknowledged() throws Exception {
+  void acknowledgedWritesSurviveRestartOfAllMembers() throws Exception {
     for (int i = 0; i < 50; i++) {
       members.get(i % 3).put("k", "v" + i);
     }

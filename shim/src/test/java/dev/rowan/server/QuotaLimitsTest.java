@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The limits of prefixes, and the updates that pass them. */
+/** Tests per-prefix quota limits, and the updates that are exempt from them. */
 final class QuotaLimitsTest {
   private static final String KEY = "/a/reports/default/r";
   private static final String TERMINATING = "\"deletionTimestamp\":\"2030-01-01T00:00:00Z\",";
@@ -54,7 +54,7 @@ final class QuotaLimitsTest {
     var _ = kv.put(SmallStore.request(key, value).build());
   }
 
-  /** Writes a value until it is refused, and returns how often that succeeded. */
+  /** Writes a value repeatedly until it is refused, and returns the number of successful puts. */
   private int putsUntilRefused(String key, String value) {
     for (int puts = 0; puts < 2_000; puts++) {
       try {
@@ -68,7 +68,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void prefixAtItsLimitIsRefusedUntilACompactionAndOthersAreNot() {
+  void onlyPrefixAtItsLimitIsRefusedUntilCompaction() {
     assertThat(putsUntilRefused(KEY, "x".repeat(10_000))).isEqualTo(10);
     put("/b/report", "x".repeat(200_000));
     QuotaState state = server.store().resources(ByteString.EMPTY, _ -> true).getQuota();
@@ -97,7 +97,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void putsOfATransactionCountTogetherAndNoneIsApplied() {
+  void transactionWhosePutsTogetherExceedLimitIsRefusedEntirely() {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     for (String key : List.of("/b/x", "/a/x", "/a/y")) {
       txn.addSuccess(SmallStore.op(SmallStore.request(key, "x".repeat(60_000))));
@@ -108,7 +108,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void objectOfALoopCanBeDeletedButNotRewrittenWhileItTerminates() {
+  void terminatingObjectOverLimitCanBeDeletedButNotRewritten() {
     assertThat(putsUntilRefused(KEY, object(""))).isGreaterThan(16);
 
     assertThat(putsUntilRefused(KEY, object(TERMINATING + "\"finalizers\":[\"a\",\"b\"],")))
@@ -118,7 +118,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void exemptUpdatesEndAfterANumberOfRevisions() {
+  void exemptUpdatesAreRefusedAfterFixedNumberOfRevisions() {
     String encrypted = "k8s:enc:aescbc:v1:key:" + "x".repeat(1_000);
     String lease = "/a/leases/kube-node-lease/node";
     put("/a/secrets/default/s", encrypted);
@@ -133,7 +133,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void newLeasePassesAfterACleanupHasDoubledTheTenantsSize() {
+  void newLeaseIsAcceptedAfterCleanupDoubledTenantSize() {
     IntStream.range(0, 85).forEach(i -> put(KEY + i, object("")));
     IntStream.range(0, 85).forEach(i -> put(KEY + i, object(TERMINATING)));
 

@@ -55,7 +55,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whole servers that grow into a quorum, lose its majority, and are saved. */
+/**
+ * Tests complete servers that grow into a quorum, lose the majority, and have their data recovered.
+ */
 class RecoveryTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
@@ -79,7 +81,7 @@ class RecoveryTest {
   }
 
   @Test
-  void aSingleServerGrowsAndItsLastSurvivorIsSaved() throws Exception {
+  void singleServerGrowsIntoQuorumAndSurvivorServesSnapshotToRoot() throws Exception {
     Running single = start("a");
     LeaseGrpc.newBlockingStub(single.channel)
         .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build());
@@ -109,7 +111,8 @@ class RecoveryTest {
     Channel root = as("root", a);
     Channel other = as("other", a);
     var status = MaintenanceGrpc.newBlockingStub(root);
-    // Only a voter's loss costs the majority, and only a voter can lead.
+    // Moving leadership to the new member proves that it is a voter, so stopping it costs the
+    // quorum its majority.
     await().atMost(SOON).ignoreExceptions().until(() -> lead(root, atB));
     stop(b);
     await().atMost(SOON).until(() -> leader(status) == 0);
@@ -124,7 +127,7 @@ class RecoveryTest {
   }
 
   @Test
-  void anExportHasTheWritesThatOnlyTheMembersLogHas() throws Exception {
+  void exportIncludesWritesThatExistOnlyInRaftLog() throws Exception {
     Running first = start("a", "--initial-cluster=a=" + peers.get("a"));
     put(first.channel, "old");
     stop(first);
@@ -160,7 +163,9 @@ class RecoveryTest {
     return at.status(StatusRequest.getDefaultInstance()).getLeader();
   }
 
-  /** Moves leadership. Returns whether the second member leads. */
+  /**
+   * Tries to transfer leadership to {@code next}, and returns whether that member is the leader.
+   */
   private static boolean lead(Channel leader, Channel next) {
     long id = get(next, 0).getHeader().getMemberId();
     var stub = MaintenanceGrpc.newBlockingStub(leader);
@@ -238,7 +243,7 @@ class RecoveryTest {
     one.server.close();
   }
 
-  /** Runs a command. Returns all that it prints. */
+  /** Runs a command and returns all of its output. */
   private static String run(String... args) {
     var printed = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);

@@ -58,7 +58,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** T-8 on two instances over one log, of which one knows of the other's changes late. */
+/**
+ * Tests permission checks (T-8) with two instances that share a log, where one instance sees the
+ * other's changes late.
+ */
 class SharedAuthTest {
   private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
@@ -70,7 +73,10 @@ class SharedAuthTest {
   private Opened other;
   private AuthBlockingStub root;
 
-  /** Those that the other instance may read, once it is told to heed them. */
+  /**
+   * Limits how many pages the other instance may read, once a test has installed this semaphore in
+   * its log.
+   */
   private final Semaphore pages = new Semaphore(1);
 
   private record Opened(Store instance, LocalChannel local) {
@@ -99,7 +105,7 @@ class SharedAuthTest {
     return ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
   }
 
-  /** Root, and alice who may read k; auth is on. */
+  /** Enables authentication with two users: root, and alice, who may read the key k. */
   @BeforeEach
   void start() throws Exception {
     log = config().endpoint().open(true);
@@ -151,7 +157,10 @@ class SharedAuthTest {
         .getToken();
   }
 
-  /** A user's calls to the other instance, which knows of all that was done until now. */
+  /**
+   * Returns a user's channel to the other instance, after that instance has caught up with all
+   * changes so far.
+   */
   private Channel known(String name) {
     Channel channel = other.as(login(name));
     var _ = MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
@@ -159,7 +168,7 @@ class SharedAuthTest {
   }
 
   @Test
-  void whatNobodyLooksAtAgainIsJudgedByTheNewestState() {
+  void maintenanceCallsAreCheckedAgainstLatestPermissions() {
     grantRole(root, "alice", "root");
     var maintenance = MaintenanceGrpc.newBlockingStub(known("alice"));
     List<ThrowingCallable> calls =
@@ -182,7 +191,7 @@ class SharedAuthTest {
   }
 
   @Test
-  void nobodyIsRejectedByAnOlderState() {
+  void callIsNotDeniedBecauseOfStalePermissions() {
     var cluster = ClusterGrpc.newBlockingStub(known("alice"));
 
     grantRole(root, "alice", "root");
@@ -194,7 +203,7 @@ class SharedAuthTest {
   }
 
   @Test
-  void aWatchIsJudgedByTheNewestState() throws Exception {
+  void watchIsCheckedAgainstLatestPermissions() throws Exception {
     Channel alice = known("alice");
     assertThat(watch(alice).getCanceled()).isFalse();
 
@@ -203,7 +212,7 @@ class SharedAuthTest {
     assertThat(watch(alice).getCancelReason()).endsWith("etcdserver: permission denied");
   }
 
-  /** The first response. */
+  /** Creates a watch and returns its first response. */
   private static WatchResponse watch(Channel channel) throws Exception {
     var call = new TestCall<WatchResponse>();
     StreamObserver<WatchRequest> requests = WatchGrpc.newStub(channel).watch(call);
@@ -216,7 +225,9 @@ class SharedAuthTest {
     return response;
   }
 
-  /** Rows come in pages, and the permissions that were changed among them with the last. */
+  /**
+   * Rows are read in pages, but the permission changes among them arrive only with the last page.
+   */
   @Test
   void noReadSeesRowsThatAreNewerThanThePermissions() throws Exception {
     put("k", "known");
@@ -244,9 +255,9 @@ class SharedAuthTest {
     assertThatThrownBy(() -> read.get(20, TimeUnit.SECONDS)).hasRootCauseMessage(DENIED);
   }
 
-  /** The instance has read a part of the rows when others prune the rest. */
+  /** The instance has read only some of the rows when another instance prunes the rest. */
   @Test
-  void readsGoOnAfterTheWholeLogIsReadAgain() throws Exception {
+  void pendingReadCompletesAfterFullReloadOfLog() throws Exception {
     var reader = KVGrpc.newFutureStub(known("root"));
     othersLog.pageRows = 2;
     othersLog.pages = pages;

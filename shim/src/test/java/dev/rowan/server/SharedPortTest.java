@@ -25,9 +25,12 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two servers on the same ports, with {@code --socket-reuse-port}. */
+/** Tests two servers that listen on the same ports with {@code --socket-reuse-port}. */
 final class SharedPortTest {
-  /** The kernel gives each listening server about half of them. */
+  /**
+   * The number of test connections. If both servers were listening, the kernel would pass about
+   * half of the connections to each.
+   */
   private static final int CONNECTIONS = 20;
 
   private static final int ATTEMPT_MILLIS_MAX = 20_000;
@@ -35,7 +38,7 @@ final class SharedPortTest {
   @TempDir Path folder;
 
   @Test
-  void aServerThatWaitsForItsDatabaseTakesNoConnections() throws Exception {
+  void serverWaitingForItsDatabaseAcceptsNoConnections() throws Exception {
     int monitors = freePort();
     var stop = new CompletableFuture<Void>();
     try (Server serving = Server.start(config("--data-dir=" + folder, 0, monitors));

@@ -44,8 +44,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Database servers in memory. Each keeps every state that it has had, as a write-ahead log does, so
- * that a standby or a backup can be made from any of them. Any thread.
+ * Simulates database servers in memory. Like a write-ahead log, each server retains all of its past
+ * states, so that a standby or a backup can be created from any of them. Thread-safe.
  */
 final class SimulatedDatabase {
   private static final long CLUSTER_ID = 7;
@@ -53,12 +53,15 @@ final class SimulatedDatabase {
   private final AtomicLong servers = new AtomicLong();
   private final Map<Log, InstanceRow> living = new ConcurrentHashMap<>();
 
-  /** The server that the endpoint leads to; null during an outage. */
+  /** The server that the endpoint currently points to, or null during an outage. */
   volatile @Nullable Server primary = new Server(List.of(Tables.fresh()), "a", null, false);
 
   private record Stored(MetaRow row, long position) {}
 
-  /** Nobody modifies the collections once a server has the tables. */
+  /**
+   * One state of the tables. The collections are never modified after the state has been added to a
+   * server.
+   */
   private record Tables(
       List<Head> heads,
       TreeMap<Long, LogRow> rows,
@@ -110,9 +113,7 @@ final class SimulatedDatabase {
     final Primary identity;
     private final List<Tables> states;
 
-    /**
-     * @param branch null for a new one
-     */
+    /** @param branch the timeline's branch, or null to start a new branch */
     private Server(List<Tables> states, String lineage, @Nullable String branch, boolean restored) {
       long number = servers.incrementAndGet();
       this.states = new ArrayList<>(states);
@@ -133,8 +134,10 @@ final class SimulatedDatabase {
     }
 
     /**
-     * Keeps the first batch, because a store without an epoch looks like one of an earlier version.
-     * Also keeps the last skip, which only an instance or a record could make up for.
+     * Returns the states of a server that lags by up to the given number of commits. The first
+     * batch is always kept, because a store without an epoch looks like a store of an earlier
+     * version. The last revision skip is also kept, because only a surviving instance or a local
+     * record could compensate for its loss.
      */
     private synchronized List<Tables> lagging(int commits) {
       int kept = Math.max(2, states.size() - commits);
@@ -144,7 +147,7 @@ final class SimulatedDatabase {
       return List.copyOf(states.subList(0, kept));
     }
 
-    /** Promotes a standby that lacks some commits. */
+    /** Promotes a standby that is missing some commits. */
     Server promoted(int lag) {
       return new Server(lagging(lag), identity.timeline().lineage(), null, false);
     }
@@ -157,13 +160,13 @@ final class SimulatedDatabase {
       return new Server(lagging(lag), "dump" + servers.get(), "1", false);
     }
 
-    /** Starts a snapshot of the server's volume, which keeps the timeline. */
+    /** Starts a server from a snapshot of this server's volume, which preserves the timeline. */
     Server restarted(int lag) {
       Timeline timeline = identity.timeline();
       return new Server(lagging(lag), timeline.lineage(), timeline.branch(), false);
     }
 
-    /** The newest row of each key that isn't deleted, as an instance would load it. */
+    /** Returns the latest row of each key that isn't deleted, as an instance would load it. */
     Map<ByteString, LogRow> content() {
       Map<ByteString, LogRow> content = new HashMap<>();
       tables().rows.values().forEach(row -> content.put(row.key(), row));
@@ -175,7 +178,7 @@ final class SimulatedDatabase {
       return tables().lastSkip();
     }
 
-    /** The ids of the rows by which instances are registered. */
+    /** Returns the ids of the instances' registration rows. */
     Set<String> registered() {
       return tables().liveMeta().stream()
           .map(row -> row.id().toStringUtf8())
@@ -184,24 +187,24 @@ final class SimulatedDatabase {
     }
   }
 
-  /** The connections of one process. */
+  /** The database connections of one process. */
   final class Log implements FailoverLog {
-    /** Overrides the primary, as a stale DNS entry does. */
+    /** If set, connections go to this server instead of the primary, as with a stale DNS entry. */
     volatile @Nullable Server misrouted;
 
     volatile boolean cutOff;
     volatile boolean killed;
 
-    /** Whether the answer to the next append is lost, and all connections with it. */
+    /** Whether the response to the next append is lost, along with all connections. */
     volatile boolean losesAnswer;
 
-    /** Whether all connections are lost after a page that isn't the last one of its read. */
+    /** Whether all connections are lost after the next page that doesn't complete its read. */
     volatile boolean losesNextPage;
 
-    /** Delays the recovery of this process. */
+    /** Delays the recovery of this process for as long as it returns false. */
     volatile BooleanSupplier mayInspect = () -> true;
 
-    /** The process is killed right after it has made so many appends of a recovery. */
+    /** The number of recovery appends after which the process is killed. */
     final AtomicInteger appendsUntilKill = new AtomicInteger(Integer.MAX_VALUE);
 
     final AtomicInteger inspections = new AtomicInteger();
@@ -227,7 +230,7 @@ final class SimulatedDatabase {
       return server;
     }
 
-    /** Whether the process has accepted a server, and is registered there. */
+    /** Returns whether the process has accepted the given server and is registered on it. */
     boolean isReady(Server server) {
       return fingerprint == Primary.ANY
           || (fingerprint == server.identity.fingerprint()
@@ -367,7 +370,7 @@ final class SimulatedDatabase {
       return tables.head();
     }
 
-    /** Pages are short, so that a failover also meets instances in the middle of a read. */
+    /** Returns short pages, so that a failover can also hit an instance in the middle of a read. */
     @Override
     public Changes changesSince(Head known, int rowsMax) throws LogException {
       Tables tables = tables();
@@ -483,7 +486,7 @@ final class SimulatedDatabase {
   }
 
   private interface Change {
-    /** Returns whether it has changed the tables. */
+    /** Applies the change, and returns whether it modified the tables. */
     boolean apply(Tables tables) throws LogException;
   }
 }

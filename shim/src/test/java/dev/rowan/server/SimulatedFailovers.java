@@ -41,22 +41,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One seeded history of servers whose database fails over. After each fault it checks:
+ * One seeded scenario in which the database of a group of servers fails over. The following
+ * invariants are checked after each fault:
  *
  * <ol>
- *   <li>No revision has two meanings, and the watch cache, every server and the database agree.
- *   <li>If every registered instance survives a promotion, nothing is lost or skipped.
- *   <li>A restore is never undone, and a former primary gets no write.
+ * <li>No revision is used for two different changes, and the watch cache, all servers and the
+ *     database agree.
+ * <li>If every registered instance survives a promotion, no write is lost and no revision is
+ *     skipped.
+ * <li>A restore is never undone, and a former primary receives no writes.
  * </ol>
  *
- * <p>The clock of the recovery moves only when all servers wait for it, so the outcome doesn't
- * depend on the machine's speed.
+ * <p>The recovery's clock advances only when all servers are waiting for it, so the outcome doesn't
+ * depend on the speed of the machine.
  */
 final class SimulatedFailovers implements AutoCloseable {
   private static final int FAULTS = 4;
   private static final Duration REPORT_WAIT = Duration.ofMillis(300);
 
-  /** A server that has inspected an unchanged log so often has nothing left to do but wait. */
+  /** A server that has inspected an unchanged log this many times is considered idle. */
   private static final int IDLE_INSPECTIONS = 4;
 
   enum Fault {
@@ -88,14 +91,14 @@ final class SimulatedFailovers implements AutoCloseable {
   private final List<Fault> faults = new ArrayList<>();
   private @Nullable Server former;
 
-  /** The number of commits after which every server was registered. */
+  /** The number of commits at the last point when every server was known to be registered. */
   private int registeredCommits;
 
   private int polls;
 
   /**
-   * @param seen collects the faults and outcomes that have happened
-   * @param recovers as for {@link SupervisedServer}
+   * @param seen collects the faults and outcomes that have occurred
+   * @param recovers see {@link SupervisedServer}
    */
   SimulatedFailovers(long seed, Path folder, Set<String> seen, boolean recovers)
       throws UsageException {
@@ -115,7 +118,7 @@ final class SimulatedFailovers implements AutoCloseable {
     }
   }
 
-  /** Promotes a standby that lacks one acknowledged write, and writes again. */
+  /** Promotes a standby that is missing one acknowledged write, and then writes again. */
   void loseWriteAndContinue() {
     settle();
     Server standby = primary().promoted(0);
@@ -128,8 +131,8 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * One server loads the log after a deleted key's put was pruned. The promoted standby still has
-   * that put, and the server then prunes the deletion.
+   * Runs a scenario in which one server loads the log after the put of a deleted key has been
+   * pruned. The promoted standby still contains that put, and the server then prunes the deletion.
    */
   void pruneDeletionAfterPromotion() {
     assertThat(servers).hasSizeGreaterThan(1);
@@ -177,7 +180,7 @@ final class SimulatedFailovers implements AutoCloseable {
       seen.add(fault.name());
       work();
       inject(fault);
-      // These writes would take the lost revisions.
+      // These writes would reuse the lost revisions if recovery allowed it.
       servers.forEach(server -> clients.create(channel(server)));
       settle();
     }
@@ -195,7 +198,7 @@ final class SimulatedFailovers implements AutoCloseable {
     return requireNonNull(server.serving()).local().channel();
   }
 
-  /** Runs bursts of requests. The last one is still in flight on return. */
+  /** Runs bursts of requests. The last burst is still in flight when the method returns. */
   private void work() {
     for (int burst = random.nextInt(1, 5); burst > 0; burst--) {
       until(clients::haveAnswers);
@@ -215,7 +218,8 @@ final class SimulatedFailovers implements AutoCloseable {
     switch (fault) {
       case PROMOTION -> promoteSafely(lag);
       case PROMOTION_WITH_LOST_ANSWER -> {
-        // Nobody could replay a part of a longer batch that another server has read.
+        // Let earlier requests finish, because no server could replay a longer batch that another
+        // server has read only in part.
         until(clients::haveAnswers);
         victim.log().losesAnswer = true;
         clients.create(channel(victim));
@@ -251,7 +255,8 @@ final class SimulatedFailovers implements AutoCloseable {
           });
       case POINT_IN_TIME_RECOVERY -> restore(old -> old.recoveredToEarlierTime(lag));
       case DUMP -> restore(old -> old.restoredFromDump(lag));
-      // An older epoch would look like a former primary.
+      // The snapshot must not predate the registrations, because a server with an older epoch would
+      // look like a former primary.
       case VOLUME_SNAPSHOT -> restore(old -> old.restarted(sinceRegistration(old, lag)));
       case MACHINE_SNAPSHOT -> restoreAndBump(lag);
       case DATABASE_RESTART -> withoutLoss(() -> replace(fail().restarted(0)));
@@ -284,7 +289,10 @@ final class SimulatedFailovers implements AutoCloseable {
     servers.forEach(server -> server.log().appendsUntilKill.set(Integer.MAX_VALUE));
   }
 
-  /** All running servers survive. An earlier victim of a kill may still be registered. */
+  /**
+   * Promotes a standby while all running servers survive. A server that was killed earlier may
+   * still be registered.
+   */
   private void promoteSafely(int lag) {
     Server old = fail();
     Server next = old.promoted(sinceRegistration(old, lag));
@@ -298,7 +306,10 @@ final class SimulatedFailovers implements AutoCloseable {
     }
   }
 
-  /** A server has published some revisions of another one, but doesn't know their batches yet. */
+  /**
+   * Promotes a standby while one server has published some of another server's revisions but
+   * doesn't know their batches yet.
+   */
   private void promoteDuringRead(SupervisedServer reader) {
     settle();
     SupervisedServer writer = pick(servers);
@@ -340,7 +351,10 @@ final class SimulatedFailovers implements AutoCloseable {
     assertThat(primary().lastSkip()).as("a needless skip").isEqualTo(before);
   }
 
-  /** The others continue without a server, which knows more than they do, and returns later. */
+  /**
+   * Promotes a standby while one server, which has seen more writes than the others, is
+   * partitioned. The others continue without it, and it reconnects later.
+   */
   private void promoteWithout(SupervisedServer victim, int lag) {
     until(clients::haveAnswers);
     servers.forEach(server -> server.log().cutOff = !server.equals(victim));
@@ -359,7 +373,7 @@ final class SimulatedFailovers implements AutoCloseable {
   private void restore(UnaryOperator<Server> restoring) {
     settle();
     Server old = fail();
-    // The last successful poll must have been noted before the clock moves.
+    // Each server must have recorded its last successful poll before the clock advances.
     servers.forEach(server -> server.log().failures.set(0));
     until(
         () -> servers.stream().allMatch(server -> server.log().failures.get() > IDLE_INSPECTIONS));
@@ -369,7 +383,10 @@ final class SimulatedFailovers implements AutoCloseable {
     assertThat(primary().content().keySet()).as("the restored keys").isEqualTo(keys);
   }
 
-  /** Nothing shows such a restore, so its runbook raises the revision. */
+  /**
+   * Simulates the restore of a machine snapshot. Such a restore can't be detected, so the runbook
+   * bumps the revision.
+   */
   private void restoreAndBump(int lag) {
     servers.forEach(SupervisedServer::kill);
     Server old = fail();
@@ -429,7 +446,10 @@ final class SimulatedFailovers implements AutoCloseable {
         && server.log().isReady(primary());
   }
 
-  /** Waits, and meanwhile plays the supervisor, the watch cache's client and the clock. */
+  /**
+   * Waits for a condition, and in the meantime acts as the supervisor, drives the watch cache and
+   * advances the clock.
+   */
   private void until(BooleanSupplier condition) {
     var waits = new Waits();
     await()
@@ -449,7 +469,7 @@ final class SimulatedFailovers implements AutoCloseable {
         });
   }
 
-  /** Notices that every server that can reach the database waits for others. */
+  /** Advances the clock when every server that can reach the database is waiting for the others. */
   private final class Waits {
     private final Map<SimulatedDatabase.Log, Integer> inspections = new HashMap<>();
     private int commits;

@@ -22,16 +22,17 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One seeded history of a whole server with a small quota: a cluster writes, a flood fills the
- * store, the server restarts, and the flood is deleted as Kubernetes deletes objects with
- * finalizers.
+ * One seeded scenario for a complete server with a small quota. A cluster writes normally, a flood
+ * fills the store, the server restarts, and the flood's objects are deleted the way Kubernetes
+ * deletes objects with finalizers. The invariants are:
  *
  * <ol>
- *   <li>The store never exceeds its quota.
- *   <li>No write of the cluster is refused, not even of its largest owner.
- *   <li>The flood is refused only near the quota, by an error that names it, also after a restart.
- *   <li>Every step of the cleanup passes, and then the flood's owner can write again.
- *   <li>The reported sizes are those of the keys.
+ * <li>The store never exceeds its quota.
+ * <li>None of the cluster's normal writes is refused, not even those of the largest owner.
+ * <li>The flood is refused only when the store is near its quota, and the error names the flood's
+ *     owner, even after a restart.
+ * <li>Every step of the cleanup succeeds, after which the flood's owner can write again.
+ * <li>The reported sizes match the actual keys and values.
  * </ol>
  */
 final class SimulatedFloods implements AutoCloseable {
@@ -39,7 +40,7 @@ final class SimulatedFloods implements AutoCloseable {
   private static final String REPORTS = "/registry/example.com/reports/";
   private static final String SECRETS = "/registry/secrets/production/";
 
-  /** A runaway client, with the owner that its errors must name. */
+  /** The kinds of runaway client, each with the owner that its errors must name. */
   enum Flood {
     NEW_OBJECTS(REPORTS + "team-a/ "),
     ONE_OBJECT(REPORTS + "team-a/r0 "),
@@ -77,7 +78,7 @@ final class SimulatedFloods implements AutoCloseable {
   private final Set<String> flooded = new LinkedHashSet<>();
   private final int floodBytes;
 
-  /** How far the server's clock is ahead. */
+  /** The offset by which the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
   private LocalServer server;
@@ -170,7 +171,10 @@ final class SimulatedFloods implements AutoCloseable {
     }
   }
 
-  /** Nobody compacts, so a store that is still near its quota must do that after five minutes. */
+  /**
+   * Waits until the flood's owner can write again. No client compacts, so a store that is still
+   * near its quota must compact itself after five minutes.
+   */
   private void awaitRecovery() {
     await()
         .atMost(Duration.ofMinutes(1))

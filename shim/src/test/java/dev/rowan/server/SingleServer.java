@@ -5,11 +5,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A whole server over a SQLite file, in the test's process. */
+/** Starts a complete server with a SQLite file inside the test's process. */
 final class SingleServer {
   private SingleServer() {}
 
-  /** Starts one on a free port, with its data in the directory. */
+  /** Starts a server on a free port, with its data in the given directory. */
   static EmbeddedRowan start(Path folder, String... flags) {
     List<String> all =
         new ArrayList<>(

@@ -29,7 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three whole members, whose leader's sequencer waits for its disk outside of Raft's log. */
+/**
+ * Tests a quorum of three complete members in which the leader's sequencer blocks on disk I/O
+ * outside of Raft's log.
+ */
 @Suite.Ci
 class StalledLeaderTest {
   @TempDir Path folder;
@@ -77,7 +80,7 @@ class StalledLeaderTest {
   }
 
   @Test
-  void healthyMajorityTakesOverAndTheStalledMemberIsNotReady() {
+  void majorityAcceptsWritesAndStalledLeaderIsNotReady() {
     await().ignoreExceptions().until(() -> takesAWrite(members.getFirst()));
     LocalStore leader =
         await()

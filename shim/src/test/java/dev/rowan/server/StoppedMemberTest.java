@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the commands read from the file of a quorum's member. */
+/** Tests the commands that read the file of a stopped quorum member. */
 class StoppedMemberTest {
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
   private static final Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
@@ -30,7 +30,10 @@ class StoppedMemberTest {
     return MemberFile.open(folder.resolve("rowan.db"), 7);
   }
 
-  /** At noon the greeting was "hello", and a minute later "bye". Only that isn't compacted. */
+  /**
+   * Sets the greeting to "hello" at noon and to "bye" a minute later, and then compacts away the
+   * first value.
+   */
   @BeforeEach
   void fill() throws Exception {
     try (MemberFile file = open()) {
@@ -44,7 +47,7 @@ class StoppedMemberTest {
     }
   }
 
-  /** Runs a command. Returns all that it prints. */
+  /** Runs a command and returns all of its output. */
   private static String run(String... args) {
     var printed = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(printed, true, StandardCharsets.UTF_8);
@@ -57,7 +60,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void storeIsCopiedAsItWas() {
+  void copyAtEarlierTimeContainsOldValue() {
     String copied = run("copy", url("rowan.db"), url("copy.db"), "--at=2025-06-01T12:00:30Z");
 
     assertThat(copied).contains("copied");
@@ -65,7 +68,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void storeIsExportedAsItWas() {
+  void exportAtEarlierRevisionContainsOldValue() {
     String file = folder.resolve("backup.db").toString();
 
     assertThat(run("export", file, "--at=2", "--data-dir=" + folder)).startsWith("exported");
@@ -75,13 +78,13 @@ class StoppedMemberTest {
   }
 
   @Test
-  void changesAreShown() {
+  void historyCommandShowsCompactedChanges() {
     assertThat(run("history", "greeting", "--data-dir=" + folder))
         .contains("2025-06-01T12:00:00Z  revision 2  created, 5 bytes");
   }
 
   @Test
-  void momentsAfterItsLastChangeAreRejected() {
+  void pointInTimeAfterMembersLastChangeIsRejected() {
     String end = "ends with revision 3 (2025-06-01T12:01:00Z), and the others may have later ones";
 
     assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=4")).contains(end);
@@ -92,7 +95,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void memberThatRunsIsRejected() throws Exception {
+  void commandsRejectFileOfRunningMember() throws Exception {
     try (MemberFile _ = open()) {
       assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=2")).contains("is in use by");
       assertThat(run("history", "greeting", "--data-dir=" + folder)).contains("is in use by");

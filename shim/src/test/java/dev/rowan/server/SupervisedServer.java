@@ -19,14 +19,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
-/** A server over a {@link SimulatedDatabase}, which a supervisor starts again after any exit. */
+/**
+ * A server that uses a {@link SimulatedDatabase} and is restarted by a simulated supervisor
+ * whenever it exits.
+ */
 final class SupervisedServer implements AutoCloseable {
   private final SimulatedDatabase database;
   private final ServerConfig config;
   private final StoreConfig storeConfig;
   private final boolean recovers;
 
-  /** Null on a machine without a writable directory. */
+  /**
+   * The path of the last-served record, or null to simulate a host without a writable directory.
+   */
   private final @Nullable Path record;
 
   private SimulatedDatabase.Log log;
@@ -35,9 +40,7 @@ final class SupervisedServer implements AutoCloseable {
 
   private record Running(LocalStore local, @Nullable LastServedWriter writer) {}
 
-  /**
-   * @param recovers false to run without any defence against lost writes, as version 0.1 did
-   */
+  /** @param recovers false to run without any protection against lost writes, like version 0.1 */
   SupervisedServer(
       SimulatedDatabase database,
       ServerConfig config,
@@ -60,7 +63,10 @@ final class SupervisedServer implements AutoCloseable {
     return record != null;
   }
 
-  /** Starts the server unless it runs. Only a kill or an outage may have ended it. */
+  /**
+   * Starts the server unless it is running. Fails the test if the server exited for any reason
+   * other than a kill or an outage.
+   */
   void supervise() {
     if (process != null && (log.killed || failure != null || process.isCompletedExceptionally())) {
       Throwable cause = process.isCompletedExceptionally() ? process.exceptionNow() : failure;
@@ -112,7 +118,7 @@ final class SupervisedServer implements AutoCloseable {
     return ChangedLog.shared((method, arguments) -> method.invoke(log, arguments));
   }
 
-  /** Null unless the server has started and still runs. */
+  /** Returns the server's store, or null if the server hasn't finished starting or has exited. */
   @Nullable LocalStore serving() {
     return process != null
             && process.state() == Future.State.SUCCESS
@@ -122,7 +128,9 @@ final class SupervisedServer implements AutoCloseable {
         : null;
   }
 
-  /** Ends the process without a last word to its database or its record. */
+  /**
+   * Kills the process, so that it makes no final write to its database or its last-served record.
+   */
   void kill() {
     log.killed = true;
     end(false);

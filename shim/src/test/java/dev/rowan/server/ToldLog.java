@@ -11,8 +11,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A log that several instances of this process share, each through an access of its own, and of
- * whose appends each is told at once; unless a test keeps it from reading what others appended.
+ * A log that is shared by several instances in this process, each through its own handle. Every
+ * instance is notified of an append immediately, but a test can prevent an instance from reading
+ * what the others have appended.
  */
 final class ToldLog {
   private static final Set<String> CHANGES = Set.of("append", "prune", "idle", "defragment");
@@ -24,23 +25,26 @@ final class ToldLog {
     this.log = log;
   }
 
-  /** After the last append. */
+  /** Returns the log's position after the last append. */
   synchronized long position() {
     return position;
   }
 
-  /** One instance's access. */
+  /** One instance's handle on the log. */
   final class Access {
-    /** Batches that this instance appended. An empty one, as after a stall, doesn't count. */
+    /**
+     * The number of batches that this instance has appended, excluding empty ones such as the batch
+     * that follows a stall.
+     */
     final AtomicInteger appends = new AtomicInteger();
 
-    /** Whether it appends nothing, as a member of a quorum that doesn't lead. */
+    /** Whether appends fail, as they do on a quorum member that isn't the leader. */
     volatile boolean leaderless;
 
     private boolean held;
     private long told;
 
-    /** From now on it doesn't read what others append. */
+    /** Blocks this instance from reading the other instances' appends until it is released. */
     void hold() {
       synchronized (ToldLog.this) {
         held = true;

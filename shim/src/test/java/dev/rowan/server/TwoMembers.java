@@ -31,8 +31,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Two instances with all of etcd's services over one log, that hand commands to each other within
- * this process. Who leads is what the test says.
+ * Two in-process instances that share one log, offer all of etcd's services, and forward commands
+ * to each other. The test decides which instance is the leader.
  */
 final class TwoMembers implements AutoCloseable {
   private final Path folder;
@@ -54,7 +54,7 @@ final class TwoMembers implements AutoCloseable {
     await().atMost(Duration.ofSeconds(30)).until(this::settled);
   }
 
-  /** Whether each has appended its term, and knows of the other's. */
+  /** Returns whether each instance has appended its own term and has seen the other's. */
   private boolean settled() {
     return one.access.appends.get() >= 1
         && other.access.appends.get() >= 1
@@ -69,7 +69,7 @@ final class TwoMembers implements AutoCloseable {
     return ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
   }
 
-  /** Tells both. */
+  /** Notifies both members that the given member is the leader. */
   void lead(Member member) {
     term++;
     members.values().forEach(each -> each.relay.changed(term, member.id()));
@@ -84,14 +84,14 @@ final class TwoMembers implements AutoCloseable {
     file.close();
   }
 
-  /** What happens to the calls of a member. */
+  /** How the simulated network treats a member's outgoing calls. */
   enum Way {
     CARRIES,
-    /** None arrives, as is known. */
+    /** No call is delivered, and the sender knows that it wasn't. */
     LOSES_CALLS,
-    /** All arrive, as isn't known. */
+    /** Every call is delivered, but its reply is lost. */
     LOSES_REPLIES,
-    /** All wait for {@link Member#letGo}. */
+    /** Every call is held back until {@link Member#letGo} is called. */
     HOLDS
   }
 
@@ -100,7 +100,7 @@ final class TwoMembers implements AutoCloseable {
     final Store instance;
     final CommandRelay relay;
 
-    /** Calls that it made of the other. */
+    /** The number of calls that this member has made to the other one. */
     final AtomicInteger calls = new AtomicInteger();
 
     private final LinkedBlockingQueue<Runnable> held = new LinkedBlockingQueue<>();
@@ -118,7 +118,7 @@ final class TwoMembers implements AutoCloseable {
       members.put(id(), this);
     }
 
-    /** Begins to hand over and to take. */
+    /** Starts forwarding commands and accepting forwarded ones. */
     void serve() {
       serve(this);
     }
@@ -174,7 +174,7 @@ final class TwoMembers implements AutoCloseable {
       return held.size();
     }
 
-    /** Lets all calls go that are held, and those that come. */
+    /** Delivers all held calls, and stops holding back new ones. */
     void letGo() {
       way = Way.CARRIES;
       List<Runnable> all = new ArrayList<>();

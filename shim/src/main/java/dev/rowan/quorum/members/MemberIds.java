@@ -9,27 +9,27 @@ import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
- * The ids of a quorum and its members, as etcd computes them (C-6). Each member computes the ids
- * independently. The same flags give the same ids.
+ * Computes the ids of a quorum and its members the way etcd does (C-6). Each member computes the
+ * ids independently, and the same flags always produce the same ids.
  */
 public final class MemberIds {
   private MemberIds() {}
 
   /**
-   * The id of a first member of a new cluster.
+   * Returns the id of an initial member of a new cluster.
    *
-   * @param peerUrls in any order
-   * @param token of --initial-cluster-token
+   * @param peerUrls the member's peer URLs, in any order
+   * @param token the value of --initial-cluster-token
    */
   public static long first(Collection<String> peerUrls, String token) {
     return hash((joined(peerUrls) + token).getBytes(StandardCharsets.UTF_8));
   }
 
   /**
-   * The id of a member that is added to a cluster. It also depends on the time, so a member that is
-   * removed and added again gets another id.
+   * Returns the id of a member that is added to an existing cluster. The id also depends on the
+   * time, so a member that is removed and added again gets a different id.
    *
-   * @param taken whether an id belongs, or ever belonged, to a member
+   * @param taken tests whether an id belongs, or ever belonged, to a member
    */
   public static long added(Collection<String> peerUrls, Instant now, LongPredicate taken) {
     String urls = joined(peerUrls);
@@ -41,7 +41,7 @@ public final class MemberIds {
     }
   }
 
-  /** The id of a new cluster, from its members' ids in any order. */
+  /** Returns the id of a new cluster, given its members' ids in any order. */
   public static long cluster(Collection<Long> memberIds) {
     ByteBuffer ids = ByteBuffer.allocate(memberIds.size() * Long.BYTES);
     memberIds.stream().sorted(Long::compareUnsigned).forEach(ids::putLong);
@@ -52,7 +52,7 @@ public final class MemberIds {
     return peerUrls.stream().sorted().collect(Collectors.joining());
   }
 
-  /** The first 8 bytes of the SHA-1 hash. */
+  /** Returns the first 8 bytes of the SHA-1 hash. */
   private static long hash(byte[] of) {
     return ByteBuffer.wrap(Digests.sha1().digest(of)).getLong();
   }

@@ -15,11 +15,13 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members at one entry of the log, and the rules by which changes apply to them. Immutable.
+ * The cluster's members as of one log entry, and the rules for applying membership changes.
+ * Immutable.
  *
- * @param byId the members, in the order of their unsigned ids
- * @param removed ids of removed members, which can't be used again
- * @param changes number of changes so far, rejected ones included; 0 before the first members
+ * @param byId the members, sorted by their unsigned ids
+ * @param removed the ids of removed members, which can't be reused
+ * @param changes the number of changes so far, including rejected ones; 0 until the initial members
+ *     are applied
  */
 public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long changes) {
 
@@ -31,11 +33,11 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   /**
    * The result of a change.
    *
-   * @param rejection null if the change was made
+   * @param rejection the reason for rejecting the change, or null if the change was applied
    */
   record Outcome(@Nullable EtcdError rejection, MemberList memberList) {}
 
-  /** The members that a new cluster begins with. */
+  /** Returns the initial member list of a new cluster. */
   static MemberList first(Collection<Member> members) {
     return new MemberList(sorted(members), Set.of(), 0);
   }
@@ -45,7 +47,10 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
         sorted(from.getMembersList()), new HashSet<>(from.getRemovedList()), from.getChanges());
   }
 
-  /** Equal lists give equal bytes, on every member. */
+  /**
+   * Converts the list to its protobuf form. Equal lists serialize to the same bytes on every
+   * member.
+   */
   Members toProto() {
     return Members.newBuilder()
         .addAllMembers(byId.values())
@@ -68,12 +73,15 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
     return byId.get(id);
   }
 
-  /** Whether an id belongs to a member, or to a removed one. */
+  /** Returns whether the id belongs to a current or removed member. */
   boolean knows(long id) {
     return byId.containsKey(id) || removed.contains(id);
   }
 
-  /** Members with a vote, and those that get one once they run. */
+  /**
+   * Returns the voting members, including those that will only get their vote once they have
+   * started.
+   */
   List<Member> voters() {
     return byId.values().stream().filter(member -> !member.getLearner()).toList();
   }
@@ -83,16 +91,18 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
     return member != null && member.getLearner();
   }
 
-  /** Whether a member has ever run: then it has published its name. */
+  /**
+   * Returns whether a member has ever been started, which is the case if it has published its name.
+   */
   static boolean started(Member member) {
     return !member.getName().isEmpty();
   }
 
   /**
-   * Applies a change as etcd does. The outcome depends on this list alone, so it is the same on
+   * Applies a change as etcd does. The outcome depends only on this list, so it is the same on
    * every member.
    *
-   * @throws IllegalArgumentException if a newer version of Rowan made the change
+   * @throws IllegalArgumentException if the change was created by a newer version of Rowan
    */
   Outcome decide(MemberChange change) {
     return switch (change.getChangeCase()) {
@@ -104,16 +114,19 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
       case BEGIN -> begin(change.getBegin());
       case ALONE -> alone(change.getAlone());
       case CHANGE_NOT_SET ->
-          throw new IllegalArgumentException("a change of members of a newer version of Rowan");
+          throw new IllegalArgumentException("a membership change from a newer version of Rowan");
     };
   }
 
-  /** Whether the cluster has its first members. */
+  /** Returns whether the cluster's initial members have been applied. */
   public boolean begun() {
     return changes > 0;
   }
 
-  /** All first members propose the same list, so the first proposal counts. */
+  /**
+   * Sets the initial members. They all propose the same list, so only the first proposal takes
+   * effect.
+   */
   private Outcome begin(Members first) {
     return begun()
         ? rejected(EtcdError.MEMBER_EXISTS)
@@ -148,7 +161,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
                 .build());
   }
 
-  /** Like etcd, this accepts URLs that can't be dialled (CL-5). */
+  /** Updates a member's peer URLs. Like etcd, this accepts URLs that can't be dialled (CL-5). */
   private Outcome update(Member updated) {
     Member known = byId.get(updated.getId());
     if (known == null) {
@@ -171,7 +184,10 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
         : rejected(EtcdError.NO_LEARNER);
   }
 
-  /** A voter that has run must remain. etcd stops when it removes its last voter. */
+  /**
+   * Removes a member, provided that at least one started voter remains. etcd stops when it removes
+   * its last voter.
+   */
   private Outcome remove(long id) {
     if (!byId.containsKey(id)) {
       return rejected(EtcdError.MEMBER_NOT_FOUND);
@@ -203,7 +219,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
     return new Outcome(null, new MemberList(next, removed, changes + 1));
   }
 
-  /** Makes one member the only one, with a vote, and removes the others. */
+  /** Makes the given member the sole voter and removes all other members. */
   private Outcome alone(long id) {
     Member self = byId.get(id);
     if (self == null) {

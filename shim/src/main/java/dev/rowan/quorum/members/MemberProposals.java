@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** Appends changes of the members to the log, on the leader. Any thread; never waits. */
+/** Appends membership changes to the log on the leader. Thread-safe and non-blocking. */
 final class MemberProposals {
   private final RaftMember raft;
   private final Membership membership;
@@ -23,9 +23,9 @@ final class MemberProposals {
   /**
    * Proposes a change.
    *
-   * @return the outcome, once the change is applied here. Fails with the {@link EtcdException} for
-   *     the client: {@link EtcdError#NOT_LEADER} if the change was not made and another member
-   *     leads
+   * @return a future that completes with the outcome once this member has applied the change. It
+   *     fails with the {@link EtcdException} to send to the client, which is {@link
+   *     EtcdError#NOT_LEADER} if the change was not made and another member is the leader
    */
   CompletableFuture<MemberList.Outcome> propose(MemberChange change) {
     CompletableFuture<MemberList.Outcome> outcome = membership.outcome(change.getToken());
@@ -40,14 +40,14 @@ final class MemberProposals {
               } else if (outcome.isDone()) {
                 answer.complete(outcome.resultNow());
               } else {
-                // The change came in a snapshot, which has no outcomes.
+                // The change arrived as part of a snapshot, and snapshots don't record outcomes.
                 answer.completeExceptionally(EtcdError.TIMED_OUT.exception());
               }
             });
     return answer;
   }
 
-  /** The etcd error for a Raft error. */
+  /** Converts a Raft error to the corresponding etcd error. */
   static EtcdException rejection(@Nullable Throwable thrown) {
     return switch (thrown) {
       case EtcdException rejection -> rejection;

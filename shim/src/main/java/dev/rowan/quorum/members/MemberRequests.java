@@ -18,20 +18,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends membership changes to the leader. Retries until a leader answers or the request times out.
- * Any thread; never waits.
+ * Sends membership changes to the leader, retrying until a leader responds or the request times
+ * out. Thread-safe and non-blocking.
  */
 final class MemberRequests {
-  /** Pause between two attempts. */
+  /** The delay between two attempts. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
-  /** Election timeouts after which a missing leader counts as an unhealthy quorum. */
+  /**
+   * The number of election timeouts without a leader after which the quorum is considered
+   * unhealthy.
+   */
   private static final int LEADERLESS_MAX = 3;
 
   /**
-   * How long to retry a change that the leader rejected because the quorum is unhealthy. Three
-   * election timeouts also limit it. On a busy machine a healthy member may answer the leader late.
-   * etcdctl waits for 5 s.
+   * How long to retry a change that the leader rejected because the quorum is unhealthy. Retries
+   * also stop after three election timeouts. They are needed because a healthy member on a busy
+   * host may respond to the leader late. etcdctl waits for 5 s.
    */
   private static final Duration UNHEALTHY_MAX = Duration.ofSeconds(3);
 
@@ -43,7 +46,8 @@ final class MemberRequests {
   private final QuorumMembers.Options options;
 
   /**
-   * @param decisions executes a change if this member leads: {@link MemberDecisions#decide}
+   * @param decisions executes a change when this member is the leader; see {@link
+   *     MemberDecisions#decide}
    */
   MemberRequests(
       LeaderTracker leaders,
@@ -60,7 +64,7 @@ final class MemberRequests {
     this.options = options;
   }
 
-  /** A random token for a change; not 0. */
+  /** Returns a random, non-zero token that identifies a change. */
   static long token() {
     return ThreadLocalRandom.current().nextLong() | 1;
   }
@@ -68,8 +72,8 @@ final class MemberRequests {
   /**
    * Requests a change.
    *
-   * @return the members after the change, once this member has applied it. Fails with the {@link
-   *     dev.rowan.base.etcd.EtcdException} for the client
+   * @return a future that completes with the resulting members once this member has applied the
+   *     change. It fails with the {@link dev.rowan.base.etcd.EtcdException} to send to the client
    */
   CompletableFuture<Members> ask(MemberChange change) {
     long deadlineNanos = System.nanoTime() + options.requestTimeout().toNanos();
@@ -83,17 +87,23 @@ final class MemberRequests {
     return asked.answer;
   }
 
-  /** A requested change. */
+  /** A change request that is in progress. */
   private final class Asked {
     private final MemberChange change;
 
-    /** The client's call. After it has ended, the client may send the same change again. */
+    /**
+     * The context of the client's call. Once the call is over, the client may send the same change
+     * again.
+     */
     private final Context call = Context.current();
 
     private final long deadlineNanos;
     private final CompletableFuture<Members> answer = new CompletableFuture<>();
 
-    /** When the leader first reported an unhealthy quorum. One attempt at a time uses it. */
+    /**
+     * The time at which the leader first reported an unhealthy quorum. Only one attempt accesses
+     * this field at a time.
+     */
     private @Nullable Long unhealthyNanos;
 
     Asked(MemberChange change, long deadlineNanos) {
@@ -120,7 +130,10 @@ final class MemberRequests {
       }
     }
 
-    /** Only additions are rejected here: the quorum may need a removal to recover. */
+    /**
+     * Handles an attempt made while there is no leader. Only additions are rejected, because the
+     * quorum may need a removal in order to recover.
+     */
     private void withoutLeader(LeaderTracker.Known known) {
       Duration leaderless = Duration.ofNanos(System.nanoTime() - known.sinceNanos());
       boolean unhealthy =
@@ -170,7 +183,10 @@ final class MemberRequests {
           && unhealthy.compareTo(options.election().multipliedBy(LEADERLESS_MAX)) < 0;
     }
 
-    /** A member that was removed may never get the entry, so it doesn't wait for it. */
+    /**
+     * Completes the request once this member has applied the change. A removed member doesn't wait,
+     * because it may never receive the entry.
+     */
     private void whenKnown(Members members) {
       boolean gone =
           members.getMembersList().stream().noneMatch(one -> one.getId() == options.memberId());
@@ -186,7 +202,10 @@ final class MemberRequests {
     }
   }
 
-  /** A leader of a newer version may send an unknown name. */
+  /**
+   * Returns the error with the given name, or an internal error if the name is unknown, as it may
+   * be when the leader runs a newer version.
+   */
   private static EtcdError named(String name) {
     for (EtcdError error : EtcdError.values()) {
       if (error.name().equals(name)) {
@@ -200,7 +219,7 @@ final class MemberRequests {
     try {
       return MemberAnswer.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the leader's answer can't be read", e);
+      throw new IllegalStateException("the leader's response can't be parsed", e);
     }
   }
 }

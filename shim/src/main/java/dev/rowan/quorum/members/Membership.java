@@ -15,23 +15,27 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * The member list as this member has applied it. The list is part of the replicated state, so it is
- * equal on every member at the same entry. It begins empty, and the first leader of a cluster
- * proposes the first members. The leader makes Raft's own set of members follow the list ({@link
- * Reconciliation}).
+ * the same on every member at a given entry. It is initially empty, and the cluster's first leader
+ * proposes the initial members. The leader keeps Raft's own configuration in sync with the list
+ * ({@link Reconciliation}).
  *
- * <p>Written by the applier thread, and before that thread starts; read by any. The state machine
- * stores {@link #toBytes} in the transaction of each change, and in snapshots.
+ * <p>The list is written by the applier thread, or before that thread starts, and may be read by
+ * any thread. The state machine stores {@link #toBytes} in the transaction of each change, and in
+ * snapshots.
  */
 public final class Membership {
-  /** The first members of a new cluster, shown until the cluster has begun. */
+  /**
+   * The initial members of a new cluster, which are reported until the cluster has been
+   * initialized.
+   */
   private final MemberList first;
 
   private volatile MemberList memberList = MemberList.first(List.of());
 
-  /** The list as it is stored. Each batch needs it. */
+  /** The serialized list, which is cached because every batch needs it. */
   private volatile ByteString bytes = memberList.toProto().toByteString();
 
-  /** Waiting proposers of this member, by the token of their change. */
+  /** The pending changes that this member has proposed, keyed by token. */
   private final Map<Long, CompletableFuture<MemberList.Outcome>> proposed =
       new ConcurrentHashMap<>();
 
@@ -40,8 +44,9 @@ public final class Membership {
   /**
    * Creates an empty list.
    *
-   * @param first the first members of a new cluster, with ids, names and peer URLs; the same on all
-   *     of them. Empty for a member that joins. Ignored once the cluster has begun
+   * @param first the initial members of a new cluster, with their ids, names and peer URLs; must be
+   *     the same on all of them. Empty for a member that joins an existing cluster, and ignored
+   *     once the cluster has been initialized
    */
   public Membership(Collection<Member> first) {
     this.first = MemberList.first(first);
@@ -50,7 +55,7 @@ public final class Membership {
   /**
    * Replaces the list with a stored one.
    *
-   * @param stored from {@link #toBytes}
+   * @param stored the result of {@link #toBytes}
    */
   public void load(ByteString stored) throws InvalidProtocolBufferException {
     set(MemberList.of(Members.parseFrom(stored)));
@@ -62,16 +67,16 @@ public final class Membership {
     memberList = newest;
   }
 
-  /** The list to store; empty until the cluster has begun. */
+  /** Returns the serialized list, which is empty until the cluster has been initialized. */
   public ByteString toBytes() {
     return bytes;
   }
 
   /**
-   * Applies a change, or rejects it.
+   * Applies or rejects a change.
    *
-   * @throws IllegalArgumentException if a newer version of Rowan made the change: then the member
-   *     must stop
+   * @throws IllegalArgumentException if the change was created by a newer version of Rowan, in
+   *     which case the member must stop
    */
   public void apply(MemberChange change) {
     MemberList.Outcome outcome = memberList.decide(change);
@@ -83,29 +88,38 @@ public final class Membership {
     listeners.forEach(Runnable::run);
   }
 
-  /** The entry that removes all members but one. Equal on every call. */
+  /**
+   * Returns the log entry that removes all members except the given one. Every call returns the
+   * same bytes.
+   */
   public static ByteString alone(long memberId) {
     MemberChange change = MemberChange.newBuilder().setAlone(memberId).build();
     return Entry.newBuilder().setMemberChange(change).build().toByteString();
   }
 
-  /** The current list. */
+  /** Returns the current list. */
   public MemberList view() {
     MemberList now = memberList;
     return now.begun() ? now : first;
   }
 
-  /** The future outcome of the change with a token. The applier thread completes it. */
+  /**
+   * Returns a future for the outcome of the change with the given token. The applier thread
+   * completes the future.
+   */
   CompletableFuture<MemberList.Outcome> outcome(long token) {
     return proposed.computeIfAbsent(token, unknown -> new CompletableFuture<>());
   }
 
-  /** Forgets {@link #outcome}. */
+  /** Discards the future that {@link #outcome} returned for the token. */
   void forget(long token) {
     proposed.remove(token);
   }
 
-  /** Runs a listener after each change, on the applier thread. It must not wait. */
+  /**
+   * Registers a listener that runs on the applier thread after each change. The listener must not
+   * block.
+   */
   public void whenChanged(Runnable listener) {
     listeners.add(listener);
   }

@@ -10,10 +10,11 @@ final class NewMember {
   private NewMember() {}
 
   /**
-   * Creates a member that has not run yet.
+   * Creates a member that has not been started yet.
    *
-   * @param peerUrls valid URLs
-   * @param now a part of its id (C-6), so that the URLs of a removed member can be used again
+   * @param peerUrls the member's peer URLs, which must be valid
+   * @param now the current time, which goes into the member's id (C-6) so that the URLs of a
+   *     removed member can be reused
    */
   static Member of(List<String> peerUrls, boolean learner, Instant now, MemberList memberList) {
     List<String> urls = PeerUrls.normalized(peerUrls);

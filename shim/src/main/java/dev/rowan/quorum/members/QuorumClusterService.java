@@ -28,8 +28,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * The Cluster service of a quorum: lists and changes its members. As in etcd, headers have no
- * revision (C-5). Any thread; never waits.
+ * The Cluster service of a quorum, which lists and changes its members. As in etcd, response
+ * headers carry no revision (C-5). Thread-safe and non-blocking.
  */
 final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
   private final Identity identity;
@@ -38,9 +38,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
   private final Consumer<LinearizableRead> gate;
   private final int learnersMax;
 
-  /**
-   * @param gate runs a linearizable read once every earlier change is applied here
-   */
+  /** @param gate runs a linearizable read once this member has applied all earlier changes */
   QuorumClusterService(
       Identity identity,
       Membership membership,
@@ -54,7 +52,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
     this.learnersMax = learnersMax;
   }
 
-  /** CL-1, CL-2. */
+  /** Lists the members (CL-1, CL-2). */
   @Override
   public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> reply) {
     if (!request.getLinearizable()) {
@@ -73,7 +71,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
             .build());
   }
 
-  /** CL-3. */
+  /** Adds a member (CL-3). */
   @Override
   public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> reply) {
     if (!PeerUrls.valid(request.getPeerURLsList())) {
@@ -94,7 +92,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
                 .build());
   }
 
-  /** CL-4. */
+  /** Removes a member (CL-4). */
   @Override
   public void memberRemove(
       MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> reply) {
@@ -105,7 +103,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
             MemberRemoveResponse.newBuilder().setHeader(header).addAllMembers(members).build());
   }
 
-  /** CL-5. */
+  /** Updates a member's peer URLs (CL-5). */
   @Override
   public void memberUpdate(
       MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> reply) {
@@ -120,7 +118,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
             MemberUpdateResponse.newBuilder().setHeader(header).addAllMembers(members).build());
   }
 
-  /** CL-6. */
+  /** Promotes a learner to a voter (CL-6). */
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> reply) {

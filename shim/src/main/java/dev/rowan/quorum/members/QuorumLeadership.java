@@ -15,7 +15,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leadership from Raft. As in etcd, the member list determines whether this member is a learner.
+ * Implements leadership on top of Raft. As in etcd, the member list determines whether this member
+ * is a learner.
  */
 final class QuorumLeadership implements Leadership {
   private final long self;
@@ -26,9 +27,7 @@ final class QuorumLeadership implements Leadership {
   private final ScheduledExecutorService timer;
   private final Duration timeout;
 
-  /**
-   * @param timeout longest wait for the new leader after a transfer
-   */
+  /** @param timeout the maximum time to wait for the new leader after a transfer */
   QuorumLeadership(
       long self,
       RaftMember raft,
@@ -46,7 +45,10 @@ final class QuorumLeadership implements Leadership {
     this.timeout = timeout;
   }
 
-  /** The numbers are read one after the other, so the applied index may be ahead of the commit. */
+  /**
+   * Returns this member's Raft status. The indexes aren't read atomically, so the applied index may
+   * be ahead of the commit index that was read.
+   */
   @Override
   public Place place() {
     RaftStatus status = raft.status();
@@ -69,7 +71,10 @@ final class QuorumLeadership implements Leadership {
     return new Seen(leaders.known().changes(), promotions.getAsLong());
   }
 
-  /** Raft rejects a target that is a voter in the list but has not run yet. */
+  /**
+   * Transfers leadership to a member. Raft rejects a target that is a voter in the member list but
+   * has not been started yet.
+   */
   @Override
   public CompletableFuture<Void> moveTo(long memberId) {
     if (!raft.status().leader()) {

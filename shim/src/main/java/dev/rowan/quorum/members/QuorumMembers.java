@@ -22,9 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The members of a quorum: the list, which is a part of the replicated state ({@link Membership}),
- * and the parts that change it. The leader checks each change and appends it to the log. Raft's own
- * set of members then follows the list ({@link Reconciliation}). Any thread; never waits.
+ * Manages the members of a quorum. It combines the member list, which is part of the replicated
+ * state ({@link Membership}), with the components that change the list. The leader checks each
+ * change and appends it to the log, and then updates Raft's own configuration to match ({@link
+ * Reconciliation}). Thread-safe and non-blocking.
  */
 public final class QuorumMembers {
   private final Membership membership;
@@ -39,18 +40,19 @@ public final class QuorumMembers {
   private final CallGate leaderRequirement;
   private volatile Learning learning;
 
-  /** Whether this member is a learner, according to the list that was read last. */
+  /** Caches whether this member is a learner, together with the list that was checked. */
   private record Learning(MemberList memberList, boolean learner) {}
 
   /**
-   * This member, and the limits of changes.
+   * The settings of this member, and the limits on membership changes.
    *
-   * @param clientUrls where clients reach this member; may change, so it is called periodically
-   * @param head of this member's store
-   * @param strict --strict-reconfig-check
-   * @param learnersMax --max-learners
+   * @param clientUrls supplies the URLs at which clients reach this member; called periodically
+   *     because they may change
+   * @param head supplies the head of this member's store
+   * @param strict the value of --strict-reconfig-check
+   * @param learnersMax the value of --max-learners
    * @param election the election timeout
-   * @param requestTimeout longest time of a client's call
+   * @param requestTimeout the maximum duration of a client's call
    */
   public record Options(
       long memberId,
@@ -63,11 +65,11 @@ public final class QuorumMembers {
       Duration requestTimeout) {}
 
   /**
-   * Connects the parts.
+   * Creates the components and wires them together.
    *
-   * @param leaders the listener with which the member was opened
-   * @param carrier calls {@link #decide} at another member
-   * @param timer a thread that never waits
+   * @param leaders the listener with which the Raft member was opened
+   * @param carrier calls {@link #decide} on another member
+   * @param timer a thread that never blocks
    */
   public QuorumMembers(
       Options options,
@@ -111,8 +113,11 @@ public final class QuorumMembers {
     leaderRequirement = CallGate.requiringLeader(() -> leaders.known().somebody());
   }
 
-  /** Every call needs this, so the list is searched only after it has changed. */
-  // Comparing two lists would cost more than searching an equal one again.
+  /**
+   * Returns whether this member is a learner. Every RPC needs the result, so it is cached until the
+   * list changes.
+   */
+  // The lists are compared by identity, because equals() would cost more than repeating the lookup.
   @SuppressWarnings("ReferenceEquality")
   private boolean learner() {
     MemberList now = membership.view();
@@ -125,10 +130,11 @@ public final class QuorumMembers {
   }
 
   /**
-   * Starts the periodic work. This member publishes its URLs. While it leads, it also reconciles
-   * Raft's set of members with the list.
+   * Starts the periodic tasks. This member publishes its URLs and, while it is the leader,
+   * reconciles Raft's configuration with the member list.
    *
-   * @param every runs a task periodically on the timer thread, even after the task threw
+   * @param every runs a task periodically on the timer thread, even after the task has thrown an
+   *     exception
    */
   public void start(BiConsumer<Duration, Runnable> every) {
     announcer.start(every);
@@ -136,29 +142,29 @@ public final class QuorumMembers {
     every.accept(options.election(), leaderRequirement::check);
   }
 
-  /** Completed once the other members count this one as started. */
+  /** Returns a future that completes once the other members regard this member as started. */
   public CompletableFuture<Void> published() {
     return announcer.published();
   }
 
-  /** The leader, for Status, the metrics and the HTTP pages. */
+  /** Returns the leadership information for the Status RPC, the metrics and the HTTP pages. */
   public Leadership leadership() {
     return leadership;
   }
 
-  /** For how long this member has had no leader; zero while it has one. */
+  /** Returns how long this member has been without a leader, or zero if it has a leader. */
   public Duration leaderless() {
     LeaderTracker.Known known = leaders.known();
     return Duration.ofNanos(known.somebody() ? 0 : System.nanoTime() - known.sinceNanos());
   }
 
-  /** This member's ids for response headers, with Raft's term. */
+  /** Returns the ids and the Raft term for this member's response headers. */
   public Identity identity(long clusterId) {
     return Identity.of(clusterId, options.memberId(), leaders::term);
   }
 
   /**
-   * The Cluster service.
+   * Creates the Cluster service.
    *
    * @param gate runs a linearizable read
    */
@@ -166,7 +172,9 @@ public final class QuorumMembers {
     return new QuorumClusterService(identity, membership, requests, gate, options.learnersMax());
   }
 
-  /** Adds the rejections of a quorum's member to a service (C-7, C-8). */
+  /**
+   * Wraps a service so that it rejects the calls that a quorum member must not serve (C-7, C-8).
+   */
   public ServerServiceDefinition guard(ServerServiceDefinition service) {
     return ServerInterceptors.interceptForward(service, learnerRejection, leaderRequirement);
   }
@@ -174,8 +182,8 @@ public final class QuorumMembers {
   /**
    * Executes a change that another member forwarded.
    *
-   * @param change the bytes of a {@code MemberChange}
-   * @return the bytes of a {@code MemberAnswer}
+   * @param change a serialized {@code MemberChange}
+   * @return a serialized {@code MemberAnswer}
    */
   public CompletableFuture<ByteString> decide(ByteString change) {
     try {

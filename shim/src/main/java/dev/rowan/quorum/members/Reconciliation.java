@@ -32,7 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes Raft's own set of members follow the list, on the leader, one change at a time:
+ * Keeps Raft's own set of members in sync with the member list. It runs on the leader and makes one
+ * change at a time:
  *
  * <pre>
  * in the list, not in Raft's set              added as a learner, once it is reachable
@@ -41,25 +42,32 @@ import org.slf4j.LoggerFactory;
  * at another address                          moved
  * </pre>
  *
- * <p>The list changes first. A leader may leave a change of the set undone, because it stopped or
- * because the other member doesn't run yet. The next leader then completes the change. Before each
- * change the leader requests the read index, so that it doesn't act on a list that is older than
- * Raft's set.
+ * <p>The list always changes first. A leader may fail to make the corresponding change to the set,
+ * because the leader stopped or because the other member isn't running yet. The next leader then
+ * completes the change. Before each change the leader requests the read index, so that it doesn't
+ * act on a list that is older than Raft's set.
  *
- * <p>Ratis refuses the vote for a candidate that the voter doesn't know as a voter. So a promotion
- * waits while a voter is down, unless --strict-reconfig-check is off.
+ * <p>In Ratis, a voter refuses to vote for a candidate that it doesn't know to be a voter. A
+ * promotion is therefore delayed while any voter is down, unless --strict-reconfig-check is off.
  *
- * <p>The first leader of a cluster also proposes the first members.
+ * <p>The first leader of a cluster also proposes the initial members.
  *
- * <p>Runs on the timer thread, except {@link #wake} and {@link #settled}; never waits.
+ * <p>All methods except {@link #wake} and {@link #settled} run on the timer thread. No method
+ * blocks.
  */
 final class Reconciliation {
-  /** Longest time for which a member that has just started waits to be added. */
+  /**
+   * The interval between checks, and thus the maximum time that a newly started member waits to be
+   * added.
+   */
   static final Duration PERIOD = Duration.ofMillis(300);
 
   private static final Duration MOMENT = Duration.ofMillis(20);
 
-  /** Entries that a learner may lack when it is promoted. It gets them within moments. */
+  /**
+   * The maximum number of entries by which a learner may lag when it is promoted. It receives the
+   * remaining entries very soon afterwards.
+   */
   private static final long BEHIND_MAX = 1_000;
 
   private static final Logger log = LoggerFactory.getLogger(Reconciliation.class);
@@ -79,13 +87,13 @@ final class Reconciliation {
   private boolean underWay;
   private int turn;
 
-  /** The last error logged for each member, so that each is logged once. */
+  /** The last error logged for each member, so that the same error isn't logged repeatedly. */
   private final Map<Long, String> loggedErrors = new HashMap<>();
 
-  /** A caller that waits until Raft's set agrees with the list about a member. */
+  /** A caller that is waiting for a member's state in Raft's set to match the member list. */
   private record Awaited(long memberId, CompletableFuture<Boolean> settled) {}
 
-  /** A change that Raft's set needs. */
+  /** A change that must be made to Raft's set of members. */
   private record Step(long memberId, Kind kind, Supplier<CompletableFuture<Void>> change) {}
 
   private enum Kind {
@@ -111,19 +119,19 @@ final class Reconciliation {
     head = options.head();
   }
 
-  /** Checks at once, unless this member is stopping. */
+  /** Schedules an immediate check, unless this member is shutting down. */
   void wake() {
     try {
       timer.execute(this::check);
     } catch (RejectedExecutionException e) {
-      log.debug("this member stops and doesn't check Raft's members", e);
+      log.debug("this member is shutting down and skips the check of Raft's members", e);
     }
   }
 
   /**
-   * Completed with true once Raft's set agrees with the list about a member, and the members that
-   * need that change have it. False if this member doesn't lead any more. A caller that stops
-   * waiting completes it.
+   * Returns a future that completes with true once the member's state in Raft's set matches the
+   * list, and all members that need the change have received it. It completes with false if this
+   * member loses leadership. A caller that stops waiting must complete the future itself.
    */
   CompletableFuture<Boolean> settled(long memberId) {
     Awaited one = new Awaited(memberId, new CompletableFuture<>());
@@ -141,7 +149,7 @@ final class Reconciliation {
       }
       return one.settled.isDone();
     });
-    // The list is empty only before the cluster has its first members.
+    // The list is empty only until the cluster has its initial members.
     if (underWay || !leads || membership.view().members().isEmpty()) {
       return;
     }
@@ -157,8 +165,8 @@ final class Reconciliation {
   }
 
   /**
-   * Continues the current change on the timer thread. An exception ends the change, and the next
-   * check starts it again.
+   * Continues the current change on the timer thread. An exception aborts the change, and the next
+   * check retries it.
    */
   private void continueOnTimer(Runnable step) {
     timer.execute(() -> {
@@ -166,12 +174,15 @@ final class Reconciliation {
         step.run();
       } catch (RuntimeException e) {
         underWay = false;
-        log.error("a change of Raft's members failed; it is tried again", e);
+        log.error("a change of Raft's members failed and will be retried", e);
       }
     });
   }
 
-  /** Proposes the first members, with the head by which they compare their restored stores. */
+  /**
+   * Proposes the initial members. The proposal includes this store's head, so that the members can
+   * compare their restored stores.
+   */
   private void beginList() {
     Head now = head.get();
     MemberChange change =
@@ -197,7 +208,7 @@ final class Reconciliation {
         && informed.containsAll(needed(memberId));
   }
 
-  /** The members that must learn of a promotion. */
+  /** Returns the members that must learn of a promotion. */
   private Set<Long> needed(long promoted) {
     Set<Long> needed = new HashSet<>(strict ? raft.voters() : Set.of());
     needed.add(promoted);
@@ -209,9 +220,9 @@ final class Reconciliation {
   }
 
   /**
-   * Makes the next change.
+   * Starts the next change.
    *
-   * @param index the read index; Long.MAX_VALUE if it isn't known
+   * @param index the read index, or Long.MAX_VALUE if it is unknown
    */
   private void begin(long index) {
     List<Step> steps = raft.status().appliedIndex() < index ? List.of() : steps();
@@ -223,7 +234,10 @@ final class Reconciliation {
     var _ = submit(step).whenComplete((done, thrown) -> continueOnTimer(() -> end(step, thrown)));
   }
 
-  /** Raft rejects an address without a port, which the list may have (CL-5). */
+  /**
+   * Submits a change to Raft. Raft rejects an address without a port, although the list may contain
+   * such an address (CL-5).
+   */
   private static CompletableFuture<Void> submit(Step step) {
     try {
       return step.change.get();
@@ -247,7 +261,8 @@ final class Reconciliation {
               });
       check();
       if (!awaited.isEmpty()) {
-        // The last voters get the change a moment after its commit.
+        // The remaining voters receive the change shortly after it is committed, so check again
+        // soon.
         var _ = timer.schedule(this::check, MOMENT.toMillis(), TimeUnit.MILLISECONDS);
       }
     } else {
@@ -266,8 +281,8 @@ final class Reconciliation {
   }
 
   /**
-   * The changes that are possible now. Removals come first, because the others may need them. The
-   * only voter is removed once another member has its vote.
+   * Returns the changes that are currently possible. Removals come first, because other changes may
+   * depend on them. The sole voter is removed only after another member has become a voter.
    */
   private List<Step> steps() {
     MemberList memberList = membership.view();
@@ -311,23 +326,29 @@ final class Reconciliation {
       return null;
     }
     if (!needed(id).stream().allMatch(other -> other == self || upToDate(other))) {
-      warnOnce(id, "it gets its vote once all voters run, or the lost ones are removed");
+      warnOnce(id, "it will become a voter once all voters are running or the lost ones are removed");
       return null;
     }
     return new Step(id, Kind.PROMOTE, () -> promote(id));
   }
 
-  /** A member that has just ended still looks up to date. */
+  /**
+   * Promotes a learner if all required members respond. They are contacted first because a member
+   * that has just exited still appears to be up to date.
+   */
   private CompletableFuture<Void> promote(long id) {
     return raft.allAnswer(needed(id))
         .thenCompose(all ->
             all
                 ? raft.promote(id)
                 : CompletableFuture.failedFuture(
-                    new RaftException.ChangeRejected("a voter doesn't answer")));
+                    new RaftException.ChangeRejected("a voter isn't responding")));
   }
 
-  /** Sockets come last, because members of older versions know only host:port. */
+  /**
+   * Returns a member's addresses. Unix sockets come last, because members running older versions
+   * only understand host:port.
+   */
   private static List<String> addresses(Member member) {
     return member.getPeerUrlsList().stream()
         .map(PeerUrls::address)

@@ -15,15 +15,19 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects changes of members that would cost the quorum its majority (--strict-reconfig-check), and
- * promotions of learners that lack a part of the log. Only the leader checks, because only the
- * leader knows the others' progress. Any thread; never waits.
+ * Rejects membership changes that would cost the quorum its majority (--strict-reconfig-check), and
+ * promotions of learners that have not caught up with the log. Only the leader runs these checks,
+ * because only the leader knows the other members' progress. Thread-safe and non-blocking.
  *
- * <p>A member is connected if it answered the leader within an election timeout. etcd requires five
- * seconds of connection, but a new leader doesn't know how long a member has been connected.
+ * <p>A member is considered connected if it has responded to the leader within an election timeout.
+ * etcd requires it to have been connected for five seconds, but a new leader doesn't know how long
+ * a member has been connected.
  */
 final class ReconfigurationCheck {
-  /** A learner must have this percentage of the leader's log (CL-6). etcd's. */
+  /**
+   * The percentage of the leader's log that a learner must have before it is promoted (CL-6). etcd
+   * uses the same value.
+   */
   private static final int READY_PERCENT = 90;
 
   private final long self;
@@ -32,11 +36,12 @@ final class ReconfigurationCheck {
   private final boolean strict;
 
   /**
-   * The leader's view of Raft's members at one moment.
+   * The leader's view of Raft's members at one point in time.
    *
-   * @param lastIndex of the leader's log
-   * @param voters members with a vote. A member that was just added may be in the list but not here
-   * @param progress of all other members
+   * @param lastIndex the last index of the leader's log
+   * @param voters the voting members. A newly added member may be in the member list but not yet in
+   *     this set
+   * @param progress the replication progress of all other members
    */
   record Seen(long lastIndex, Set<Long> voters, List<PeerProgress> progress) {
     static Seen by(RaftMember leader) {
@@ -45,8 +50,8 @@ final class ReconfigurationCheck {
   }
 
   /**
-   * @param self the id of this member, which leads
-   * @param strict whether the majority is guarded
+   * @param self the id of this member, which is the leader
+   * @param strict whether to reject changes that endanger the majority
    */
   ReconfigurationCheck(long self, Supplier<Seen> raft, Duration election, boolean strict) {
     this.self = self;
@@ -55,7 +60,7 @@ final class ReconfigurationCheck {
     this.strict = strict;
   }
 
-  /** Returns why a change must not be made; null if it may be. */
+  /** Returns the reason for rejecting a change, or null if the change is allowed. */
   @Nullable EtcdError rejection(MemberChange change, MemberList members) {
     return switch (change.getChangeCase()) {
       case ADD -> strict ? adding(change.getAdd(), members) : null;
@@ -66,8 +71,8 @@ final class ReconfigurationCheck {
   }
 
   /**
-   * The members that must answer a new call before a change. A voter that misses the promotion of
-   * another would refuse its vote for that member.
+   * Returns the members that must respond to a fresh probe before the change is made. A voter that
+   * misses another member's promotion would refuse to vote for that member.
    */
   Set<Long> mustAnswer(MemberChange change) {
     Set<Long> ids = new HashSet<>();
@@ -130,7 +135,10 @@ final class ReconfigurationCheck {
     return enough || !strict ? null : EtcdError.TOO_FEW_MEMBERS;
   }
 
-  /** How much of the log a member has; 0 if Raft doesn't have the member yet. */
+  /**
+   * Returns the index up to which a member has replicated the log, or 0 if Raft doesn't know the
+   * member yet.
+   */
   private long matchIndex(long id, Seen seen) {
     if (id == self) {
       return seen.lastIndex;
@@ -150,7 +158,7 @@ final class ReconfigurationCheck {
     return members.stream().filter(member -> connected.contains(member.getId())).count();
   }
 
-  /** The connected members, and this one. */
+  /** Returns the connected members, including this one. */
   private Set<Long> connected(Seen seen) {
     return Stream.concat(
             Stream.of(self),

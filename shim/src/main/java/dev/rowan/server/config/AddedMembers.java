@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Reads what {@code etcdctl member add} prints. Its list has no name for a member that hasn't
- * started. Names may repeat and have any character, and URLs may be ones that nobody can dial. Only
- * this member's name and the URLs count: the running members check the URLs.
+ * Parses the output of {@code etcdctl member add}. In the printed list, a member that hasn't
+ * started has no name, names may be repeated and contain any character, and URLs may be impossible
+ * to dial. Only this member's name and the URLs matter, and the running members validate the URLs.
  */
 final class AddedMembers {
   private static final Pattern ENTRY = Pattern.compile("(?is)(.*?)=\\s*((?:https?|unixs?):.*)");
@@ -27,10 +27,12 @@ final class AddedMembers {
   private AddedMembers() {}
 
   /**
-   * The URLs by name. Those of members without a name are under the empty one.
+   * Returns the peer URLs by member name. The URLs of unnamed members are listed under the empty
+   * name.
    *
-   * @param name of this member
-   * @param advertised its URLs, which tell it from another member of its name; may be empty
+   * @param name the name of this member
+   * @param advertised this member's URLs, which distinguish it from another member with the same
+   *     name; may be empty
    */
   static Map<String, List<PeerUrl>> urls(String list, String name, String advertised) {
     List<PeerUrl> own =
@@ -43,7 +45,7 @@ final class AddedMembers {
         before += part + ",";
         continue;
       }
-      // A name with commas began in the parts before.
+      // If the name contains commas, its beginning is in the preceding parts.
       String whole = ("," + before + entry.group(1)).strip();
       String last = entry.group(1).strip();
       before = "";
@@ -69,8 +71,9 @@ final class AddedMembers {
   }
 
   /**
-   * Removes the quotes of the printed variables, which {@code docker --env-file} and {@code export
-   * $(...)} pass on. The state shows whether that happened: no other value of it has quotes.
+   * Strips the quotes that etcdctl prints around the variables' values, because {@code docker
+   * --env-file} and {@code export $(...)} keep them. The cluster state variable shows whether this
+   * has happened, since its value never contains quotes otherwise.
    */
   static Map<String, String> unquoted(Map<String, String> env) {
     if (!"\"existing\"".equals(env.get(STATE))) {

@@ -9,20 +9,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command line, split by the rules of Go's flag package, so that etcd's command lines work
- * (CFG-1): {@code --name} or {@code -name}; the value after = or a space; a switch alone or with
- * {@code =true}. If a flag is repeated, its last value counts, except that the lists of {@code
- * --quota-limits} are joined.
+ * A command line, parsed by the rules of Go's flag package so that etcd's command lines work
+ * (CFG-1). A flag is written as {@code --name} or {@code -name}, and its value follows = or a
+ * space. A boolean flag stands alone or has a value such as {@code =true}. If a flag is repeated,
+ * the last value wins, except that the lists of {@code --quota-limits} are concatenated.
  *
- * @param flags by name without dashes
- * @param others the other arguments, such as paths
+ * @param flags the flags, keyed by name without leading dashes
+ * @param others the positional arguments, such as paths
  */
 public record Arguments(Map<String, FlagValue> flags, List<String> others) {
 
-  /** The flags of a command. */
+  /** The flags that a command accepts. */
   public interface Known {
     /**
-     * The type of a flag's value.
+     * Returns the type of a flag's value.
      *
      * @param argument the whole argument, such as {@code --name=value}
      * @throws UsageException if the command has no such flag
@@ -30,12 +30,12 @@ public record Arguments(Map<String, FlagValue> flags, List<String> others) {
     FlagType type(String name, String argument) throws UsageException;
   }
 
-  /** Reads flags. Rejects other arguments. */
+  /** Parses a command line that consists only of flags, and rejects positional arguments. */
   public static Map<String, FlagValue> flags(List<String> args, Known known) throws UsageException {
     return read(args, known, true).flags;
   }
 
-  /** Reads flags and other arguments in any order. */
+  /** Parses flags and positional arguments, which may appear in any order. */
   public static Arguments read(List<String> args, Known known) throws UsageException {
     return read(args, known, false);
   }
@@ -81,7 +81,7 @@ public record Arguments(Map<String, FlagValue> flags, List<String> others) {
     flags.put(name, new FlagValue(type, text, "--" + name));
   }
 
-  /** The path that a flag names; null if the flag isn't set. */
+  /** Returns a flag's value as a path, or null if the flag isn't set. */
   public @Nullable Path path(String name) throws UsageException {
     FlagValue value = flags.get(name);
     return value == null ? null : FlagValue.path(value.label(), value.text());

@@ -7,9 +7,12 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Flags about users and tokens. Reads and checks key files, so that a bad one ends the start. */
+/**
+ * Reads the flags for authentication and tokens. Key files are loaded and validated here, so that
+ * an invalid one makes startup fail.
+ */
 final class AuthOptions {
-  /** etcd's default, which 0 stands for. */
+  /** etcd's default token TTL, which applies when the flag is 0. */
   private static final int TOKEN_TTL_SECONDS = 300;
 
   private AuthOptions() {}

@@ -36,12 +36,12 @@ public final class BackupOptions {
 
   private BackupOptions() {}
 
-  /** Whether the operator has ended the store's backup. */
+  /** Returns whether the operator has explicitly turned off the store's backup. */
   static boolean isOff(Flags flags) {
     return flags.get(Flag.BACKUP_URL).text().strip().equalsIgnoreCase("off");
   }
 
-  /** Returns null without {@code --backup-url}. */
+  /** Returns the backup configuration, or null if {@code --backup-url} is unset or off. */
   static @Nullable BackupConfig read(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue restore = flags.get(Flag.RESTORE_IF_EMPTY);
     if (!flags.has(Flag.BACKUP_URL) || isOff(flags)) {
@@ -74,12 +74,14 @@ public final class BackupOptions {
         restore.bool());
   }
 
-  /** Whether an argument is meant as a URL, and not as the path of a file. */
+  /** Returns whether an argument is a URL rather than a file path. */
   public static boolean isUrl(String argument) {
     return argument.matches("(?is)[a-z][a-z0-9+.-]*://.*");
   }
 
-  /** Reads the URL of an archive, and the flags that say how to reach and decrypt it. */
+  /**
+   * Reads the URL of an archive, and the flags that specify how to access and decrypt the archive.
+   */
   public static ArchiveConfig archive(FlagValue url, Flags flags) throws UsageException {
     return new ArchiveConfig(bucket(url, flags), keys(flags.get(Flag.BACKUP_KEY_FILE)));
   }
@@ -96,17 +98,17 @@ public final class BackupOptions {
       return new BucketConfig.Folder(
           FlagValue.path(url.label(), text.substring(FILE.length())).normalize());
     }
-    // The text may hold a secret, so no message repeats it.
+    // The URL may contain a secret, so error messages must not repeat it.
     if (text.contains("@") || text.contains("?")) {
       throw url.error(
-          " takes no credentials or options. Use AWS' variables, such as AWS_ACCESS_KEY_ID, and the"
-              + " flags --backup-s3-…");
+          " must not contain credentials or options. Use the AWS environment variables, "
+              + "such as AWS_ACCESS_KEY_ID, and the flags --backup-s3-…");
     }
     Matcher parts = S3.matcher(lower.startsWith("s3://") ? text.substring("s3://".length()) : "");
     if (!parts.matches()) {
       throw url.error(
-          " must be s3://bucket/prefix, or file:///directory with an absolute path. Name an S3 server in"
-              + " --backup-s3-endpoint");
+          " must be s3://bucket/prefix, or file:///directory with an absolute path. To "
+              + "specify an S3 server, use --backup-s3-endpoint");
     }
     String path = Objects.requireNonNullElse(parts.group(2), "");
     FlagValue kms = flags.get(Flag.BACKUP_S3_KMS_KEY_ID);
@@ -125,7 +127,8 @@ public final class BackupOptions {
       return null;
     }
     if (value.text().contains("@")) {
-      throw value.error(" takes no credentials. Use AWS' variables, such as AWS_ACCESS_KEY_ID");
+      throw value.error(" must not contain credentials. Use the AWS environment variables, such as "
+          + "AWS_ACCESS_KEY_ID");
     }
     try {
       URI url = new URI(TextFile.value(value.text()).strip());
@@ -134,7 +137,7 @@ public final class BackupOptions {
         return url;
       }
     } catch (URISyntaxException e) {
-      // Rejected below, like another scheme.
+      // An invalid URL is rejected below, in the same way as an unsupported scheme.
     }
     throw value.malformed();
   }

@@ -23,19 +23,23 @@ import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * Reads a configuration file: a YAML mapping from flags without dashes to values. It is as lenient
- * as etcd: a key without a value leaves the default, unknown keys are ignored, keys may have
- * capitals, and the last of equal keys counts.
+ * Reads a configuration file, which is a YAML mapping from flag names (without leading dashes) to
+ * values. The parser is as lenient as etcd's: a key without a value keeps the default, unknown keys
+ * are ignored, keys may contain upper-case letters, and the last of several duplicate keys wins.
  */
 final class ConfigFile {
   private static final Set<String> SECTIONS =
       Set.of("client-transport-security", "peer-transport-security", "socket-options");
 
-  /** If one of these is mistyped, Rowan must not begin an empty store somewhere else. */
+  /**
+   * The flags that specify the store's location. A misspelling of one of them is an error, because
+   * Rowan would otherwise create an empty store in another location.
+   */
   private static final Set<Flag> PLACES = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
 
   /**
-   * Keys without a flag whose promise Rowan can't keep: who may connect, and who belongs together.
+   * Keys that have no corresponding flag and that Rowan can't honor. They are rejected rather than
+   * ignored, because they control who may connect and which members form a cluster.
    */
   private static final Set<String> REFUSED = Set.of("allowed-cn", "discovery-config");
 
@@ -47,13 +51,15 @@ final class ConfigFile {
 
   private ConfigFile() {}
 
-  /** The file's flags, by name. Adds a note about unknown keys. */
+  /**
+   * Returns the flags in the file, keyed by name. Adds a note if the file contains unknown keys.
+   */
   static Map<String, FlagValue> read(FlagValue file, List<Flags.Note> notes) throws UsageException {
     Map<String, FlagValue> given = new HashMap<>();
     List<String> unknown = new ArrayList<>();
     for (Map.Entry<String, @Nullable Object> entry : flat(mapping(file)).entrySet()) {
       String key = entry.getKey();
-      // The library takes YAML's short form of null for text.
+      // The YAML library parses "~", the short form of null, as a string.
       Object value = "~".equals(entry.getValue()) ? null : entry.getValue();
       Flag flag = FlagNames.setting(key);
       if (flag == null || flag == Flag.CONFIG_FILE) {
@@ -69,7 +75,7 @@ final class ConfigFile {
         if (text == null) {
           throw flag.value("", file.text()).error(" must be a value or a list of values");
         }
-        // Templates write '' or [] for what isn't set. etcd takes the default then.
+        // Templates write '' or [] for unset values, in which case etcd uses the default.
         if (!text.isEmpty() || flag.type == FlagType.TEXT) {
           given.put(key, flag.value(text, file.text()));
         }
@@ -105,7 +111,7 @@ final class ConfigFile {
     } catch (YamlEngineException e) {
       throw file.error(": " + file.text() + " is not YAML: " + problem(e));
     } catch (StackOverflowError e) {
-      // The library reads nested values recursively, without a limit.
+      // The YAML library parses nested values recursively and has no depth limit.
       throw file.error(": " + file.text() + " is nested too deeply");
     }
     if (root == null) {
@@ -157,8 +163,8 @@ final class ConfigFile {
   }
 
   /**
-   * The error and its line. The library's full message quotes the file, which may contain a
-   * password.
+   * Returns the parse error and its line number. The library's full message isn't used because it
+   * quotes the file, which may contain a password.
    */
   private static String problem(YamlEngineException e) {
     if (e instanceof MarkedYamlEngineException marked) {
@@ -168,14 +174,14 @@ final class ConfigFile {
     return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
   }
 
-  /** Whether a value contains others, possibly itself. */
+  /** Returns whether a value is a map or a collection. Such a value may even contain itself. */
   private static boolean nested(@Nullable Object value) {
     return value instanceof Map || value instanceof Collection;
   }
 
   /**
-   * A flag's value as on the command line, or null if it is nested. As in etcd's files, a duration
-   * without a unit counts nanoseconds.
+   * Returns a flag's value in command-line form, or null if the value is nested. As in etcd's
+   * configuration files, a duration without a unit is in nanoseconds.
    */
   private static @Nullable String text(Flag flag, Object value) {
     if (value instanceof List<?> list && list.stream().noneMatch(ConfigFile::nested)) {

@@ -8,9 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The flags of a quorum's member, next to a directory that etcdutl may have restored. If the start
- * imports that directory, its list of members overrides the flags. Only a survey of the data can
- * tell, so these flags are read when the server starts.
+ * The quorum flags of a member whose data directory may have been restored by etcdutl. If that
+ * directory is imported at startup, its member list overrides the flags. Whether this happens is
+ * only known after the existing data has been surveyed, so reading these flags is deferred until
+ * the server starts.
  */
 public final class DeferredQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(DeferredQuorum.class);
@@ -28,10 +29,11 @@ public final class DeferredQuorum {
   }
 
   /**
-   * Reads the flags, and logs the notes about them.
+   * Reads the flags, and logs any new notes about them.
    *
-   * @param restoredMembers in the directory that the start imports; 0 if it imports none
-   * @return null if the server is not a member
+   * @param restoredMembers the number of members in the directory that is imported at startup, or 0
+   *     if there is no import
+   * @return the quorum configuration, or null if the server is not a member of a quorum
    */
   public @Nullable QuorumConfig read(int restoredMembers) throws StartException {
     List<Flags.Note> logged = flags.notes();

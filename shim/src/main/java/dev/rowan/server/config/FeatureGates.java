@@ -2,9 +2,12 @@ package dev.rowan.server.config;
 
 import java.util.Set;
 
-/** Checks etcd's feature gates, such as {@code InitialCorruptCheck=true}. None changes Rowan. */
+/**
+ * Validates etcd's feature gates, such as {@code InitialCorruptCheck=true}. None of them affects
+ * Rowan's behavior.
+ */
 final class FeatureGates {
-  /** Gates for parts of etcd that Rowan does not have, or that it always does. */
+  /** Gates for etcd features that Rowan either doesn't have or always enables. */
   private static final Set<String> WITHOUT_MEANING =
       Set.of(
           "AllAlpha",
@@ -18,7 +21,10 @@ final class FeatureGates {
           "StopGRPCServiceOnDefrag",
           "TxnModeWriteWithSharedBuffer");
 
-  /** Chooses the address from which a member calls the others. Rowan leaves that to the system. */
+  /**
+   * The gate that selects the source address for connections to other members. Rowan leaves that
+   * choice to the operating system.
+   */
   private static final String LOCAL_ADDRESS = "SetMemberLocalAddr";
 
   private FeatureGates() {}

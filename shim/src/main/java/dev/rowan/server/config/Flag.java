@@ -12,8 +12,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * All flags: those that Rowan supports, and etcd's others, which it ignores or rejects. The parser,
- * {@code --help} and the documentation use this table.
+ * All server flags: the ones that Rowan supports, and the remaining etcd flags, which it ignores or
+ * rejects. The parser, {@code --help} and the documentation all use this table.
  */
 public enum Flag {
   NAME(STORAGE, TEXT, "default", "Unique name of this process in member lists."),
@@ -31,21 +31,24 @@ public enum Flag {
       STORAGE,
       PATH,
       "the data directory",
-      "Directory for the record by which a start notices lost writes. A quorum needs none."),
+      "Directory for the record that is used to detect lost writes at startup. Not needed"
+          + " in a quorum."),
   ON_LOST_WRITES(
       STORAGE,
       LOSS_POLICY,
       "continue",
-      "If the database may have lost writes: raise the revision and continue, or stop."),
+      "What to do if the database may have lost writes: raise the revision and continue, "
+          + "or stop."),
   FAILOVER_REPLAY(
-      STORAGE, BOOL, "true", "After a database failover, append the recent writes that it lost."),
+      STORAGE, BOOL, "true", "After a database failover, replay the recent writes that the database lost."),
   BEGIN_EMPTY(
       STORAGE,
       BOOL,
       "false",
-      "Begin with an empty store although data of etcd or kine exists, or a store vanished."),
+      "Start with an empty store even if etcd or kine data exists, or a previous store "
+          + "has disappeared."),
   IGNORE_NEWER_SOURCE(
-      STORAGE, BOOL, "false", "Serve Rowan's store although data of etcd or kine may be newer."),
+      STORAGE, BOOL, "false", "Serve Rowan's store even if the etcd or kine data may be newer."),
   UNSAFE_NO_FSYNC(
       STORAGE,
       BOOL,
@@ -63,12 +66,13 @@ public enum Flag {
       LISTENING,
       METRICS_EXTENT,
       "basic",
-      "extensive adds the histogram grpc_server_handling_seconds."),
+      "Level of detail of the metrics; extensive adds the histogram "
+          + "grpc_server_handling_seconds."),
   METRICS_KEY_PREFIXES(
       LISTENING,
       PREFIXES,
       "/registry/",
-      "Key prefixes that /metrics may name while users are enabled; * for all."),
+      "Key prefixes that /metrics may expose while authentication is enabled; * for all."),
   ENABLE_GRPC_GATEWAY(LISTENING, BOOL, "true", "Serve the JSON gateway, /v3/..., over HTTP."),
   ENABLE_CONSOLE(
       LISTENING,
@@ -79,20 +83,21 @@ public enum Flag {
       LISTENING,
       ORIGINS,
       "*",
-      "Origins whose pages may use the API. With --enable-console, the default is the server's own."),
+      "Origins of web pages that may use the API. With --enable-console, the default is "
+          + "the server's own origin."),
   HOST_WHITELIST(LISTENING, HOSTS, "*", "Host names that HTTP requests without TLS may use."),
   GRPC_KEEPALIVE_MIN_TIME(
       LISTENING,
       DURATION,
       "5s",
-      "Shortest interval that is allowed between the pings of a client."),
+      "Minimum interval that a client must leave between pings."),
   GRPC_KEEPALIVE_INTERVAL(
       LISTENING, DURATION, "2h", "Interval between pings to an idle client; 0 sends none."),
   GRPC_KEEPALIVE_TIMEOUT(
       LISTENING, DURATION, "20s", "Time after which an unanswered ping closes the connection."),
   SOCKET_REUSE_PORT(LISTENING, BOOL, "false", "Let other processes listen on the same ports."),
 
-  CERT_FILE(TLS, PATH, "", "Server certificate (PEM). Rowan reads it again when it changes."),
+  CERT_FILE(TLS, PATH, "", "Server certificate (PEM). Rowan reloads it when it changes."),
   KEY_FILE(TLS, PATH, "", "Key of the certificate (PEM), without a password."),
   CLIENT_CERT_AUTH(TLS, BOOL, "false", "Require a client certificate."),
   TRUSTED_CA_FILE(
@@ -102,7 +107,7 @@ public enum Flag {
       "CA certificates (PEM). Clients must then present a certificate that one of them issued."),
   CLIENT_CRL_FILE(TLS, PATH, "", "Revoked client certificates (DER or PEM)."),
   CLIENT_CERT_ALLOWED_HOSTNAME(
-      TLS, NAMES, "", "Names or addresses. A client certificate must be valid for one of them."),
+      TLS, NAMES, "", "Host names or addresses. A client certificate must be valid for one of them."),
   AUTO_TLS(TLS, BOOL, "false", "Create a self-signed certificate in the data directory."),
   SELF_SIGNED_CERT_VALIDITY(TLS, YEARS, "1", "Validity of the self-signed certificate in years."),
   TLS_MIN_VERSION(TLS, TLS_VERSION, "TLS1.2", "Lowest TLS version."),
@@ -131,25 +136,27 @@ public enum Flag {
       "URLs on which this member listens for the others.",
       "http://localhost:2380"),
   FORCE_NEW_CLUSTER(
-      QUORUM, BOOL, "false", "Continue as the only member after the others are lost for good."),
+      QUORUM, BOOL, "false", "Continue as the only member after the other members are permanently lost."),
   STRICT_RECONFIG_CHECK(
-      QUORUM, BOOL, "true", "Refuse membership changes that would lose the quorum."),
+      QUORUM, BOOL, "true", "Refuse membership changes that would cause a loss of quorum."),
   MAX_LEARNERS(QUORUM, WHOLE, "1", "Maximum number of learners."),
-  SNAPSHOT_COUNT(QUORUM, WHOLE, "10000", "Log entries after which a member truncates its log."),
+  SNAPSHOT_COUNT(QUORUM, WHOLE, "10000", "Number of log entries after which a member truncates its log."),
   SNAPSHOT_CATCHUP_ENTRIES(
       QUORUM,
       WHOLE,
       "5000",
-      "Log entries that a member keeps when it truncates its log, for members that are behind."),
+      "Number of log entries that a member keeps for lagging members when it truncates "
+          + "its log."),
 
   PEER_CERT_FILE(
       PEER_TLS,
       PATH,
       "",
-      "Certificate of this member (PEM). Rowan reads it again when it changes."),
+      "Certificate of this member (PEM). Rowan reloads it when it changes."),
   PEER_KEY_FILE(PEER_TLS, PATH, "", "Key of the certificate (PEM), without a password."),
   PEER_CLIENT_CERT_FILE(
-      PEER_TLS, PATH, "", "Certificate for connections to other members, if it differs."),
+      PEER_TLS, PATH, "", "Certificate for outgoing connections to other members, if different from "
+          + "--peer-cert-file."),
   PEER_CLIENT_KEY_FILE(PEER_TLS, PATH, "", "Key of the certificate in --peer-client-cert-file."),
   PEER_CLIENT_CERT_AUTH(PEER_TLS, BOOL, "false", "Require a certificate from other members."),
   PEER_TRUSTED_CA_FILE(
@@ -164,17 +171,19 @@ public enum Flag {
       PEER_TLS,
       NAMES,
       "",
-      "Names or addresses. A member certificate must be valid for one of them."),
+      "Host names or addresses. A member certificate must be valid for one of them."),
   PEER_SKIP_CLIENT_SAN_VERIFICATION(
       PEER_TLS,
       BOOL,
       "",
-      "Accept a member certificate from any address. If not set, only one for a member's host."),
+      "Accept any member certificate from any address. If unset, this applies only to "
+          + "certificates for a member's host."),
   PEER_AUTO_TLS(
       PEER_TLS,
       BOOL,
       "false",
-      "Create a self-signed certificate. It encrypts, but it identifies nobody."),
+      "Create a self-signed certificate. It encrypts traffic, but does not authenticate "
+          + "members."),
 
   MAX_TXN_OPS(LIMITS, COUNT, "128", "Maximum number of operations in one transaction."),
   MAX_REQUEST_BYTES(LIMITS, BYTES, "1572864", "Maximum size of one request."),
@@ -196,7 +205,7 @@ public enum Flag {
       LIMITS,
       PREFIX_SIZES,
       "",
-      "Most bytes below some key prefixes, including old revisions. Needs --quota-policy fair."),
+      "Size limits for key prefixes, including old revisions. Needs --quota-policy fair."),
 
   HEARTBEAT_INTERVAL(
       LEASES_AND_WATCHES,
@@ -207,8 +216,9 @@ public enum Flag {
       LEASES_AND_WATCHES,
       MILLIS,
       "1000",
-      "Milliseconds without a heartbeat after which a quorum elects a leader. Also sets the"
-          + " shortest lease (1.5 times this) and the request timeout (5 s plus twice this)."),
+      "Milliseconds without a heartbeat after which a quorum elects a leader. Also sets "
+          + "the minimum lease TTL (1.5 times this) and the request timeout (5 s plus twice "
+          + "this)."),
   WATCH_PROGRESS_NOTIFY_INTERVAL(
       LEASES_AND_WATCHES, DURATION, "10m", "Interval between progress notifications."),
 
@@ -226,15 +236,16 @@ public enum Flag {
       COMPACTION,
       COUNT,
       "1000",
-      "Maximum number of rows deleted in one step of a compaction. Values above 1000 count as 1000."),
+      "Maximum number of rows deleted in one step of a compaction. Values above 1000 are "
+          + "treated as 1000."),
   COMPACTION_SLEEP_INTERVAL(
-      COMPACTION, DURATION, "10ms", "Shortest pause between two steps of a compaction."),
+      COMPACTION, DURATION, "10ms", "Minimum pause between two steps of a compaction."),
 
   HISTORY_RETENTION(
       HISTORY,
       DURATION,
       "0s",
-      "How long to keep what compactions delete, such as 24h; 0s keeps nothing."),
+      "How long to retain compacted revisions, such as 24h; 0s retains nothing."),
   HISTORY_QUOTA_BYTES(
       HISTORY,
       QUOTA,
@@ -250,12 +261,14 @@ public enum Flag {
       BACKUP,
       ARCHIVE,
       "",
-      "Archive every change to s3://bucket/prefix or file:///directory; off ends a backup."),
+      "Archive every change to s3://bucket/prefix or file:///directory; off discontinues "
+          + "an existing backup."),
   BACKUP_INTERVAL(
       BACKUP,
       DURATION,
       "10s",
-      "Time between two uploads. A lost disk loses this much, and one upload."),
+      "Time between uploads. A disk failure loses the writes of one interval plus one "
+          + "upload."),
   BACKUP_RETENTION(BACKUP, DAYS, "7d", "How far back the archive can be restored."),
   RESTORE_IF_EMPTY(
       BACKUP, BOOL, "false", "If the store is empty, restore it from the archive before serving."),
@@ -263,17 +276,18 @@ public enum Flag {
       BACKUP,
       PATH,
       "",
-      "Keys of the archive, one on each line. The first encrypts, and all decrypt."),
+      "Encryption keys of the archive, one per line. The first key encrypts; all keys can"
+          + " decrypt."),
   BACKUP_S3_ENDPOINT(BACKUP, S3_URL, "", "URL of an S3 server other than AWS."),
   BACKUP_S3_CA_FILE(BACKUP, PATH, "", "CA certificates (PEM) that verify the S3 server."),
   BACKUP_S3_PATH_STYLE(
-      BACKUP, BOOL, "false", "Put the bucket's name into the path of requests, not into the host."),
+      BACKUP, BOOL, "false", "Put the bucket name in the request path instead of the host name."),
   BACKUP_S3_KMS_KEY_ID(BACKUP, TEXT, "", "Let S3 encrypt the objects with this KMS key (SSE-KMS)."),
 
-  FOLLOW(FOLLOWING, URLS, "", "Copy the running etcd or Rowan at these URLs, until rowan switch."),
-  FOLLOW_CACERT(FOLLOWING, PATH, "", "CA certificates (PEM) that verify it. Default: Java's."),
-  FOLLOW_CERT(FOLLOWING, PATH, "", "Client certificate (PEM) for it."),
-  FOLLOW_KEY(FOLLOWING, PATH, "", "Key of that certificate (PEM)."),
+  FOLLOW(FOLLOWING, URLS, "", "Mirror the running etcd or Rowan at these URLs, until rowan switch is run."),
+  FOLLOW_CACERT(FOLLOWING, PATH, "", "CA certificates (PEM) that verify the source. Default: Java's trust store."),
+  FOLLOW_CERT(FOLLOWING, PATH, "", "Client certificate (PEM) for connections to the source."),
+  FOLLOW_KEY(FOLLOWING, PATH, "", "Key of the certificate in --follow-cert (PEM)."),
 
   AUTH_TOKEN(AUTH, TOKENS, "simple", "Token type: simple, or jwt with etcd's options."),
   AUTH_TOKEN_TTL(AUTH, SECONDS, "300", "Seconds until an unused simple token expires."),
@@ -286,9 +300,9 @@ public enum Flag {
       OUTPUTS,
       "default",
       "Where log lines go: stderr (also called default), stdout or files."),
-  WARNING_APPLY_DURATION(LOGGING, DURATION, "100ms", "Log and count commits that take longer."),
+  WARNING_APPLY_DURATION(LOGGING, DURATION, "100ms", "Log and count commits that take longer than this."),
   WARNING_UNARY_REQUEST_DURATION(
-      LOGGING, DURATION, "300ms", "Log calls that take longer, except streams."),
+      LOGGING, DURATION, "300ms", "Log calls that take longer than this, except streams."),
 
   ENABLE_DISTRIBUTED_TRACING(
       TRACING, BOOL, "false", "Send spans of calls to an OpenTelemetry collector."),
@@ -298,14 +312,15 @@ public enum Flag {
       TRACING, TEXT, "etcd", "Service name in spans, the same for all instances."),
   DISTRIBUTED_TRACING_INSTANCE_ID(TRACING, TEXT, "", "Name of this instance in spans."),
   DISTRIBUTED_TRACING_SAMPLING_RATE(
-      TRACING, PER_MILLION, "0", "Traced calls per million, unless the client decides."),
+      TRACING, PER_MILLION, "0", "Number of calls per million to trace, unless the client makes the sampling "
+          + "decision."),
 
   CONFIG_FILE(
       OTHER, PATH, "", "YAML file with flags. Rowan then ignores other flags and variables."),
   VERSION(OTHER, BOOL, "false", "Print the version and exit."),
   HELP(OTHER, BOOL, "false", "Print this help and exit."),
 
-  // Flags that tune parts of etcd that Rowan does not have. Rowan ignores them.
+  // Rowan ignores the following flags, because they tune parts of etcd that it doesn't have.
   BACKEND_BATCH_INTERVAL(Support.NO_MEANING),
   BACKEND_BATCH_LIMIT(Support.NO_MEANING),
   BACKEND_BBOLT_FREELIST_TYPE(Support.NO_MEANING),
@@ -314,7 +329,7 @@ public enum Flag {
   CLIENT_KEY_FILE(Support.NO_MEANING),
   COMPACT_HASH_CHECK_TIME(Support.NO_MEANING),
   CORRUPT_CHECK_TIME(Support.NO_MEANING),
-  // These describe the service that --discovery-endpoints names.
+  // The following flags configure the service given in --discovery-endpoints.
   DISCOVERY_CACERT(Support.NO_MEANING),
   DISCOVERY_CERT(Support.NO_MEANING),
   DISCOVERY_DIAL_TIMEOUT(Support.NO_MEANING),
@@ -329,11 +344,11 @@ public enum Flag {
   DISCOVERY_USER(Support.NO_MEANING),
   DOWNGRADE_CHECK_TIME(Support.NO_MEANING),
   ENABLE_PPROF(Support.NO_MEANING, BOOL, "false"),
-  /** {@link FeatureGates} rejects some. */
+  /** Ignored, except that {@link FeatureGates} rejects some gates. */
   FEATURE_GATES(Support.NO_MEANING),
   INITIAL_ELECTION_TICK_ADVANCE(Support.NO_MEANING, BOOL),
   LOGGER(Support.NO_MEANING),
-  /** Has no meaning without --enable-log-rotation. */
+  /** Has no effect without --enable-log-rotation. */
   LOG_ROTATION_CONFIG_JSON(Support.NO_MEANING),
   MAX_SNAPSHOTS(Support.NO_MEANING),
   MAX_WALS(Support.NO_MEANING),
@@ -344,7 +359,8 @@ public enum Flag {
   STOP_GRPC_SERVICE_ON_DEFRAG(Support.NO_MEANING, BOOL, "false"),
   V2_DEPRECATION(Support.NO_MEANING),
 
-  // Flags for features that Rowan lacks, with the values that are accepted because they need none.
+  // The following flags belong to features that Rowan doesn't have. The listed values are accepted
+  // because they leave the feature turned off.
   DISCOVERY(Support.NOT_SERVED),
   DISCOVERY_ENDPOINTS(Support.NOT_SERVED),
   DISCOVERY_SRV(Support.NOT_SERVED),
@@ -358,11 +374,11 @@ public enum Flag {
   enum Support {
     /** Works as in etcd. */
     SERVED,
-    /** Accepted and ignored. Rowan logs which these are. */
+    /** Accepted but ignored. Rowan logs which of these flags were set. */
     NO_MEANING,
-    /** Works as in etcd with --initial-cluster, and has no effect without. */
+    /** Works as in etcd if --initial-cluster is set, and has no effect otherwise. */
     QUORUM,
-    /** Rejected, except values that describe how Rowan works. */
+    /** Rejected, unless the value matches what Rowan does anyway. */
     NOT_SERVED
   }
 
@@ -394,12 +410,15 @@ public enum Flag {
   public final Group group;
   public final FlagType type;
 
-  /** The default. Empty for flags that Rowan doesn't support. */
+  /** The default value, which is empty for flags that Rowan doesn't support. */
   public final String fallback;
 
   public final String help;
 
-  /** Values that are accepted although the flag is not supported, or needs a quorum. */
+  /**
+   * The values that are accepted even if the flag is unsupported, or requires a quorum and there is
+   * none.
+   */
   // The checker doesn't know that List.of is immutable.
   @SuppressWarnings("ImmutableEnumChecker")
   final List<String> idleValues;
@@ -427,22 +446,25 @@ public enum Flag {
     this.idleValues = List.of(idleValues);
   }
 
-  /** Whether Rowan supports the flag, if only in a quorum. */
+  /** Returns whether Rowan supports the flag, at least in a quorum. */
   public boolean isServed() {
     return support == Support.SERVED || support == Support.QUORUM;
   }
 
-  /** The name as in a configuration file: {@code data-dir}. */
+  /** Returns the name as it appears in a configuration file, such as {@code data-dir}. */
   public String key() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /** The name as on the command line: {@code --data-dir}. */
+  /** Returns the name as it appears on the command line, such as {@code --data-dir}. */
   public String dashed() {
     return "--" + key();
   }
 
-  /** A value from a variable or a file, which errors name. */
+  /**
+   * Creates a value that came from an environment variable or a file. Error messages mention that
+   * source.
+   */
   public FlagValue value(String text, String source) {
     return new FlagValue(type, text, dashed() + " (from " + source + ")");
   }

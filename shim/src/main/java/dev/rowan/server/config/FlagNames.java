@@ -6,9 +6,12 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the server's flags by name, and suggests one for a mistyped name. */
+/** Looks up the server's flags by name, and suggests the correct name for a misspelled flag. */
 final class FlagNames {
-  /** A name is suggested if at most one letter in this many differs. */
+  /**
+   * A name is suggested only if it differs from the input by at most one typo per this many
+   * letters.
+   */
   private static final int LETTERS_PER_MISTAKE = 4;
 
   private static final Map<String, Flag> BY_KEY = new HashMap<>();
@@ -26,8 +29,9 @@ final class FlagNames {
   }
 
   /**
-   * The flag that a variable or a configuration file sets. {@code --version} and {@code --help}
-   * exist only on the command line: ETCD_VERSION often has the version of an etcd.
+   * Returns the flag that an environment variable or a configuration key sets, or null if there is
+   * none. {@code --version} and {@code --help} exist only on the command line, because ETCD_VERSION
+   * is often set to an etcd version number.
    */
   static @Nullable Flag setting(String key) {
     Flag flag = find(key);
@@ -35,9 +39,9 @@ final class FlagNames {
   }
 
   /**
-   * The type of a flag on the command line. Former flags count too.
+   * Returns the type of a command-line flag, which may also be a flag of an older etcd version.
    *
-   * @throws UsageException if there is none with this name; it suggests another name
+   * @throws UsageException if there is no such flag; the message suggests a similar name
    */
   static FlagType type(String key) throws UsageException {
     Flag flag = find(FormerFlags.successor(key));
@@ -56,7 +60,10 @@ final class FlagNames {
     throw new UsageException("unknown flag --" + key + question);
   }
 
-  /** The supported flag whose name differs in a few letters. */
+  /**
+   * Returns the supported flag whose name differs from the key by only a few letters, or null if
+   * there is none.
+   */
   static @Nullable Flag meant(String key) {
     List<String> served = Stream.of(Flag.values()).filter(Flag::isServed).map(Flag::key).toList();
     String meant = Spelling.closest(key, served, key.length() / LETTERS_PER_MISTAKE);

@@ -1,8 +1,9 @@
 package dev.rowan.server.config;
 
 /**
- * The type of a flag's value: its placeholder in the help, its description in errors, and the range
- * of a number. If the value is one of several words, the placeholder lists them.
+ * The type of a flag's value. It defines the placeholder in the help text, the description in error
+ * messages, and the valid range of a number. If the value must be one of several keywords, the
+ * placeholder lists them.
  */
 public enum FlagType {
   TEXT("text", "text"),
@@ -30,7 +31,10 @@ public enum FlagType {
   STREAMS("number", "a number above 0", 1, 0xffffffffL),
   WHOLE("number", "0 or a number above 0", 0, Long.MAX_VALUE),
   YEARS("years", "a number of years from 1 to 1000", 1, 1000),
-  /** The length of a message must fit into an int, with 512 KiB for gRPC's overhead. */
+  /**
+   * A request size, limited so that the message length still fits into an int after adding 512 KiB
+   * of gRPC overhead.
+   */
   BYTES(
       "bytes",
       "a number of bytes from 1 to 2146959359, or a size like 2MiB",
@@ -50,7 +54,10 @@ public enum FlagType {
       "a number of hours or a duration of at least 100ms, or a number of revisions if"
           + " --auto-compaction-mode is revision"),
   TOKENS("simple|jwt,...", "simple, or jwt,sign-method=...,pub-key=...,priv-key=...,ttl=..."),
-  /** One and a half times the largest, in nanoseconds, must fit into a long. */
+  /**
+   * A number of seconds, limited so that 1.5 times the maximum still fits into a long when
+   * converted to nanoseconds.
+   */
   SECONDS("seconds", "a number of seconds up to 1000000000, or 0 for 300", 0, 1_000_000_000),
   COST("number", "a number from 4 to 31", 4, 31),
   LOSS_POLICY("continue|stop", "continue or stop"),
@@ -61,7 +68,7 @@ public enum FlagType {
   LINES("json|console", "json or console"),
   KINE_LINES("plain|json", "plain or json"),
   OUTPUTS("output,...", "a list of default, stderr, stdout or file paths, separated by commas"),
-  /** A value without a description in errors. */
+  /** An arbitrary value, for which error messages give no expected format. */
   ANY("", "");
 
   public final String placeholder;

@@ -14,17 +14,21 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The value of a flag. Each method parses it as one type. Errors name the flag and the expected
- * form.
+ * The value of a flag, with one parsing method for each type. Error messages include the flag's
+ * name and the expected format.
  *
- * @param label the flag's name for errors and the log, with the variable or file that set it
+ * @param label the flag's name as shown in errors and the log, including the variable or file that
+ *     set it
  */
 public record FlagValue(FlagType type, String text, String label) {
-  /** Such as 8GiB, or 1.5Gi as in Kubernetes. GB is ambiguous. */
+  /**
+   * Matches a size such as 8GiB, or 1.5Gi as in Kubernetes. GB isn't accepted because it is
+   * ambiguous.
+   */
   private static final Pattern SIZE =
       Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?) ?([KMGT])iB?");
 
-  /** An error that begins with the flag's name. */
+  /** Creates an exception whose message starts with the flag's name. */
   public UsageException error(String rest) {
     return new UsageException(label + rest);
   }
@@ -52,7 +56,7 @@ public record FlagValue(FlagType type, String text, String label) {
         return number;
       }
     } catch (NumberFormatException | ArithmeticException e) {
-      // Rejected below, like a number out of range.
+      // An invalid number is rejected below, in the same way as one that is out of range.
     }
     throw malformed();
   }
@@ -67,12 +71,12 @@ public record FlagValue(FlagType type, String text, String label) {
         : Long.parseLong(text);
   }
 
-  /** As {@link #number}, but at most the largest int. */
+  /** Parses the value like {@link #number}, but caps the result at the largest int. */
   int count() throws UsageException {
     return (int) Math.min(Integer.MAX_VALUE, number());
   }
 
-  /** A duration of at least 0. */
+  /** Parses the value as a non-negative duration. */
   public Duration duration() throws UsageException {
     try {
       Duration duration =
@@ -81,12 +85,12 @@ public record FlagValue(FlagType type, String text, String label) {
         return duration;
       }
     } catch (IllegalArgumentException e) {
-      // Rejected below, like a negative duration.
+      // An invalid duration is rejected below, in the same way as a negative one.
     }
     throw malformed();
   }
 
-  /** One of the words in the type's placeholder. */
+  /** Returns the value, which must be one of the keywords in the type's placeholder. */
   public String word() throws UsageException {
     if (!List.of(type.placeholder.split("\\|", -1)).contains(text)) {
       throw malformed();
@@ -113,7 +117,10 @@ public record FlagValue(FlagType type, String text, String label) {
     }
   }
 
-  /** A list of names, each with a size above 0. A name may contain "=", and occurs once. */
+  /**
+   * Parses a list of name=size pairs. Each size must be positive. A name may contain "=", but must
+   * not be repeated.
+   */
   Map<String, Long> sizes() throws UsageException {
     Map<String, Long> sizes = new LinkedHashMap<>();
     for (String part : names()) {
@@ -134,12 +141,12 @@ public record FlagValue(FlagType type, String text, String label) {
     return sizes;
   }
 
-  /** The parts between commas. An empty value has none. */
+  /** Splits the value at commas. An empty value yields an empty list. */
   List<String> list() {
     return isEmpty() ? List.of() : Stream.of(text.split(",", -1)).map(String::strip).toList();
   }
 
-  /** The parts between commas, without empty ones. */
+  /** Splits the value at commas, and drops empty elements. */
   List<String> names() {
     return list().stream().filter(name -> !name.isEmpty()).toList();
   }

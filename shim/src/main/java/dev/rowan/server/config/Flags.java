@@ -12,18 +12,21 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flags that the user set: only those of the configuration file if there is one, otherwise
- * those of the command line and the environment. The command line takes precedence.
+ * The flags that the user set. If there is a configuration file, only its flags are used. Otherwise
+ * the flags come from the command line and the environment, and the command line takes precedence.
  */
 public final class Flags {
   private static final String ETCD = "ETCD_";
 
   private static final String ROWAN = "ROWAN_";
 
-  /** A second variable for --endpoint. */
+  /** An alternative environment variable for --endpoint. */
   private static final String OWN_ENDPOINT = ROWAN + "ENDPOINT";
 
-  /** Flags that etcd doesn't have, besides the backup's. Their variables may begin with ROWAN_. */
+  /**
+   * Rowan-specific flags whose environment variables may start with ROWAN_. The same applies to all
+   * backup flags.
+   */
   private static final Set<Flag> OWN =
       Set.of(
           Flag.ENDPOINT,
@@ -40,17 +43,22 @@ public final class Flags {
           Flag.FOLLOW_CERT,
           Flag.FOLLOW_KEY);
 
-  /** URLs as in etcdctl's --endpoints, or hosts with and without ports. */
+  /**
+   * Matches a client address: a URL as in etcdctl's --endpoints, or a host with or without a port.
+   */
   private static final Pattern CLIENTS =
       Pattern.compile("(https?|unixs?)://.*|(?!sqlite$)[^/@()]+");
 
-  /** By the flags' names without dashes. */
+  /** The values that were set, keyed by flag name without leading dashes. */
   private final Map<String, FlagValue> given;
 
   private final List<Note> notes;
   private final Set<String> withoutEffect = new TreeSet<>();
 
-  /** The process's variables. Some complete a database's URL, also in a configuration file. */
+  /**
+   * The process's environment variables. Some of them supply missing parts of a database URL, even
+   * if the URL comes from a configuration file.
+   */
   final Map<String, String> env;
 
   private Flags(Map<String, FlagValue> given, List<Note> notes, Map<String, String> env) {
@@ -59,7 +67,7 @@ public final class Flags {
     this.notes = notes;
   }
 
-  /** A warning about a flag, which is logged once the log is set up. */
+  /** A warning about a flag, to be logged once logging has been set up. */
   public record Note(String message, String key, String value) {}
 
   /** Reads the server's command line. */
@@ -71,9 +79,9 @@ public final class Flags {
   }
 
   /**
-   * Adds variables and the configuration file to the command line's flags.
+   * Merges the environment variables and the configuration file with the command-line flags.
    *
-   * @param arguments flags of the command line by name
+   * @param arguments the command-line flags, keyed by name
    */
   public static Flags read(Map<String, FlagValue> arguments, Map<String, String> env)
       throws UsageException {
@@ -99,7 +107,8 @@ public final class Flags {
   }
 
   /**
-   * Reads some of the server's flags for a command. Variables count only if none is an argument.
+   * Reads a subset of the server's flags for a command. Environment variables are used only if none
+   * of these flags is on the command line.
    */
   public static Flags some(Set<Flag> flags, Arguments arguments, Map<String, String> env)
       throws UsageException {
@@ -117,7 +126,10 @@ public final class Flags {
     return new Flags(given.isEmpty() ? environment(variables, notes) : given, notes, env);
   }
 
-  /** Reads some of the server's flags for a command. Each argument replaces its own variable. */
+  /**
+   * Reads a subset of the server's flags for a command. A command-line flag overrides only its own
+   * environment variable.
+   */
   public static Flags each(Set<Flag> flags, Arguments arguments, Map<String, String> env)
       throws UsageException {
     Map<String, FlagValue> given = new HashMap<>();
@@ -149,9 +161,10 @@ public final class Flags {
       String name = variable.substring(variable.indexOf('_') + 1);
       Flag flag = FlagNames.setting(name.toLowerCase(Locale.ROOT).replace('_', '-'));
       if (own && (flag == null || !(OWN.contains(flag) || flag.group == Flag.Group.BACKUP))) {
-        continue; // a variable of the start script, or of a command
+        continue; // This variable belongs to the start script or to a command.
       }
-      // Clients of etcd use ETCD_ENDPOINT for its address.
+      // etcd clients use ETCD_ENDPOINT for the server's address, so such a value isn't a database
+      // URL.
       if (flag == null || (flag == Flag.ENDPOINT && !own && isOfClients(value))) {
         notes.add(new Note("unrecognized environment variable", "variable", variable));
         continue;
@@ -171,12 +184,15 @@ public final class Flags {
     return given;
   }
 
-  /** Whether a value of ETCD_ENDPOINT is the address of an etcd, not of a database. */
+  /**
+   * Returns whether a value of ETCD_ENDPOINT is the address of an etcd server rather than of a
+   * database.
+   */
   public static boolean isOfClients(String endpoint) {
     return CLIENTS.matcher(endpoint).matches();
   }
 
-  /** Also collects the flags that have no effect. */
+  /** Rejects unsupported flags, and collects the flags that have no effect. */
   private void checkSupport() throws UsageException {
     if (given.containsKey(Flag.FEATURE_GATES.key())) {
       FeatureGates.check(get(Flag.FEATURE_GATES));
@@ -206,7 +222,7 @@ public final class Flags {
     }
   }
 
-  /** A flag of a feature that isn't used, or that Rowan doesn't have. */
+  /** Records that a flag has no effect, because its feature is unused or doesn't exist in Rowan. */
   public void hasNoEffect(FlagValue value) {
     withoutEffect.add(value.label());
   }
@@ -234,15 +250,15 @@ public final class Flags {
     given.putIfAbsent(flag.key(), new FlagValue(flag.type, text, flag.dashed()));
   }
 
-  /** The value that the user set, or the default. */
+  /** Returns the value that the user set, or else the default. */
   public FlagValue get(Flag flag) {
     FlagValue value = given(flag);
     return value != null ? value : new FlagValue(flag.type, flag.fallback, flag.dashed());
   }
 
   /**
-   * Returns the switches that are on. Also checks all numbers and durations, except those for
-   * quorums and tracing: these are checked only if the feature is on.
+   * Returns the boolean flags that are on. Also validates all numbers and durations, except the
+   * quorum and tracing flags, which are validated only if their feature is enabled.
    */
   Set<Flag> switches() throws UsageException {
     Set<Flag> on = EnumSet.noneOf(Flag.class);
@@ -261,19 +277,22 @@ public final class Flags {
     return on;
   }
 
-  /** Whether the value, or the default, isn't empty. */
+  /** Returns whether the flag's value, or its default if it isn't set, is non-empty. */
   boolean has(Flag flag) {
     return !get(flag).isEmpty();
   }
 
-  /** Whether the value is accepted although the flag isn't supported here. */
+  /**
+   * Returns whether the flag's value is a no-op, and is therefore accepted even where the flag
+   * isn't supported.
+   */
   boolean changesNothing(Flag flag) throws UsageException {
     FlagValue value = get(flag);
     String text = flag.type == FlagType.BOOL ? String.valueOf(value.bool()) : value.text();
     return text.isEmpty() || flag.idleValues.contains(text);
   }
 
-  /** An error that begins with the names of two flags. */
+  /** Creates an exception whose message starts with the names of two conflicting flags. */
   UsageException contradiction(Flag one, Flag other, String how) {
     return get(one).error(" and " + get(other).label() + how);
   }

@@ -6,14 +6,14 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the flags that name a follower's source. */
+/** Reads the flags that specify a mirror's source. */
 public final class FollowOptions {
   private static final List<Flag> OF_TLS =
       List.of(Flag.FOLLOW_CACERT, Flag.FOLLOW_CERT, Flag.FOLLOW_KEY);
 
   private FollowOptions() {}
 
-  /** Returns null without {@code --follow}. */
+  /** Returns the source's configuration, or null without {@code --follow}. */
   static @Nullable FollowConfig read(Flags flags) throws UsageException {
     if (!flags.has(Flag.FOLLOW)) {
       for (Flag flag : OF_TLS) {
@@ -27,7 +27,8 @@ public final class FollowOptions {
       throw flags.contradiction(
           Flag.FOLLOW,
           Flag.RESTORE_IF_EMPTY,
-          " cannot be used together: both fill an empty store. Remove --follow after the switch");
+          " cannot be used together: both populate an empty store. Remove --follow after "
+              + "the switch");
     }
     if (flags.has(Flag.FOLLOW_CERT) != flags.has(Flag.FOLLOW_KEY)) {
       throw flags.contradiction(Flag.FOLLOW_CERT, Flag.FOLLOW_KEY, " must be used together");

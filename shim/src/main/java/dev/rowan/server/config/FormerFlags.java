@@ -4,22 +4,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Flags that etcd 3.5 or 3.6 had, and that 3.7 dropped. The manifests and unit files of their time
- * still have them.
+ * Flags that existed in etcd 3.5 or 3.6 but were removed in 3.7. Manifests and unit files written
+ * for those versions still contain them.
  */
 final class FormerFlags {
-  /** Most flags with this prefix are now called the same without it. */
+  /** Most flags with this prefix were renamed by dropping the prefix. */
   private static final String EXPERIMENTAL = "experimental-";
 
   private static final String PROXY = "proxy";
 
-  /** Switches for features that Rowan always has, or never. */
+  /** Boolean flags for features that are either always on in Rowan or don't exist. */
   private static final Pattern SWITCH =
       Pattern.compile(
           "enable-v2|(experimental-)?initial-corrupt-check|experimental-(compact-hash-check-enabled"
               + "|enable-lease-checkpoint(-persist)?|txn-mode-write-with-shared-buffer)");
 
-  /** Flags with a value, most of them for features that Rowan lacks. */
+  /** Flags that take a value. Most of them belong to features that Rowan doesn't have. */
   private static final Pattern VALUED =
       Pattern.compile(
           "(discovery-)?proxy|proxy-(failure-wait|refresh-interval|(dial|read|write)-timeout)"
@@ -27,13 +27,15 @@ final class FormerFlags {
 
   private FormerFlags() {}
 
-  /** The name that a flag has now; the same name if it has no other. */
+  /** Returns the current name of a flag, which is the given name if the flag wasn't renamed. */
   static String successor(String name) {
     String bare = name.startsWith(EXPERIMENTAL) ? name.substring(EXPERIMENTAL.length()) : name;
     return FlagNames.find(bare) == null ? name : bare;
   }
 
-  /** The type of a flag without a successor; null if there was no such flag. */
+  /**
+   * Returns the type of a removed flag that has no successor, or null if there was no such flag.
+   */
   static @Nullable FlagType type(String name) {
     if (SWITCH.matcher(name).matches()) {
       return FlagType.BOOL;
@@ -42,9 +44,10 @@ final class FormerFlags {
   }
 
   /**
-   * Whether a flag without a successor asks for something that Rowan doesn't do.
+   * Returns whether a removed flag without a successor requests something that Rowan doesn't do.
    *
-   * @throws UsageException for a proxy, in whose place an empty store would begin
+   * @throws UsageException if the flag requests proxy mode, because Rowan would start an empty
+   *     store instead of a proxy
    */
   static boolean hasNoEffect(String name, FlagValue value) throws UsageException {
     if (!name.equals(PROXY)) {

@@ -6,7 +6,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Durations in Go's syntax: {@code 5s}, {@code 1h30m}, {@code 1.5ms}, {@code 0}. */
+/**
+ * Parses durations in Go's syntax, such as {@code 5s}, {@code 1h30m}, {@code 1.5ms} or {@code 0}.
+ */
 public final class GoDuration {
   private static final Pattern PART =
       Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h)");
@@ -25,7 +27,10 @@ public final class GoDuration {
 
   private GoDuration() {}
 
-  /** Parses a duration that may begin with days, which Go lacks: {@code 7d}, {@code 1d12h}. */
+  /**
+   * Parses a duration that may start with a number of days, such as {@code 7d} or {@code 1d12h}. Go
+   * itself has no unit for days.
+   */
   public static Duration parseWithDays(String text) {
     Matcher days = DAYS.matcher(text);
     if (!days.matches()) {
@@ -39,7 +44,8 @@ public final class GoDuration {
   /**
    * Parses a duration.
    *
-   * @throws IllegalArgumentException if the text is malformed, or longer than Go's 292 years
+   * @throws IllegalArgumentException if the string is malformed, or the duration exceeds Go's
+   *     maximum of 292 years
    */
   public static Duration parse(String text) {
     boolean negative = text.startsWith("-");

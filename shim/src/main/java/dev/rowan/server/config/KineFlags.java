@@ -5,10 +5,11 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The names of kine's flags. {@code rowan kine} takes them, and the server points to that command.
+ * The names of kine's flags. {@code rowan kine} accepts them, while the server rejects them with a
+ * hint to use that command.
  */
 public final class KineFlags {
-  /** kine's default. Deployments mount volumes there. */
+  /** kine's default database file. Existing deployments mount their volumes at this location. */
   public static final Path DEFAULT_FILE = Path.of("./db/state.db");
 
   public static final String CONNECTIONS = "datastore-max-open-connections";
@@ -52,7 +53,7 @@ public final class KineFlags {
 
   private KineFlags() {}
 
-  /** Whether kine has a flag. */
+  /** Returns whether kine has a flag with the given name. */
   public static boolean isKnown(String name) {
     return Stream.of(VALUED, SWITCHES, WITHOUT_MEANING).anyMatch(flags -> flags.contains(name));
   }

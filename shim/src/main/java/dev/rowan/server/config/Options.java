@@ -32,26 +32,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link ServerConfig} of flags. Rejects values out of range and flags that contradict each
- * other.
+ * Builds a {@link ServerConfig} from the flags. Rejects out-of-range values and contradictory
+ * flags.
  */
 public final class Options {
 
-  /** etcd's minimum of --watch-progress-notify-interval. */
+  /** etcd's minimum for --watch-progress-notify-interval. */
   private static final Duration PROGRESS_INTERVAL_MIN = Duration.ofMillis(100);
 
-  /** etcd's maximum of --election-timeout. */
+  /** etcd's maximum for --election-timeout. */
   private static final Duration ELECTION_TIMEOUT_MAX = Duration.ofSeconds(50);
 
   private static final int HEARTBEATS_PER_ELECTION_MIN = 5;
 
-  /** What 0 stands for in --history-quota-bytes: 2 GiB. */
+  /** The history quota that applies when --history-quota-bytes is 0 (2 GiB). */
   private static final long HISTORY_BYTES = 2L << 30;
 
-  /** With a shorter time, the store would do nothing but compact. */
+  /**
+   * The minimum auto-compaction period. With a shorter one, the store would do nothing but compact.
+   */
   private static final Duration RETENTION_MIN = Duration.ofMillis(100);
 
-  /** etcd's default of --initial-advertise-peer-urls. */
+  /** etcd's default for --initial-advertise-peer-urls. */
   private static final String DEFAULT_PEER_URL = "http://localhost:2380";
 
   private static final Pattern ORIGIN = Pattern.compile("https?://[^/\\s]+");
@@ -66,8 +68,8 @@ public final class Options {
   /**
    * Reads the server's options.
    *
-   * @param connection options that are added to the database's URL if it doesn't have them
-   * @param terminal whether standard error is a terminal, which sets the default log format
+   * @param connection options to add to the database URL unless it already contains them
+   * @param terminal whether standard error is a terminal, which determines the default log format
    */
   public static ServerConfig server(Flags flags, Map<String, String> connection, boolean terminal)
       throws UsageException {
@@ -119,14 +121,15 @@ public final class Options {
       throw flags.contradiction(
           Flag.FOLLOW,
           Flag.INITIAL_CLUSTER,
-          " cannot be used together. Follow with one server, run rowan switch, and then replace"
-              + " --follow by --initial-cluster");
+          " cannot be used together. Mirror the source with a single server, run rowan "
+              + "switch, and then replace --follow with --initial-cluster");
     }
     FlagValue restore = flags.get(Flag.RESTORE_IF_EMPTY);
     if (quorum != null && restore.bool()) {
       throw restore.error(
-          " is not for a quorum: an empty member cannot tell the loss of the others from a"
-              + " partition. Remove it, and use rowan restore if all members are lost");
+          " cannot be used in a quorum: an empty member cannot distinguish the loss of "
+              + "the other members from a network partition. Remove it, and use rowan restore "
+              + "if all members are lost");
     }
     for (Flag flag : List.of(Flag.STATE_DIR, Flag.ON_LOST_WRITES, Flag.FAILOVER_REPLAY)) {
       if (quorum != null && flags.given(flag) != null) {
@@ -159,8 +162,9 @@ public final class Options {
   }
 
   /**
-   * Where a kine has its data that was started with the same endpoint, or without one. K3s has it
-   * in a directory that somebody may name in --data-dir.
+   * Returns where a kine server would store its data if it were started with the same endpoint, or
+   * without an endpoint. K3s keeps kine's file in a directory that the operator may pass as
+   * --data-dir.
    */
   private Endpoint kine(Endpoint endpoint) throws UsageException {
     if (flags.given(Flag.ENDPOINT) != null) {
@@ -171,7 +175,7 @@ public final class Options {
         flags.given(Flag.DATA_DIR) == null ? file : dataDir(flags).resolve(file.getFileName()));
   }
 
-  /** The store that --endpoint, or else --data-dir, locates. */
+  /** Returns the store's location, from --endpoint if it is set and from --data-dir otherwise. */
   public static Endpoint endpoint(Flags flags) throws UsageException {
     return endpoint(flags, Map.of());
   }
@@ -181,7 +185,7 @@ public final class Options {
     FlagValue endpoint = flags.given(Flag.ENDPOINT);
     if (endpoint != null && flags.given(Flag.DATA_DIR) != null) {
       throw flags.contradiction(
-          Flag.ENDPOINT, Flag.DATA_DIR, " cannot be used together: both set where the data is");
+          Flag.ENDPOINT, Flag.DATA_DIR, " cannot be used together: both specify the location of the data");
     }
     Path dataDir = dataDir(flags);
     try {
@@ -192,7 +196,10 @@ public final class Options {
     }
   }
 
-  /** The directory for the record of the last store served; null for that of a SQLite file. */
+  /**
+   * Returns the directory for the record of the last store served, or null to use the directory of
+   * the SQLite file.
+   */
   public static @Nullable Path stateDir(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue given = flags.given(Flag.STATE_DIR);
     if (given != null) {
@@ -208,7 +215,7 @@ public final class Options {
         : FlagValue.path(Flag.DATA_DIR.dashed(), flags.get(Flag.NAME).text() + ".rowan");
   }
 
-  /** The directory for a self-signed certificate: next to the data, as in etcd. */
+  /** Returns the directory for a self-signed certificate, which is next to the data, as in etcd. */
   private Path certificates(Endpoint endpoint) throws UsageException {
     Path directory =
         endpoint instanceof Endpoint.Sqlite sqlite
@@ -271,7 +278,10 @@ public final class Options {
         flags.get(Flag.METRICS_KEY_PREFIXES).names());
   }
 
-  /** The console brings credentials into a browser, so other origins must then be named. */
+  /**
+   * Returns the allowed CORS origins. With the console enabled, a browser holds credentials for the
+   * store, so other origins must be listed explicitly.
+   */
   private Set<String> origins() throws UsageException {
     Set<String> named = flags.given(Flag.CORS) == null ? Set.of() : names(Flag.CORS, ORIGIN);
     if (!flags.get(Flag.ENABLE_CONSOLE).bool()) {
@@ -285,7 +295,7 @@ public final class Options {
     return named;
   }
 
-  /** Names that match a pattern, or {@code *}. */
+  /** Reads a list of names, each of which must match the pattern or be {@code *}. */
   private Set<String> names(Flag flag, Pattern form) throws UsageException {
     FlagValue value = flags.get(flag);
     Set<String> names = new LinkedHashSet<>(value.list());
@@ -398,7 +408,10 @@ public final class Options {
                 .toList()));
   }
 
-  /** CFG-3: a number without a unit counts hours, or revisions. */
+  /**
+   * Reads the auto-compaction retention. A number without a unit means hours or revisions,
+   * depending on the mode (CFG-3).
+   */
   private Retention retention() throws UsageException {
     boolean revisions = flags.get(Flag.AUTO_COMPACTION_MODE).word().equals("revision");
     FlagValue kept = flags.get(Flag.AUTO_COMPACTION_RETENTION);
@@ -416,15 +429,15 @@ public final class Options {
         return new Retention.Period(period);
       }
     } catch (IllegalArgumentException e) {
-      // Rejected below, like a time that is too short.
+      // An invalid value is rejected below, in the same way as a period that is too short.
     }
     throw kept.malformed();
   }
 
   /**
-   * Reads level, format and outputs.
+   * Reads the log level, format and outputs.
    *
-   * @param terminal whether standard error is a terminal, which sets the default format
+   * @param terminal whether standard error is a terminal, which determines the default format
    */
   private static LogConfig logging(Flags flags, boolean terminal) throws UsageException {
     FlagValue level = flags.get(Flag.LOG_LEVEL);

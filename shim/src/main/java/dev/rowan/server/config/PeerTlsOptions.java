@@ -8,9 +8,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link PeerTlsConfig} of the flags about TLS between members. */
+/** Builds a {@link PeerTlsConfig} from the flags for TLS between members. */
 final class PeerTlsOptions {
-  /** Flags that contradict --peer-auto-tls: a self-signed certificate identifies nobody. */
+  /**
+   * The flags that conflict with --peer-auto-tls, because a self-signed certificate doesn't prove a
+   * member's identity.
+   */
   private static final List<Flag> CHECKS =
       List.of(
           Flag.PEER_CLIENT_CERT_AUTH,
@@ -29,10 +32,10 @@ final class PeerTlsOptions {
   /**
    * Reads the flags.
    *
-   * @param listen those with https or unixs need a certificate
-   * @param named this member's URLs for the others, which a self-signed certificate names
-   * @param directory the data directory, where a self-signed certificate is kept
-   * @return null if this member has no certificate
+   * @param listen the peer URLs to listen on; https and unixs URLs require a certificate
+   * @param named this member's advertised peer URLs, whose hosts go into a self-signed certificate
+   * @param directory the data directory, where a self-signed certificate is stored
+   * @return the configuration, or null if this member has no certificate
    */
   static @Nullable PeerTlsConfig read(
       Flags flags, List<PeerUrl> listen, List<PeerUrl> named, Path directory)
@@ -74,7 +77,10 @@ final class PeerTlsOptions {
     return selfSigned(Stream.concat(listen.stream(), named.stream()).toList(), directory);
   }
 
-  /** A member that listens without TLS needs its certificate for members that use TLS. */
+  /**
+   * Returns the configuration for outgoing connections. Even a member that listens without TLS
+   * needs its certificate to connect to members that use TLS.
+   */
   private @Nullable PeerTlsConfig forDialling(
       boolean given, boolean made, List<PeerUrl> named, Path directory) {
     try {
@@ -85,7 +91,7 @@ final class PeerTlsOptions {
       return given ? ofFiles() : null;
     } catch (UsageException e) {
       flags.note(
-          "this member cannot reach members with TLS: " + e.getMessage(),
+          "this member cannot connect to members that use TLS: " + e.getMessage(),
           flags.get(made ? Flag.PEER_AUTO_TLS : Flag.PEER_CERT_FILE));
       return null;
     }
@@ -142,7 +148,7 @@ final class PeerTlsOptions {
 
   private void noteSelfSigned() {
     flags.note(
-        "self-signed certificates identify nobody: anyone who reaches "
+        "self-signed certificates do not authenticate members: anyone who reaches "
             + Flag.LISTEN_PEER_URLS.dashed()
             + " is accepted as a member",
         flags.get(Flag.PEER_AUTO_TLS));
@@ -181,7 +187,7 @@ final class PeerTlsOptions {
         callers());
   }
 
-  /** As in etcd, warns of TLS flags without an https URL. */
+  /** Warns, as etcd does, about TLS flags that are set although there is no https URL. */
   private void notePlain(PeerUrl listen) throws UsageException {
     for (Flag flag : List.of(Flag.PEER_CERT_FILE, Flag.PEER_CLIENT_CERT_AUTH, Flag.PEER_AUTO_TLS)) {
       if (!flags.changesNothing(flag)) {

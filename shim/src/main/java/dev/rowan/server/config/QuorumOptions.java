@@ -28,29 +28,36 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link QuorumConfig} of a member's flags. Rejects flags that contradict each other. */
+/** Builds a {@link QuorumConfig} from a member's flags, and rejects contradictory flags. */
 public final class QuorumOptions {
   private static final int MIB = 1 << 20;
 
   /**
-   * Size of a log entry without its requests. Each member reserves memory for one entry. Half of an
-   * entry holds a batch; larger batches take several entries.
+   * The maximum size of a log entry before the space for requests is added. Each member reserves
+   * memory for one entry. A batch may fill half of an entry, and larger batches are split across
+   * several entries.
    */
   private static final int ENTRY_BYTES_BASE = 2 * MIB;
 
-  /** Each half of an entry has room for the largest request. */
+  /** An entry has room for two maximum-size requests, one in each half. */
   private static final int REQUESTS_PER_ENTRY = 2;
 
-  /** Maximum of --max-request-bytes. Every member holds requests in memory. */
+  /**
+   * The upper limit for --max-request-bytes in a quorum, because every member holds requests in
+   * memory.
+   */
   private static final int REQUEST_BYTES_MAX = 64 * MIB;
 
-  /** Size of the entries that wait for other members. At least two may wait. */
+  /**
+   * The maximum total size of the entries that are waiting to be replicated. The limit is raised if
+   * necessary, so that at least two entries fit.
+   */
   private static final long WAITING_BYTES_MAX = 64L * MIB;
 
   private final Flags flags;
   private final FlagValue cluster;
 
-  /** Whether the data directory names the members. */
+  /** Whether the data directory already contains the member list. */
   private final boolean known;
 
   private QuorumOptions(Flags flags, FlagValue cluster, boolean known) {
@@ -62,9 +69,11 @@ public final class QuorumOptions {
   /**
    * Reads the flags.
    *
-   * @param restoredMembers in the directory of etcdutl's restore that the start imports; 0 for none
-   * @return null if there is no --initial-cluster, and the data directory isn't a member's
-   * @throws UsageException if flags contradict each other, or need --initial-cluster
+   * @param restoredMembers the number of members in the directory restored by etcdutl that is
+   *     imported at startup, or 0 if there is none
+   * @return the configuration, or null if --initial-cluster isn't set and the data directory
+   *     doesn't belong to a member
+   * @throws UsageException if flags contradict each other or require --initial-cluster
    */
   static @Nullable QuorumConfig read(
       Flags flags,
@@ -86,7 +95,8 @@ public final class QuorumOptions {
   }
 
   /**
-   * Whether etcdutl restored the directory, for one of several members or with a member's flags.
+   * Returns whether etcdutl restored the directory for a quorum member. That is the case if the
+   * directory lists several members, or lists one and the flags are those of a member.
    */
   private static boolean isRestoredMember(Flags flags, int restoredMembers) throws UsageException {
     boolean memberFlags =
@@ -97,7 +107,10 @@ public final class QuorumOptions {
     return restoredMembers > 1 || (restoredMembers == 1 && memberFlags);
   }
 
-  /** Whether a restore of etcdutl may decide the members. Looks only at the names of files. */
+  /**
+   * Returns whether the member list may come from a directory that etcdutl restored. Only file
+   * names are examined.
+   */
   static boolean mayBeRestored(Endpoint endpoint) {
     if (!(endpoint instanceof Endpoint.Sqlite sqlite) || Files.exists(folder(sqlite))) {
       return false;
@@ -109,8 +122,8 @@ public final class QuorumOptions {
   /**
    * Reads the flags of a member that is restored from a snapshot into a new quorum.
    *
-   * @return null if there is no --initial-cluster
-   * @throws UsageException if flags contradict each other, or need --initial-cluster
+   * @return the member, or null if --initial-cluster isn't set
+   * @throws UsageException if flags contradict each other or require --initial-cluster
    */
   public static @Nullable SeededMember seeded(Flags flags, Endpoint endpoint)
       throws UsageException {
@@ -130,8 +143,9 @@ public final class QuorumOptions {
   }
 
   /**
-   * People start a single etcd with flags of members too. They have no effect then, except that a
-   * server that is to join others must not begin a store of its own.
+   * Checks the flags of a server that isn't a quorum member. Operators also pass member flags to a
+   * single etcd server, so these flags are ignored. The exception is a server that is meant to join
+   * a cluster, which must not create a store of its own.
    */
   private static void checkAlone(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
@@ -143,7 +157,7 @@ public final class QuorumOptions {
     }
     for (Flag flag : Flag.values()) {
       FlagValue given = flags.given(flag);
-      // Member lists of a single server show it.
+      // This flag does have an effect on a single server, which shows the URLs in its member list.
       boolean listed =
           flag == Flag.INITIAL_ADVERTISE_PEER_URLS && endpoint instanceof Endpoint.Sqlite;
       if (given != null
@@ -157,9 +171,10 @@ public final class QuorumOptions {
       throw new UsageException(
           folder(sqlite)
               + (MemberFolder.hasMember(folder(sqlite))
-                  ? " belongs to a member of a quorum: delete its data directory, or name another"
-                  : " is where a member of a quorum keeps its log, but it names no member. Move it"
-                      + " away, or name another data directory"));
+                  ? " belongs to a member of a quorum: delete its data directory, or "
+                      + "specify a different one"
+                  : " is the log directory of a quorum member, but it does not identify a "
+                      + "member. Move it elsewhere, or specify a different data directory"));
     }
   }
 
@@ -189,7 +204,7 @@ public final class QuorumOptions {
       throw flags.contradiction(
           Flag.UNSAFE_NO_FSYNC,
           Flag.INITIAL_CLUSTER,
-          " cannot be used together: members of a quorum always wait for the disk");
+          " cannot be used together: members of a quorum always sync writes to disk");
     }
     Start start = start();
     List<PeerUrl> listen = listen(addresses);
@@ -209,7 +224,7 @@ public final class QuorumOptions {
         PeerTlsOptions.read(flags, listen, self.peerUrls(), directory(sqlite)));
   }
 
-  /** The members at the first start, when the flags must agree. */
+  /** Returns the members for the first startup, at which the flags must be consistent. */
   private List<Member> firstMembers(Start start, List<PeerUrl> listen) throws UsageException {
     List<Member> members = start == Start.JOIN ? addedMembers() : members();
     Member self = self(members);
@@ -221,8 +236,8 @@ public final class QuorumOptions {
   }
 
   /**
-   * The members at a later start, when the data directory has the true ones. Without flags that
-   * agree, this member stands alone in the list.
+   * Returns the members for a restart, at which the data directory contains the authoritative list.
+   * If the flags are missing or inconsistent, the result contains only this member.
    */
   private List<Member> laterMembers(List<PeerUrl> listen) throws UsageException {
     try {
@@ -230,9 +245,9 @@ public final class QuorumOptions {
         return firstMembers(Start.NEW, listen);
       }
     } catch (UsageException e) {
-      flags.note("this flag is ignored, because the member has data: " + e.getMessage(), cluster);
+      flags.note("this flag is ignored because the member already has data: " + e.getMessage(), cluster);
     }
-    // No member has the id 0.
+    // The id 0 is a placeholder that no real member has.
     return List.of(new Member(0, flags.get(Flag.NAME).text(), listen));
   }
 
@@ -244,9 +259,7 @@ public final class QuorumOptions {
     return joins ? Start.JOIN : Start.NEW;
   }
 
-  /**
-   * The members in the order of their ids. A member that is listed several times has several URLs.
-   */
+  /** Returns the members, sorted by id. A member that is listed several times has several URLs. */
   private List<Member> members() throws UsageException {
     Map<String, List<PeerUrl>> urls = new TreeMap<>();
     for (String member : cluster.names()) {
@@ -260,13 +273,13 @@ public final class QuorumOptions {
     return members(urls);
   }
 
-  /** The members as {@code etcdctl member add} prints them. */
+  /** Parses the members in the format that {@code etcdctl member add} prints. */
   private List<Member> addedMembers() throws UsageException {
     String name = flags.get(Flag.NAME).text();
     FlagValue advertised = flags.given(Flag.INITIAL_ADVERTISE_PEER_URLS);
     Map<String, List<PeerUrl>> urls =
         AddedMembers.urls(cluster.text(), name, advertised == null ? "" : advertised.text());
-    // The strict reading says what is wrong.
+    // If this member wasn't found, the strict parser is used because it reports what is wrong.
     boolean strict = !urls.containsKey(name) && !urls.containsKey("");
     return strict ? members() : members(urls);
   }
@@ -362,7 +375,10 @@ public final class QuorumOptions {
     return listen;
   }
 
-  /** Rejects a member that nobody could dial, with TLS or without. */
+  /**
+   * Rejects a member that can't be dialled because its advertised and listen URLs disagree on the
+   * use of TLS.
+   */
   private void checkSchemes(Member self, List<PeerUrl> listen) throws UsageException {
     for (PeerUrl dialled : self.peerUrls()) {
       if (listen.stream().anyMatch(url -> url.secure() == dialled.secure())) {

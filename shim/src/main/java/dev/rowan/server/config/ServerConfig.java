@@ -21,25 +21,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * The server's validated options. Immutable.
  *
- * @param switches the flags without a value that are on
+ * @param switches the boolean flags that are on
  * @param name this member's name
  * @param endpoint the location of the store
- * @param stateDir holds the record of the last store served; null to keep it next to a SQLite file
- * @param addresses URLs on which the server listens, and those in member lists
- * @param tls for https and unixs URLs; null if there are none
- * @param limits of requests
- * @param keepalive pings of client connections
- * @param timing of elections, which also sets the shortest lease and the request timeout
- * @param auth passwords and tokens of users
- * @param log level, format and outputs
- * @param tracing null if it is off
- * @param http origins and hosts that may use HTTP
- * @param quorum null if this process isn't a member of a quorum, or if that is not known yet
- * @param deferredQuorum null unless only the start can tell whether it is a member
- * @param follow null without --follow
- * @param backup null without a continuous backup
- * @param endsBackup whether --backup-url is off
- * @param kine where a kine with the same endpoint has its data
+ * @param stateDir the directory for the record of the last store served, or null to keep the record
+ *     next to the SQLite file
+ * @param addresses the URLs on which the server listens, and the URLs that it advertises in member
+ *     lists
+ * @param tls the TLS settings for https and unixs URLs, or null if there are no such URLs
+ * @param limits the limits on requests
+ * @param keepalive the keepalive settings for client connections
+ * @param timing the election timing, which also determines the minimum lease TTL and the request
+ *     timeout
+ * @param auth the settings for passwords and tokens
+ * @param log the log level, format and outputs
+ * @param tracing the tracing settings, or null if tracing is off
+ * @param http the origins and hosts that may use HTTP
+ * @param quorum the quorum settings, or null if this process isn't a member of a quorum or that
+ *     isn't known yet
+ * @param deferredQuorum the unread quorum flags if membership can only be determined at startup,
+ *     otherwise null
+ * @param follow the mirror's source, or null without --follow
+ * @param backup the settings of the continuous backup, or null if there is none
+ * @param endsBackup whether --backup-url is set to off
+ * @param kine where a kine server with the same endpoint would store its data
  */
 public record ServerConfig(
     Set<Flag> switches,
@@ -67,7 +72,10 @@ public record ServerConfig(
     switches = Set.copyOf(switches);
   }
 
-  /** The same for {@code rowan kine}. */
+  /**
+   * Returns a copy of this configuration for {@code rowan kine}, which replaces the kine server at
+   * the given endpoint.
+   */
   public ServerConfig inPlaceOf(Endpoint kine) {
     return new ServerConfig(
         switches,
@@ -98,7 +106,7 @@ public record ServerConfig(
   }
 
   /**
-   * What is measured, and what is logged as slow.
+   * The settings for metrics, and the thresholds above which operations are logged as slow.
    *
    * @param extensive whether to measure the latency of each gRPC method
    */
@@ -107,14 +115,15 @@ public record ServerConfig(
   /**
    * The server's URLs.
    *
-   * <p>URLs to listen on are http and https with a host and a port (0 for any free port), or unix
-   * and unixs with a path.
+   * <p>A listen URL is either http or https with a host and a port (0 for any free port), or unix
+   * or unixs with a path.
    *
-   * @param listen for clients; at least one
-   * @param http separate URLs for HTTP; may be empty
-   * @param advertise URLs in member lists; empty for the listen URLs
+   * @param listen the listen URLs for clients; never empty
+   * @param http separate listen URLs for HTTP; may be empty
+   * @param advertise the client URLs shown in member lists; if empty, the listen URLs are shown
    * @param metrics additional URLs for /metrics and /health; may be empty
-   * @param peers the peer URLs that a member list shows; outside of a quorum nothing listens there
+   * @param peers the peer URLs shown in member lists; nothing listens on them unless the server is
+   *     in a quorum
    */
   public record Addresses(
       List<URI> listen,
@@ -132,19 +141,20 @@ public record ServerConfig(
   }
 
   /**
-   * The data of a kine.
+   * The location of a kine server's data.
    *
-   * @param replaced whether this process is {@code rowan kine}, which moves the data by itself
+   * @param replaced whether this process is {@code rowan kine}, which imports the data
+   *     automatically
    */
   public record Kine(Endpoint endpoint, boolean replaced) {}
 
   /**
-   * Clients that may use HTTP, and what they see without a login.
+   * Determines which clients may use HTTP, and what they can see without logging in.
    *
-   * @param origins other origins whose pages may use the API; {@code *} for all
-   * @param hosts host names that requests without TLS may use; {@code *} for all
-   * @param metricsPrefixes key prefixes that /metrics may name while users are enabled; {@code *}
-   *     for all
+   * @param origins the foreign origins whose web pages may use the API; {@code *} for all
+   * @param hosts the host names that requests without TLS may use; {@code *} for all
+   * @param metricsPrefixes the key prefixes that /metrics may expose while authentication is
+   *     enabled; {@code *} for all
    */
   public record Http(Set<String> origins, Set<String> hosts, List<String> metricsPrefixes) {
     public Http {
@@ -155,21 +165,23 @@ public record ServerConfig(
   }
 
   /**
-   * Heartbeats and elections, and the times that follow from them.
+   * The heartbeat and election timing, and the timeouts derived from it.
    *
-   * @param heartbeatInterval time between the leader's heartbeats
-   * @param electionTimeout time without a heartbeat before an election
+   * @param heartbeatInterval the time between the leader's heartbeats
+   * @param electionTimeout the time without a heartbeat after which an election starts
    */
   public record Timing(Duration heartbeatInterval, Duration electionTimeout) {
-    /** etcd's base of the request timeout, to which it adds two election timeouts. */
+    /** The fixed part of etcd's request timeout, to which two election timeouts are added. */
     private static final Duration REQUEST_BASE = Duration.ofSeconds(5);
 
-    /** Time after which a request fails. */
+    /** Returns the time after which a request times out. */
     public Duration requestTimeout() {
       return REQUEST_BASE.plus(electionTimeout.multipliedBy(2));
     }
 
-    /** The shortest time to live of a lease: one and a half election timeouts, in whole seconds. */
+    /**
+     * Returns the minimum lease TTL, which is 1.5 election timeouts rounded up to whole seconds.
+     */
     public Duration leaseTtlMin() {
       long millis = electionTimeout.multipliedBy(3).dividedBy(2).toMillis();
       return Duration.ofSeconds(Math.ceilDiv(millis, 1000L));
@@ -177,9 +189,9 @@ public record ServerConfig(
   }
 
   /**
-   * Passwords and tokens of users.
+   * The settings for passwords and authentication tokens.
    *
-   * @param jwt signs and verifies tokens; null for simple tokens
+   * @param jwt the key that signs and verifies tokens, or null for simple tokens
    */
   public record Auth(@Nullable JwtKey jwt, int bcryptCost) {}
 }

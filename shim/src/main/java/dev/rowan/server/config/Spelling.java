@@ -4,11 +4,14 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Finds the word that somebody has mistyped. */
+/** Suggests the intended word for a misspelled one. */
 public final class Spelling {
   private Spelling() {}
 
-  /** The first of the known words with the fewest other letters; null if all have too many. */
+  /**
+   * Returns the known word with the smallest edit distance, preferring the first in case of a tie,
+   * or null if every word exceeds {@code mistakesMax}.
+   */
   public static @Nullable String closest(String typed, List<String> known, int mistakesMax) {
     return known.stream()
         .filter(word -> Math.abs(word.length() - typed.length()) <= mistakesMax)
@@ -17,7 +20,7 @@ public final class Spelling {
         .orElse(null);
   }
 
-  /** Levenshtein distance. */
+  /** Returns the Levenshtein distance between two strings. */
   private static int lettersOff(String from, String to) {
     int[] above = new int[to.length() + 1];
     for (int column = 0; column < above.length; column++) {

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Makes a {@link TlsConfig} of the TLS flags. Rejects flags that contradict each other. */
+/** Builds a {@link TlsConfig} from the TLS flags, and rejects contradictory flags. */
 final class TlsOptions {
-  /** TLS versions by etcd's names. {@link #PROTOCOLS} has Java's names in the same order. */
+  /** etcd's names for the TLS versions. {@link #PROTOCOLS} lists Java's names in the same order. */
   private static final List<String> VERSIONS = List.of("TLS1.2", "TLS1.3");
 
   private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
@@ -32,8 +32,8 @@ final class TlsOptions {
   /**
    * Reads the flags.
    *
-   * @param certificates directory for a self-signed certificate
-   * @return null if no URL uses TLS
+   * @param certificates the directory for a self-signed certificate
+   * @return the configuration, or null if no URL uses TLS
    */
   static @Nullable TlsConfig read(Flags flags, Addresses addresses, Path certificates)
       throws UsageException {
@@ -103,7 +103,7 @@ final class TlsOptions {
         flags.get(Flag.CLIENT_CERT_ALLOWED_HOSTNAME).names());
   }
 
-  /** As in etcd, warns of TLS flags if some URLs don't use TLS. */
+  /** Warns, as etcd does, if TLS flags are set but some URLs don't use TLS. */
   private void notePlainUrls() throws UsageException {
     for (Flag flag : List.of(Flag.CERT_FILE, Flag.CLIENT_CERT_AUTH)) {
       boolean asked = flag == Flag.CLIENT_CERT_AUTH ? flags.get(flag).bool() : flags.has(flag);
@@ -116,7 +116,10 @@ final class TlsOptions {
     }
   }
 
-  /** TLS versions by Java's names, for clients and between members. */
+  /**
+   * Returns Java's names for the enabled TLS versions, which apply to both client and peer
+   * connections.
+   */
   static List<String> protocols(Flags flags) throws UsageException {
     int min = version(flags, Flag.TLS_MIN_VERSION, 0);
     int max = version(flags, Flag.TLS_MAX_VERSION, VERSIONS.size() - 1);
@@ -127,7 +130,9 @@ final class TlsOptions {
     return PROTOCOLS.subList(min, max + 1);
   }
 
-  /** The index of a version. If the value is empty, the fallback, as in etcd. */
+  /**
+   * Returns the index of the flag's TLS version. As in etcd, an empty value selects the fallback.
+   */
   private static int version(Flags flags, Flag flag, int fallback) throws UsageException {
     FlagValue value = flags.get(flag);
     int version = value.isEmpty() ? fallback : VERSIONS.indexOf(value.text());
@@ -137,7 +142,9 @@ final class TlsOptions {
     return version;
   }
 
-  /** Cipher suites by Java's names. Empty for Java's defaults. */
+  /**
+   * Returns Java's names for the configured cipher suites, or an empty list to use Java's defaults.
+   */
   static List<String> suites(Flags flags, List<String> protocols) throws UsageException {
     List<String> names = flags.get(Flag.CIPHER_SUITES).names();
     if (names.isEmpty()) {
@@ -159,7 +166,8 @@ final class TlsOptions {
     }
     if (choice.notOffered().containsAll(names)) {
       throw value.error(
-          ": Java supports none of these cipher suites; name others, or remove the flag");
+          ": Java supports none of these cipher suites; choose different ones, or remove "
+              + "the flag");
     }
     for (String suite : choice.notOffered()) {
       flags.note("Java does not support the cipher suite " + suite, value);
@@ -167,7 +175,10 @@ final class TlsOptions {
     return choice.used();
   }
 
-  /** Hosts for a self-signed certificate. A wildcard address adds localhost. */
+  /**
+   * Returns the hosts for a self-signed certificate. localhost is added if there is a wildcard
+   * address.
+   */
   static List<String> hosts(Stream<String> named) {
     List<String> hosts = new ArrayList<>();
     named
@@ -181,7 +192,7 @@ final class TlsOptions {
     return hosts;
   }
 
-  /** Empty for the path of a unix socket. */
+  /** Returns the URL's host, or an empty string for a Unix socket path. */
   private static String host(URI url) {
     HostPort address = HostPort.find(url);
     return address == null ? "" : address.host();

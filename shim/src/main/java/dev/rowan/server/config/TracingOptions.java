@@ -5,7 +5,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Flags about traces. */
+/** Reads the flags for distributed tracing. */
 final class TracingOptions {
   private static final Pattern ADDRESS =
       Pattern.compile("(?:[A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+]):([0-9]{1,5})");
@@ -14,7 +14,10 @@ final class TracingOptions {
 
   private TracingOptions() {}
 
-  /** Null if tracing is off. As in etcd, the other flags are then ignored. */
+  /**
+   * Returns the tracing configuration, or null if tracing is off. As in etcd, the other tracing
+   * flags are ignored in that case.
+   */
   static @Nullable TracingConfig read(Flags flags) throws UsageException {
     if (!flags.get(Flag.ENABLE_DISTRIBUTED_TRACING).bool()) {
       return null;

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** C-7 and C-8, over gRPC. */
+/** Tests over gRPC that calls are rejected on a learner or when there is no leader (C-7, C-8). */
 class CallRejectionTest {
   private volatile boolean learner;
   private volatile boolean leaderKnown = true;
@@ -103,7 +103,7 @@ class CallRejectionTest {
     }
   }
 
-  /** A stream that goes on for ever, but for its end from outside. */
+  /** A Watch service whose streams stay open until they are closed externally. */
   private final class Watches extends WatchGrpc.WatchImplBase {
     @Override
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> reply) {
@@ -115,7 +115,7 @@ class CallRejectionTest {
     }
   }
 
-  /** What came of a stream. */
+  /** Records how many messages a stream received and how it terminated. */
   private static final class Answers<T> implements StreamObserver<T> {
     private final AtomicInteger received = new AtomicInteger();
     private final AtomicReference<Throwable> end = new AtomicReference<>();
@@ -182,7 +182,7 @@ class CallRejectionTest {
   }
 
   @Test
-  void streamsThatRequireALeaderEndAfterThreeLooksWithoutOne() {
+  void streamsRequiringLeaderAreClosedAfterThreeLeaderlessChecks() {
     Answers<WatchResponse> requiring = new Answers<>();
     WatchGrpc.newStub(with("true")).watch(requiring);
     Answers<WatchResponse> indifferent = new Answers<>();
@@ -213,7 +213,7 @@ class CallRejectionTest {
   }
 
   @Test
-  void aStreamThatHasEndedByItselfIsLeftAlone() {
+  void leaderCheckIgnoresAlreadyClosedStream() {
     Answers<WatchResponse> answers = new Answers<>();
     WatchGrpc.newStub(with("true")).watch(answers);
     newest().onError(EtcdError.STOPPED.exception());
@@ -227,7 +227,7 @@ class CallRejectionTest {
   }
 
   @Test
-  void aLearnerServesSerializableRangesItsStatusAndSnapshots() {
+  void learnerServesOnlySerializableRangesStatusAndSnapshots() {
     learner = true;
     var keys = KVGrpc.newBlockingStub(channel);
     var upkeep = MaintenanceGrpc.newBlockingStub(channel);

@@ -7,10 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** C-6. The numbers are those of an etcd 3.7 that was started with these flags. */
+/**
+ * Tests member and cluster ids (C-6). The expected values come from etcd 3.7, started with the same
+ * flags.
+ */
 class MemberIdsTest {
   @Test
-  void aMembersIdIsEtcds() {
+  void singleMemberAndClusterIdsMatchEtcd() {
     long id = MemberIds.first(List.of("http://127.0.0.1:33380"), "etcd-cluster");
 
     assertThat(id).isEqualTo(6662698563040693991L);
@@ -18,7 +21,7 @@ class MemberIdsTest {
   }
 
   @Test
-  void idsOfThreeMembersWithATokenAreEtcds() {
+  void idsOfThreeMembersWithClusterTokenMatchEtcd() {
     List<Long> ids = new ArrayList<>();
     for (int port = 23801; port <= 23803; port++) {
       ids.add(MemberIds.first(List.of("http://127.0.0.1:" + port), "rowan-golden"));
@@ -30,7 +33,7 @@ class MemberIdsTest {
   }
 
   @Test
-  void aMembersUrlsCountInAnyOrder() {
+  void memberIdDoesNotDependOnUrlOrder() {
     List<String> urls = List.of("http://localhost:23805", "http://127.0.0.1:23804");
 
     long id = MemberIds.first(urls, "etcd-cluster");
@@ -41,12 +44,12 @@ class MemberIdsTest {
   }
 
   @Test
-  void theIdsOfAClusterCountInAnyOrder() {
+  void clusterIdDoesNotDependOnMemberOrder() {
     assertThat(MemberIds.cluster(List.of(-1L, 7L))).isEqualTo(MemberIds.cluster(List.of(7L, -1L)));
   }
 
   @Test
-  void whoIsAddedAgainGetsAnotherId() {
+  void memberAddedAgainGetsDifferentId() {
     List<String> urls = List.of("http://10.0.0.1:2380");
     Instant now = Instant.parse("2026-01-02T03:04:05.678Z");
     List<Long> taken = new ArrayList<>();

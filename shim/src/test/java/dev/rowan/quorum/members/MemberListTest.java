@@ -11,9 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** CL-1 and CL-3 to CL-6, as far as the list alone decides them. */
+/** Tests the parts of CL-1 and CL-3 to CL-6 that depend only on the member list. */
 class MemberListTest {
-  /** As after the first change. */
+  /** The list of a cluster that has just applied its initial members. */
   private MemberList members =
       MemberList.first(List.of())
           .decide(
@@ -38,7 +38,7 @@ class MemberListTest {
     return MemberChange.newBuilder().setToken(7).setLearnersMax(1);
   }
 
-  /** Applies a change; returns why it was rejected. */
+  /** Applies a change and returns the reason for its rejection, or null if it was accepted. */
   private @Nullable EtcdError apply(MemberChange.Builder change) {
     MemberList.Outcome outcome = members.decide(change.build());
     members = outcome.memberList();
@@ -46,12 +46,12 @@ class MemberListTest {
   }
 
   @Test
-  void membersAreListedByIdUnsigned() {
+  void membersAreSortedByUnsignedId() {
     assertThat(members.members()).extracting(Member::getId).containsExactly(1L, 3L, -2L);
   }
 
   @Test
-  void aMemberIsAddedWithoutANameAndPublishesItself() {
+  void addedMemberHasNoNameUntilItPublishesOne() {
     Member added = learner(9).toBuilder().addPeerUrls("http://h:1").build();
 
     assertThat(apply(change().setAdd(added))).isNull();
@@ -70,7 +70,7 @@ class MemberListTest {
   }
 
   @Test
-  void anIdAndPeerUrlsBelongToOneMember() {
+  void duplicateIdOrPeerUrlIsRejected() {
     assertThat(apply(change().setAdd(voter(1)))).isEqualTo(EtcdError.MEMBER_EXISTS);
     assertThat(apply(change().setAdd(voter(1).toBuilder().setId(9).addPeerUrls("http://h:1"))))
         .isEqualTo(EtcdError.PEER_URL_EXISTS);
@@ -80,7 +80,7 @@ class MemberListTest {
   }
 
   @Test
-  void learnersAreLimited() {
+  void addingLearnerBeyondLimitIsRejected() {
     assertThat(apply(change().setAdd(learner(9)))).isNull();
 
     assertThat(apply(change().setAdd(learner(10)))).isEqualTo(EtcdError.TOO_MANY_LEARNERS);
@@ -88,7 +88,7 @@ class MemberListTest {
   }
 
   @Test
-  void aLearnerIsPromotedOnce() {
+  void learnerCanBePromotedOnlyOnce() {
     apply(change().setAdd(learner(9)));
 
     assertThat(apply(change().setPromote(9))).isNull();
@@ -98,7 +98,7 @@ class MemberListTest {
   }
 
   @Test
-  void urlsAreChangedWithoutACheck() {
+  void peerUrlsAreUpdatedWithoutValidation() {
     assertThat(apply(change().setUpdate(Member.newBuilder().setId(1).addPeerUrls("nonsense"))))
         .isNull();
     assertThat(members.member(1))
@@ -108,7 +108,7 @@ class MemberListTest {
   }
 
   @Test
-  void aRemovedMemberNeverComesBack() {
+  void idOfRemovedMemberCannotBeReused() {
     assertThat(apply(change().setRemove(1))).isNull();
 
     assertThat(members.member(1)).isNull();
@@ -120,7 +120,7 @@ class MemberListTest {
   }
 
   @Test
-  void theLastVoterStays() {
+  void lastVoterCannotBeRemoved() {
     apply(change().setRemove(1));
     apply(change().setRemove(3));
     apply(change().setAdd(learner(9)));
@@ -129,9 +129,9 @@ class MemberListTest {
     assertThat(apply(change().setRemove(9))).isNull();
   }
 
-  /** A voter that was added and never ran can't serve. */
+  /** A voter that was added but never started can't serve requests. */
   @Test
-  void aVoterThatNeverRanDoesNotReplaceTheLastOne() {
+  void lastStartedVoterCannotBeRemovedUntilAnotherVoterStarts() {
     apply(change().setRemove(1));
     apply(change().setRemove(3));
     apply(change().setAdd(Member.newBuilder().setId(9).addPeerUrls("http://h:1")));
@@ -151,7 +151,7 @@ class MemberListTest {
   }
 
   @Test
-  void aMemberThatContinuesAloneIsAVoterAndTheOthersNeverComeBack() {
+  void continuingAloneMakesMemberSoleVoterAndRemovesAllOthers() {
     apply(change().setAdd(learner(9)));
 
     assertThat(apply(change().setAlone(9))).isNull();
@@ -163,7 +163,7 @@ class MemberListTest {
   }
 
   @Test
-  void aClusterBeginsOnceAndBeforeAnyOtherChange() {
+  void clusterIsInitializedOnlyOnceAndBeforeAnyOtherChange() {
     MemberList begun = members;
     members = MemberList.first(List.of(voter(5)));
 
@@ -179,13 +179,13 @@ class MemberListTest {
   }
 
   @Test
-  void aChangeOfANewerVersionIsNotIgnored() {
+  void unknownChangeFromNewerVersionThrows() {
     assertThatThrownBy(() -> members.decide(MemberChange.getDefaultInstance()))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void aStoredListIsReadAsItWas() {
+  void listSurvivesProtobufRoundTrip() {
     apply(change().setRemove(1));
     apply(change().setAdd(voter(-5)));
 
@@ -195,9 +195,12 @@ class MemberListTest {
     assertThat(read.toProto()).isEqualTo(members.toProto());
   }
 
-  /** C-6: the hash of "http://a:1http://b:2" and 1700000000, by sha1sum. */
+  /**
+   * The expected id is the hash of "http://a:1http://b:2" and 1700000000, computed with sha1sum
+   * (C-6).
+   */
   @Test
-  void anIdIsDrawnFromUrlsAndTime() {
+  void newMemberIdIsDerivedFromUrlsAndTime() {
     Member member =
         NewMember.of(
             List.of("http://b:2", " http://a:1"),
@@ -211,9 +214,9 @@ class MemberListTest {
     assertThat(member.getName()).isEmpty();
   }
 
-  /** etcd answers that the member is not found. */
+  /** In this situation etcd responds that the member is not found. */
   @Test
-  void aMemberThatIsRemovedAndAddedAgainWithinASecondGetsAnotherId() {
+  void memberRemovedAndAddedWithinOneSecondGetsDifferentId() {
     Instant now = Instant.ofEpochSecond(1_700_000_000);
     Member first = NewMember.of(List.of("http://a:1"), false, now, members);
     apply(change().setAdd(first));

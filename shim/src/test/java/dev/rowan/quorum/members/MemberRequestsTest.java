@@ -17,7 +17,7 @@ import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of a change of members that the leader rejects for the moment. */
+/** Tests how a membership change is retried when the leader rejects it temporarily. */
 class MemberRequestsTest {
   private static final long SELF = 1;
   private static final Duration LONG = Duration.ofSeconds(60);
@@ -37,7 +37,7 @@ class MemberRequestsTest {
     return MemberAnswer.newBuilder().setRefusal(error.name()).build();
   }
 
-  /** Asks for a change at a member that leads, which answers by the number of the attempt. */
+  /** Requests a change on the leader, whose response is a function of the attempt number. */
   private CompletableFuture<Members> ask(Duration election, IntFunction<MemberAnswer> answers) {
     return ask(election, LONG, answers);
   }
@@ -68,9 +68,9 @@ class MemberRequestsTest {
         .ask(REMOVAL);
   }
 
-  /** As on a busy machine, where a follower may answer the leader late. */
+  /** This can happen on a busy host, where a follower may respond to the leader late. */
   @Test
-  void aQuorumThatIsUnhealthyForAMomentIsChanged() {
+  void changeSucceedsOnRetryIfQuorumIsBrieflyUnhealthy() {
     var answer = ask(LONG, attempt -> attempt == 1 ? rejection(EtcdError.UNHEALTHY) : DONE);
 
     assertThat(answer).succeedsWithin(LONG).isEqualTo(Members.getDefaultInstance());
@@ -78,7 +78,7 @@ class MemberRequestsTest {
   }
 
   @Test
-  void aQuorumThatStaysUnhealthyIsNotChanged() {
+  void changeFailsIfQuorumStaysUnhealthy() {
     var answer = ask(Duration.ofMillis(100), attempt -> rejection(EtcdError.UNHEALTHY));
 
     assertThat(answer)
@@ -89,9 +89,12 @@ class MemberRequestsTest {
     assertThat(attempts).hasValueGreaterThan(1);
   }
 
-  /** A client that gave up may ask again, and would find its own change in its way. */
+  /**
+   * A client that gave up may repeat its request, which would then conflict with its own earlier
+   * change.
+   */
   @Test
-  void nothingIsChangedOnceTheCallHasEnded() throws Exception {
+  void changeIsNotRetriedAfterCallIsCancelled() throws Exception {
     Context.CancellableContext call = Context.current().withCancellation();
     var answer =
         call.call(() ->
@@ -108,7 +111,7 @@ class MemberRequestsTest {
   }
 
   @Test
-  void otherRejectionsAreAnsweredAtOnce() {
+  void rejectionForTooFewMembersIsNotRetried() {
     var answer = ask(LONG, attempt -> rejection(EtcdError.TOO_FEW_MEMBERS));
 
     assertThat(answer)

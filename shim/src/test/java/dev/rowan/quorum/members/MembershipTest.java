@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The list of members as a part of the replicated state. */
+/** Tests the member list as part of the replicated state. */
 class MembershipTest {
   private static final Member ONE = MemberListTest.voter(1);
   private final Membership membership = new Membership(List.of(ONE));
@@ -26,7 +26,7 @@ class MembershipTest {
   }
 
   @Test
-  void theFirstMembersAreShownButNotStoredUntilTheClusterBegins() {
+  void initialMembersAreListedButNotStoredUntilClusterIsInitialized() {
     assertThat(membership.view().members()).containsExactly(ONE);
     assertThat(membership.toBytes()).isEmpty();
 
@@ -37,7 +37,7 @@ class MembershipTest {
   }
 
   @Test
-  void theMemberThatProposedAChangeLearnsItsOutcome() {
+  void proposerReceivesOutcomeOfItsChange() {
     begin();
     var made = membership.outcome(2);
     var rejected = membership.outcome(3);
@@ -50,7 +50,7 @@ class MembershipTest {
   }
 
   @Test
-  void aStoredListIsLoadedAndReported() throws Exception {
+  void loadingStoredListRestoresItAndNotifiesListeners() throws Exception {
     begin();
     Membership loaded = new Membership(List.of());
     AtomicInteger changes = new AtomicInteger();

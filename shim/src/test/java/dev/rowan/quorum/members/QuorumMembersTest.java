@@ -28,7 +28,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** CL-1 to CL-6 and M-7, over members that run. */
+/** Tests CL-1 to CL-6 and M-7 against running members. */
 @Suite.Ci
 class QuorumMembersTest {
   @TempDir Path folder;
@@ -66,7 +66,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void aMemberIsListedUnstartedAndComesInOnceItRuns() throws Exception {
+  void addedMemberIsListedAsUnstartedAndJoinsOnceStarted() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder)) {
       InetSocketAddress listen = Ports.freeAddress();
       MemberAddResponse added = add(group, 1, MemberGroup.place(listen), false);
@@ -91,7 +91,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void aLearnerIsPromotedThroughAnyMemberOnceItIsInSync() throws Exception {
+  void learnerCanBePromotedViaFollowerOnceInSync() throws Exception {
     try (MemberGroup group = MemberGroup.of(2, folder)) {
       long follower = group.aFollower();
       InetSocketAddress listen = Ports.freeAddress();
@@ -127,7 +127,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void aRemovedMemberStopsAndItsUrlsMayBeUsedAgain() throws Exception {
+  void removedMemberStopsAndItsUrlsCanBeReused() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long follower = group.aFollower();
       long leader = group.awaitLeader();
@@ -144,7 +144,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void theLeaderMayBeRemoved() throws Exception {
+  void leaderCanBeRemoved() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long follower = group.aFollower();
       long leader = group.awaitLeader();
@@ -159,9 +159,12 @@ class QuorumMembersTest {
     }
   }
 
-  /** Who was added lately is in the list before it has a vote: until then the other is needed. */
+  /**
+   * A newly added member appears in the list before it can vote, and the existing voter is needed
+   * until then.
+   */
   @Test
-  void theOnlyVoterGoesOnceAnotherHasItsVote() throws Exception {
+  void soleVoterIsRemovedOnlyAfterAnotherMemberBecomesVoter() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder, false)) {
       InetSocketAddress address = Ports.freeAddress();
       long second = add(group, 1, MemberGroup.place(address), false).getMember().getID();
@@ -186,9 +189,9 @@ class QuorumMembersTest {
     }
   }
 
-  /** --strict-reconfig-check. */
+  /** Tests --strict-reconfig-check. */
   @Test
-  void whatWouldCostTheQuorumIsRejected() throws Exception {
+  void changesThatWouldBreakQuorumAreRejected() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long leader = group.awaitLeader();
       long away = group.aFollower();
@@ -211,7 +214,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void aQuorumThatHasNotStartedIsNotAddedTo() throws Exception {
+  void changesAreRejectedIfTooFewMembersHaveStarted() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder)) {
       rejected(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
       rejected(EtcdError.PEER_URL_EXISTS, () -> add(group, 1, group.url(1), true));
@@ -225,7 +228,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void withoutStrictnessMembersAreAddedAtAnyTime() throws Exception {
+  void withoutStrictCheckSeveralUnstartedMembersCanBeAdded() throws Exception {
     try (MemberGroup group = MemberGroup.of(1, folder, false)) {
       add(group, 1, MemberGroup.nowhere(), false);
 
@@ -235,7 +238,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void whoMovesIsFoundWhereItsUrlsSay() throws Exception {
+  void movedMemberIsReachedAtItsUpdatedPeerUrl() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long follower = group.aFollower();
       InetSocketAddress listen = Ports.freeAddress();
@@ -265,7 +268,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void anotherLeaderGoesOnWithWhatIsLeftToDo() throws Exception {
+  void newLeaderCompletesPendingMemberAddition() throws Exception {
     try (MemberGroup group = MemberGroup.ofLongElections(3, folder)) {
       long leader = group.awaitLeader();
       long next = group.aFollower();
@@ -284,7 +287,7 @@ class QuorumMembersTest {
     }
   }
 
-  /** The voter has only just ended, so it still counts as connected. */
+  /** The voter has only just stopped, so the leader still considers it connected. */
   @Test
   void learnerIsNotPromotedWhileAVoterIsDown() throws Exception {
     try (MemberGroup group = MemberGroup.ofLongElections(3, folder)) {
@@ -304,9 +307,9 @@ class QuorumMembersTest {
     }
   }
 
-  /** M-7. */
+  /** Tests MoveLeader (M-7). */
   @Test
-  void leadershipIsMovedByTheOneThatHasIt() throws Exception {
+  void onlyLeaderCanTransferLeadershipAndOnlyToVoter() throws Exception {
     try (MemberGroup group = MemberGroup.ofLongElections(2, folder)) {
       long leader = group.awaitLeader();
       long follower = group.aFollower();
@@ -335,7 +338,7 @@ class QuorumMembersTest {
   }
 
   @Test
-  void withoutALeaderNothingIsAdded() throws Exception {
+  void membershipChangesFailWithoutLeader() throws Exception {
     try (MemberGroup group = MemberGroup.of(2, folder)) {
       long left = group.aFollower();
       group.close(group.awaitLeader());
@@ -349,9 +352,9 @@ class QuorumMembersTest {
     }
   }
 
-  /** --force-new-cluster. */
+  /** Tests --force-new-cluster. */
   @Test
-  void whoGoesOnAloneHasNoOtherMembers() throws Exception {
+  void forceNewClusterRemovesAllOtherMembers() throws Exception {
     try (MemberGroup group = MemberGroup.of(3, folder)) {
       long left = group.aFollower();
       for (long id = 1; id <= 3; id++) {

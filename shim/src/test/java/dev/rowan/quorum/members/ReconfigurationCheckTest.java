@@ -16,7 +16,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** CL-6 and --strict-reconfig-check, at member 1, which leads. */
+/** Tests CL-6 and --strict-reconfig-check. Member 1 is the leader in every test. */
 class ReconfigurationCheckTest {
   private static final Duration ELECTION = Duration.ofSeconds(1);
   private static final long LAST_INDEX = 1_000;
@@ -31,7 +31,7 @@ class ReconfigurationCheckTest {
     return this;
   }
 
-  /** A voter that answered the leader so long ago. */
+  /** Adds a voter that last responded to the leader the given time ago. */
   private ReconfigurationCheckTest voter(long id, Duration sinceContact) {
     progress.add(new PeerProgress(id, LAST_INDEX, sinceContact));
     return voter(id);
@@ -45,7 +45,7 @@ class ReconfigurationCheckTest {
     return voter(id, ELECTION.plusMillis(1));
   }
 
-  /** A voter that was added and has not run. */
+  /** Adds a voter that has never been started. */
   private ReconfigurationCheckTest unstarted(long id) {
     listed.add(Member.newBuilder().setId(id).build());
     return this;
@@ -77,7 +77,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void aLoneMemberMayGetASecond() {
+  void singleMemberClusterCanAddSecondMember() {
     voter(1);
 
     assertThat(adding(false)).isNull();
@@ -85,14 +85,14 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void theNextVoterIsAddedOnceTheLastOneRuns() {
+  void addingVoterIsRejectedWhilePreviousOneIsUnstarted() {
     voter(1).unstarted(2);
 
     assertThat(adding(false)).isEqualTo(EtcdError.TOO_FEW_MEMBERS);
   }
 
   @Test
-  void aMajorityOfTheLargerQuorumMustBeConnected() {
+  void addingMemberRequiresConnectedMajorityOfEnlargedQuorum() {
     voter(1).up(2).up(3);
     assertThat(adding(false)).isNull();
     assertThat(adding(true)).isNull();
@@ -122,16 +122,16 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void theOnlyMemberThatRunsStays() {
+  void onlyStartedMemberCannotBeRemoved() {
     voter(1).unstarted(2);
 
     assertThat(removing(1)).isEqualTo(EtcdError.TOO_FEW_MEMBERS);
     assertThat(removing(2)).isNull();
   }
 
-  /** The list has its second voter, but Raft hasn't. */
+  /** The second voter is in the member list, but is not yet a voter in Raft. */
   @Test
-  void aVoterStaysUntilAnotherHasItsVote() {
+  void soleRaftVoterCannotBeRemoved() {
     voter(1).up(2);
     voters.remove(2L);
 
@@ -146,7 +146,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void aLearnerIsPromotedOnceItHasNineTenthsOfTheLog() {
+  void promotionRequiresLearnerToHaveNinetyPercentOfLog() {
     voter(1).learner(4, 899).learner(5, 900);
 
     assertThat(promoting(4)).isEqualTo(EtcdError.LEARNER_NOT_READY);
@@ -155,14 +155,14 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void aLearnerThatRaftHasNotTakenInYetIsNotReady() {
+  void memberUnknownToRaftIsNotReadyForPromotion() {
     voter(1).unstarted(4);
 
     assertThat(promoting(4)).isEqualTo(EtcdError.LEARNER_NOT_READY);
   }
 
   @Test
-  void withoutStrictnessOnlyLearnersAreChecked() {
+  void withoutStrictCheckOnlyLearnerReadinessIsChecked() {
     voter(1).down(2).down(3).learner(4, 0);
 
     assertThat(rejection(false, MemberChange.newBuilder().setAdd(Member.newBuilder().setId(9))))
@@ -173,7 +173,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void otherChangesAreNotChecked() {
+  void updateAndPublishAreAllowedInUnhealthyQuorum() {
     voter(1).down(2).down(3);
 
     assertThat(rejection(true, MemberChange.newBuilder().setUpdate(Member.newBuilder().setId(2))))

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A member starts with what etcdctl member add prints. */
+/** Tests that a member can be started with the variables that etcdctl member add prints. */
 class AddedMembersTest {
   @ParameterizedTest
   @CsvSource(
@@ -26,7 +26,7 @@ class AddedMembersTest {
         "d, e | a,b=http://a:1,d, e=http://d:1 | [http://a:1]",
         "d | a=http://a:1/,b=nonsense,=http://:1,d=http://d:1 | [http://a:1]"
       })
-  void theListMayHaveAnyNamesAndUrls(String name, String list, String others) throws Exception {
+  void memberListWithUnusualNamesAndUrlsIsAccepted(String name, String list, String others) throws Exception {
     QuorumConfig quorum = quorum(name, list, "http://d:1", "existing");
 
     assertThat(quorum.name()).isEqualTo(name);
@@ -36,7 +36,7 @@ class AddedMembersTest {
   }
 
   @Test
-  void theVariablesMayKeepTheirQuotes() throws Exception {
+  void quotesAroundPrintedVariablesAreStripped() throws Exception {
     QuorumConfig quoted =
         quorum("\"d\\\"\"", "\"a=http://a:1,d\\\"=http://d:1\"", "\"http://d:1\"", "\"existing\"");
 

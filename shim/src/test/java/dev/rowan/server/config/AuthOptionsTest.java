@@ -55,7 +55,7 @@ class AuthOptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--bcrypt-cost=3", "--bcrypt-cost=32", "--bcrypt-cost=x"})
-  void costOutOfRangeIsRejected(String flag) {
+  void bcryptCostOutOfRangeIsRejected(String flag) {
     assertThatThrownBy(() -> serve(flag))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--bcrypt-cost")
@@ -71,7 +71,7 @@ class AuthOptionsTest {
         "--auth-token=jwt,ttl=1=2",
         "--auth-token=jwt,ttl=1m,ttl=2m"
       })
-  void unknownTokenTypeIsRejected(String flag) {
+  void unknownTokenTypeOrMalformedOptionsAreRejected(String flag) {
     assertThatThrownBy(() -> serve(flag))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining("--auth-token")
@@ -79,7 +79,7 @@ class AuthOptionsTest {
   }
 
   @Test
-  void keyOfJsonWebTokensIsReadAndChecked() throws IOException, UsageException {
+  void jwtKeyIsLoadedAndUnknownOptionIsReported() throws IOException, UsageException {
     Path secret = Files.write(directory.resolve("secret"), new byte[32]);
     String flag = "--auth-token=jwt,sign-method=HS256,priv-key=" + secret + ",ttl=1h,odd=1";
 
@@ -90,7 +90,7 @@ class AuthOptionsTest {
   }
 
   @Test
-  void errorsNameInvalidOptionsOfJsonWebTokens() throws IOException {
+  void errorMessageNamesInvalidJwtOption() throws IOException {
     Path secret = Files.write(directory.resolve("secret"), new byte[32]);
 
     assertThatThrownBy(() -> serve("--auth-token=jwt"))

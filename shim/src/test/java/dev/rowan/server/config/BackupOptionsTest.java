@@ -20,7 +20,7 @@ final class BackupOptionsTest {
   }
 
   @Test
-  void oneFlagIsEnough() throws UsageException {
+  void backupUrlAloneEnablesBackupWithDefaults() throws UsageException {
     BackupConfig config = parse(Map.of(), "--backup-url=s3://backups//prod/rowan/");
 
     assertThat(config.archive().bucket())
@@ -30,7 +30,7 @@ final class BackupOptionsTest {
   }
 
   @Test
-  void variablesOfRowanAndEtcdCount() throws UsageException {
+  void rowanAndEtcdEnvironmentVariablesBothApply() throws UsageException {
     Map<String, String> env =
         Map.of(
             "ROWAN_BACKUP_URL", "s3://backups\n", "ETCD_BACKUP_S3_ENDPOINT", "http://127.0.0.1:9");
@@ -58,7 +58,7 @@ final class BackupOptionsTest {
         "--backup-url=file:///b --backup-key-file=missing | --backup-key-file: missing cannot be read",
         "--backup-url=file:///b --restore-if-empty --name=a --initial-cluster=a=http://127.0.0.1:2380 | is not for a quorum"
       })
-  void mistakeIsNamedWithoutSecrets(String flags, String message) {
+  void invalidFlagsAreRejectedWithoutRevealingSecrets(String flags, String message) {
     assertThatThrownBy(() -> parse(Map.of(), flags))
         .isInstanceOf(UsageException.class)
         .hasMessageContaining(message)
@@ -66,7 +66,7 @@ final class BackupOptionsTest {
   }
 
   @Test
-  void flagWithoutAnArchiveIsReported() throws UsageException {
+  void backupFlagWithoutBackupUrlProducesWarning() throws UsageException {
     Flags flags = Flags.read(Flags.arguments(List.of("--backup-interval=1s")), Map.of());
 
     assertThat(Options.server(flags, Map.of(), false).backup()).isNull();

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The server's options from a configuration file. */
+/** Tests reading the server's options from a configuration file. */
 class ConfigFileTest {
   @TempDir Path directory;
 
   @Test
-  void onlyTheConfigurationFileIsUsed() throws Exception {
+  void configFileCausesOtherFlagsAndVariablesToBeIgnored() throws Exception {
     String file =
         file(
             "name: file",
@@ -48,9 +48,9 @@ class ConfigFileTest {
             "only the configuration file is used: other flags and variables are ignored");
   }
 
-  /** etcd reads all of this. */
+  /** etcd accepts all of these irregularities too. */
   @Test
-  void aConfigurationFileMayBeSloppy() throws Exception {
+  void configFileIsParsedAsLenientlyAsInEtcd() throws Exception {
     String file =
         file(
             "name: a",
@@ -83,9 +83,9 @@ class ConfigFileTest {
                 "peer-allowed-cn-list, proxy, enable-v2, version"));
   }
 
-  /** As templates write them. */
+  /** Templates generate such empty values. */
   @Test
-  void anEmptyValueIsTheDefault() throws Exception {
+  void emptyValueFallsBackToDefault() throws Exception {
     String file =
         file(
             "data-dir: ''",
@@ -97,9 +97,9 @@ class ConfigFileTest {
     assertThat(serve("--config-file=" + file).config()).isEqualTo(serve("--name=default").config());
   }
 
-  /** The last of equal keys counts. */
+  /** If a key is repeated, its last value wins. */
   @Test
-  void keysMayHaveCapitalsAndStandTwice() throws Exception {
+  void keysAreCaseInsensitiveAndMayBeRepeated() throws Exception {
     String file =
         file(
             "name: a",
@@ -118,9 +118,12 @@ class ConfigFileTest {
     assertThat(config.isOn(Flag.SOCKET_REUSE_PORT)).isTrue();
   }
 
-  /** All keys of the sample file that comes with etcd, some of which it no longer knows itself. */
+  /**
+   * The file contains every key of etcd's sample configuration, including some that etcd itself has
+   * dropped.
+   */
   @Test
-  void etcdsSampleFileIsUnderstood() throws Exception {
+  void etcdSampleConfigFileIsAccepted() throws Exception {
     String file =
         file(
             "name: default",
@@ -183,7 +186,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void anErrorNamesTheConfigurationFile() throws IOException {
+  void errorMessagesIncludeConfigFilePath() throws IOException {
     String mistyped = file("data-dri: /var/lib/rowan");
     assertThatThrownBy(() -> serve("--config-file=" + mistyped))
         .hasMessage("unknown flag data-dri (from " + mistyped + "); did you mean data-dir?");

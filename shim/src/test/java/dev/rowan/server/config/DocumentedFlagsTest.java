@@ -10,10 +10,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/configuration.md lists all flags. */
+/** Checks that docs/configuration.md lists all flags. */
 class DocumentedFlagsTest {
   @Test
-  void flagsAreThoseOfTheCode() throws IOException {
+  void documentedFlagsMatchCode() throws IOException {
     List<List<String>> expected = new ArrayList<>();
     for (Flag.Group group : Flag.Group.values()) {
       Stream.of(Flag.values())
@@ -30,9 +30,12 @@ class DocumentedFlagsTest {
     return flag.fallback.isEmpty() ? "-" : flag.fallback;
   }
 
-  /** Brackets contain the values that rejected flags may have. */
+  /**
+   * In the documentation, the values that an otherwise rejected flag may have are given in
+   * parentheses.
+   */
   @Test
-  void otherFlagsOfEtcdAreThoseOfTheCode() throws IOException {
+  void documentedIgnoredAndRejectedEtcdFlagsMatchCode() throws IOException {
     String section = Documents.section(Documents.CONFIGURATION, "Other flags of etcd");
 
     assertThat(section).contains(sentence(Flag.Support.NO_MEANING));

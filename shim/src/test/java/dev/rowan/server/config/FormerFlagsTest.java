@@ -16,9 +16,9 @@ class FormerFlagsTest {
     return (Invocation.Serve) CommandLine.parse(List.of(line.split(" ", -1)), Map.of(), false);
   }
 
-  /** The second one is in kubeadm's manifests: kube-apiserver depends on it. */
+  /** kubeadm's manifests contain the second flag, and kube-apiserver depends on it. */
   @Test
-  void experimentalFlagsWorkUnderTheirNewNames() throws Exception {
+  void experimentalFlagsAreMappedToTheirNewNames() throws Exception {
     Invocation.Serve serve =
         serve(
             "--experimental-warning-apply-duration 2s"
@@ -53,7 +53,7 @@ class FormerFlagsTest {
         + " Rowan: leave it out, or set it to false'",
     "--experimental-nonsense, unknown flag --experimental-nonsense"
   })
-  void whatRowanWouldBreakIsRejected(String line, String message) {
+  void unsupportedOrUnknownFormerFlagsAreRejected(String line, String message) {
     assertThatThrownBy(() -> serve(line)).isInstanceOf(UsageException.class).hasMessage(message);
   }
 }

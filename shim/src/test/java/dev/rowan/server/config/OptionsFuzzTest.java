@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 
-/** Configuration files, and command lines with one argument per line. */
+/**
+ * Fuzzes option parsing. Each input is parsed both as a configuration file and as a command line
+ * with one argument per line.
+ */
 class OptionsFuzzTest extends FuzzContract {
   private static final String SECRET = "hunter2";
   private static final String ENDPOINT = "endpoint: postgres://u:" + SECRET + "@h/db\n";
@@ -93,14 +96,17 @@ class OptionsFuzzTest extends FuzzContract {
     Files.write(file, input);
     String text = new String(input, StandardCharsets.UTF_8);
     String rejection = rejection(List.of("--config-file=" + file));
-    // After the endpoint, the same text is part of a name or a value that errors may quote.
+    // The check is skipped if the secret also appears after the endpoint, because there it is part
+    // of a name or value that an error may quote.
     if (text.startsWith(ENDPOINT) && text.indexOf(SECRET, ENDPOINT.length()) < 0) {
       assertThat(rejection).doesNotContain(SECRET);
     }
     var _ = rejection(text.lines().toList());
   }
 
-  /** The error for a command line. Empty if there is none. */
+  /**
+   * Returns the error message for a command line, or an empty string if the command line is valid.
+   */
   private static String rejection(List<String> args) {
     try {
       assertThat(CommandLine.parse(args, Map.of(), false)).isNotNull();

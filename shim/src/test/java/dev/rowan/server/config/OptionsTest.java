@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class OptionsTest {
   @Test
-  void defaultsAreEtcds() throws UsageException {
+  void defaultsMatchEtcd() throws UsageException {
     ServerConfig config = serve("").config();
 
     assertThat(config.name()).isEqualTo("default");
@@ -52,7 +52,7 @@ class OptionsTest {
         .hasMessageContaining("is not a duration");
   }
 
-  /** CFG-3. */
+  /** Tests the formats of --auto-compaction-retention (CFG-3). */
   @ParameterizedTest
   @CsvSource({
     "'', 0, -1",
@@ -93,7 +93,7 @@ class OptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--name=a", "-name=a", "--name a", "-name a", "--name=b --name=a"})
-  void aValueFollowsAnEqualsSignOrASpace(String line) throws UsageException {
+  void flagValueMayFollowEqualsSignOrSpace(String line) throws UsageException {
     assertThat(serve(line).config().name()).isEqualTo("a");
   }
 
@@ -106,7 +106,7 @@ class OptionsTest {
     "--unsafe-no-fsync=false, false",
     "--unsafe-no-fsync=F, false"
   })
-  void aBooleanIsBareOrHasAValue(String line, boolean on) throws UsageException {
+  void booleanFlagIsAcceptedWithOrWithoutValue(String line, boolean on) throws UsageException {
     assertThat(serve(line).config().isOn(Flag.UNSAFE_NO_FSYNC)).isEqualTo(on);
   }
 
@@ -184,11 +184,11 @@ class OptionsTest {
         "--enable-console --enable-grpc-gateway=false | --enable-console needs the JSON gateway,"
             + " which --enable-grpc-gateway switches off. Remove one of the two"
       })
-  void anErrorNamesTheFlagAndWhatIsExpected(String line, String message) {
+  void errorMessageNamesFlagAndExpectedValue(String line, String message) {
     assertThatThrownBy(() -> serve(line)).isInstanceOf(UsageException.class).hasMessage(message);
   }
 
-  /** M-10. */
+  /** Tests the values of --quota-backend-bytes (M-10). */
   @ParameterizedTest
   @CsvSource({
     "'', 0",
@@ -196,7 +196,7 @@ class OptionsTest {
     "--quota-backend-bytes=-1, -1",
     "--quota-backend-bytes 8589934592, 8589934592"
   })
-  void aQuotaIsAnyNumber(String line, long quotaBytes) throws UsageException {
+  void quotaAcceptsZeroNegativeAndLargeValues(String line, long quotaBytes) throws UsageException {
     assertThat(serve(line).config().store().quotaBytes()).isEqualTo(quotaBytes);
   }
 
@@ -206,25 +206,25 @@ class OptionsTest {
     assertThat(serve(line).notes()).isEmpty();
   }
 
-  /** As in the command of a Compose file or a manifest. */
+  /** The command in a Compose file or a manifest often starts with the name of the etcd binary. */
   @ParameterizedTest
   @ValueSource(strings = {"etcd", "/usr/local/bin/etcd", "/bin/etcd"})
-  void theNameOfEtcdMayComeFirst(String program) throws UsageException {
+  void leadingEtcdBinaryNameIsIgnored(String program) throws UsageException {
     assertThat(serve(program + " --name=a").config()).isEqualTo(serve("--name=a").config());
   }
 
-  /** Also if a flag of Rowan has nearly the same name, such as --peer-cert-file. */
+  /** This applies even if Rowan has a flag with a very similar name, such as --peer-cert-file. */
   @ParameterizedTest
   @ValueSource(strings = {"--listen-address", "--server-cert-file"})
-  void aFlagOfKineIsNamed(String flag) {
+  void kineFlagIsRejectedWithHintToRunRowanKine(String flag) {
     assertThatThrownBy(() -> serve(flag + "=x"))
         .hasMessage("%1$s is a flag of kine: run rowan kine %1$s", flag);
   }
 
-  /** Otherwise a new store would take the place of kine's. */
+  /** Otherwise the server would start a new, empty store instead of serving kine's data. */
   @ParameterizedTest
   @ValueSource(strings = {"KINE_ENDPOINT", "KINE_LISTEN_ADDRESS"})
-  void variablesOfKineAskForTheCommand(String variable) throws UsageException {
+  void kineVariableIsRejectedUnlessDataLocationIsSet(String variable) throws UsageException {
     Map<String, String> env = Map.of(variable, "x");
 
     assertThatThrownBy(() -> serve("", env))
@@ -260,7 +260,7 @@ class OptionsTest {
         "SetMemberLocalAddr=false",
         "AllBeta=T"
       })
-  void featureGatesThatAskForNothingAreAccepted(String gates) throws UsageException {
+  void featureGatesWithoutEffectAreAccepted(String gates) throws UsageException {
     assertThat(serve("--feature-gates=" + gates).config()).isNotNull();
   }
 
@@ -274,7 +274,7 @@ class OptionsTest {
             + " InitialCorruptCheck=true",
         "CompactHashCheck=7 | : CompactHashCheck: \"7\" is not true or false"
       })
-  void otherFeatureGatesAreRejectedByName(String gates, String message) {
+  void unsupportedOrMalformedFeatureGateIsNamedInError(String gates, String message) {
     assertThatThrownBy(() -> serve("--feature-gates=" + gates))
         .isInstanceOf(UsageException.class)
         .hasMessage("--feature-gates" + message);
@@ -291,7 +291,7 @@ class OptionsTest {
   }
 
   @Test
-  void anErrorNamesTheVariable() {
+  void errorMessageNamesEnvironmentVariable() {
     assertThatThrownBy(() -> serve("", Map.of("ETCD_WAL_DIR", "x")))
         .hasMessage(
             "--wal-dir (from ETCD_WAL_DIR) is not supported by this version of Rowan: leave it"
@@ -315,10 +315,10 @@ class OptionsTest {
             new Flags.Note("unrecognized environment variable", "variable", "ETCD_VERSION"));
   }
 
-  /** etcd ignores the variable, which its clients use. */
+  /** ETCD_ENDPOINT is used by etcd's clients, and the etcd server ignores it. */
   @ParameterizedTest
   @ValueSource(strings = {"10.0.0.1:2379", "a:2379,b:2379", "etcd", "[::1]:2379", "unix:///s"})
-  void aClientsEndpointIsNoDatabase(String address) throws UsageException {
+  void clientAddressInEtcdEndpointVariableIsIgnored(String address) throws UsageException {
     ServerConfig config = serve("", Map.of("ETCD_ENDPOINT", address)).config();
 
     assertThat(config).isEqualTo(serve("").config());
@@ -328,7 +328,7 @@ class OptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"ETCD_ENDPOINT", "ROWAN_ENDPOINT"})
-  void theEndpointComesFromEitherVariable(String variable) throws UsageException {
+  void endpointIsReadFromEtcdOrRowanVariable(String variable) throws UsageException {
     String url = "postgres://u:secret@h:5432/d?sslmode=disable";
 
     Endpoint endpoint = serve("", Map.of(variable, url)).config().endpoint();
@@ -343,25 +343,25 @@ class OptionsTest {
     "sqlite://, default.rowan/rowan.db",
     "sqlite:///a/b.db?cache=shared, /a/b.db"
   })
-  void aSqliteEndpointNamesAFile(String url, Path file) throws UsageException {
+  void sqliteEndpointResolvesToFilePath(String url, Path file) throws UsageException {
     assertThat(serve("--endpoint=" + url).config().endpoint()).isEqualTo(new Endpoint.Sqlite(file));
   }
 
   @Test
-  void wildcardWithoutAnAdvertisedUrlIsLogged() throws UsageException {
+  void wildcardListenUrlWithoutAdvertisedUrlProducesWarning() throws UsageException {
     assertThat(serve("--listen-client-urls=http://0.0.0.0:2379").notes()).hasSize(1);
     assertThat(
             serve("--listen-client-urls=http://[::]:2379 --advertise-client-urls=http://h:2379")
                 .notes())
         .isEmpty();
-    // Containers have such names.
+    // Container host names may contain underscores.
     String url = "http://my_etcd:2379";
     assertThat(serve("--advertise-client-urls=" + url).config().addresses().advertise())
         .containsExactly(URI.create(url));
   }
 
   @Test
-  void linesAreJsonExceptOnATerminal() throws UsageException {
+  void logFormatDefaultsToJsonExceptOnTerminal() throws UsageException {
     assertThat(((Invocation.Serve) parse("", Map.of(), false)).config().log().json()).isTrue();
     assertThat(((Invocation.Serve) parse("", Map.of(), true)).config().log().json()).isFalse();
     assertThat(serve("--log-format=console").config().log().json()).isFalse();
@@ -369,7 +369,7 @@ class OptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"--help", "-h", "-help", "help"})
-  void helpFitsAScreen(String line) throws UsageException {
+  void helpFitsOnOneScreen(String line) throws UsageException {
     String help = ((Invocation.Print) parse(line, Map.of(), false)).text();
 
     assertThat(help.lines()).hasSizeLessThan(24).allMatch(each -> each.length() <= 90);
@@ -387,7 +387,7 @@ class OptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"help flags", "etcd --help"})
-  void helpMentionsEveryServedFlag(String line) throws UsageException {
+  void helpListsEverySupportedFlag(String line) throws UsageException {
     String help = ((Invocation.Print) parse(line, Map.of(), false)).text();
 
     for (Flag flag : Flag.values()) {
@@ -400,7 +400,7 @@ class OptionsTest {
   }
 
   @Test
-  void versionBeginsWithRowansAndEtcds() throws UsageException {
+  void versionOutputStartsWithRowanAndEtcdVersions() throws UsageException {
     String text = ((Invocation.Print) parse("--version", Map.of(), false)).text();
 
     assertThat(text.lines().toList().get(0)).matches("rowan Version: \\d+\\.\\d+\\.\\d+.*");
