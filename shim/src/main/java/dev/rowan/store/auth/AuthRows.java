@@ -9,20 +9,20 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How users, roles and settings are stored: as meta rows in buckets with etcd's names and contents.
- * Digests of simple tokens are in a bucket of Rowan's own.
+ * Defines how users, roles and settings are stored: as meta rows, in buckets that have the same
+ * names and contents as etcd's. The digests of simple tokens are stored in a Rowan-specific bucket.
  */
 public final class AuthRows {
   static final String USERS = "authUsers";
   static final String ROLES = "authRoles";
 
-  /** The bucket of the rows {@link #ENABLED} and {@link #REVISION}. */
+  /** The bucket that contains the rows {@link #ENABLED} and {@link #REVISION}. */
   static final String AUTH = "auth";
 
   static final ByteString ENABLED = ByteString.copyFromUtf8("authEnabled");
   static final ByteString REVISION = ByteString.copyFromUtf8("authRevision");
 
-  /** The bucket of tokens: digests with the names of their users. */
+  /** The bucket that maps the digest of each token to the name of its user. */
   static final String TOKENS = "authTokens";
 
   private static final ByteString YES = ByteString.copyFrom(new byte[] {1});
@@ -63,7 +63,8 @@ public final class AuthRows {
   /**
    * Decodes a user.
    *
-   * @throws IllegalStateException if the content isn't a user: the store is damaged
+   * @throws IllegalStateException if the blob isn't a valid user, which means that the store is
+   *     damaged
    */
   static User user(ByteString blob) {
     try {
@@ -76,7 +77,8 @@ public final class AuthRows {
   /**
    * Decodes a role.
    *
-   * @throws IllegalStateException if the content isn't a role: the store is damaged
+   * @throws IllegalStateException if the blob isn't a valid role, which means that the store is
+   *     damaged
    */
   static Role role(ByteString blob) {
     try {

@@ -18,15 +18,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All users and roles at one auth revision, whether auth is enabled, and what each user may do
- * (A-13). Only the {@link AuthStore} changes it, and only before it is published. Any thread may
- * read a published state.
+ * The auth state at one auth revision: all users and roles, whether auth is enabled, and each
+ * user's permissions (A-13). Only the {@link AuthStore} modifies a state, and only before
+ * publishing it. Any thread may read a published state.
  */
 public final class AuthState {
-  /** Name of the user and of the role that may do everything. */
+  /** The name of both the user and the role that have all permissions. */
   static final String ROOT = "root";
 
-  /** etcd's order of names: by their bytes. */
+  /** Orders names by their bytes, as etcd does. */
   static final Comparator<String> BY_BYTES =
       Comparator.comparing(
           ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
@@ -49,12 +49,12 @@ public final class AuthState {
     this.revision = revision;
   }
 
-  /** The state of a new store. */
+  /** Returns the state of a new store. */
   static AuthState initial() {
     return new AuthState(new HashMap<>(), new HashMap<>(), false, 1);
   }
 
-  /** Copies the state in order to change it. */
+  /** Returns a copy that can be modified. */
   AuthState copy() {
     return new AuthState(new HashMap<>(users), new HashMap<>(roles), enabled, revision);
   }
@@ -118,8 +118,8 @@ public final class AuthState {
   }
 
   /**
-   * Rejects a caller whose signed token has an older auth revision. Since then, the user may have
-   * been deleted, or the password changed, and the token doesn't show that.
+   * Rejects a caller whose signed token has an older auth revision. Since that revision, the user
+   * may have been deleted or the password changed, and the token wouldn't reflect that.
    */
   public void requireRevision(Caller caller) {
     if (enabled
@@ -130,7 +130,7 @@ public final class AuthState {
     }
   }
 
-  /** Rejects a caller who isn't a user. */
+  /** Rejects a caller that isn't an existing user. */
   public void requireUser(Caller caller) {
     if (!enabled) {
       return;
@@ -150,7 +150,7 @@ public final class AuthState {
     return name.isEmpty() ? EtcdError.USER_EMPTY : EtcdError.USER_NOT_FOUND;
   }
 
-  /** Rejects a caller who may not do everything. */
+  /** Rejects a caller that doesn't have root privileges. */
   public void requireRoot(Caller caller) {
     EtcdError rejection = rootRejection(caller);
     if (rejection != null) {
@@ -158,7 +158,7 @@ public final class AuthState {
     }
   }
 
-  /** Whether the caller may do everything. */
+  /** Returns whether the caller has root privileges. */
   public boolean isRoot(Caller caller) {
     return rootRejection(caller) == null;
   }
@@ -184,18 +184,18 @@ public final class AuthState {
     return user.getRolesList().contains(ROOT);
   }
 
-  /** Whether a role is granted to the caller. */
+  /** Returns whether the caller has been granted the role. */
   boolean hasRole(Caller caller, String role) {
     User user = caller instanceof Caller.Named(String name, _, _) ? users.get(name) : null;
     return user != null && user.getRolesList().contains(role);
   }
 
-  /** Rejects a caller who may not read every key of a range. */
+  /** Rejects the caller unless it has permission to read every key in the range. */
   public void requireRead(Caller caller, KeyRange range) {
     require(caller, range, false);
   }
 
-  /** Whether a caller may read every key of a range. */
+  /** Returns whether the caller has permission to read every key in the range. */
   public boolean mayRead(Caller caller, KeyRange range) {
     try {
       requireRead(caller, range);
@@ -205,7 +205,7 @@ public final class AuthState {
     }
   }
 
-  /** Rejects a caller who may not write every key of a range. */
+  /** Rejects the caller unless it has permission to write every key in the range. */
   public void requireWrite(Caller caller, KeyRange range) {
     require(caller, range, true);
   }

@@ -12,43 +12,51 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The auth store: a committed state that any thread may read, and a working state that the pending
- * batch changes. Only the sequencer's thread changes it. {@link #commit} shows the changes to the
- * other threads, {@link #rollback} undoes them.
+ * The auth store, which consists of a committed state that any thread may read, and a working state
+ * that the pending batch modifies. Only the sequencer's thread modifies the store. {@link #commit}
+ * makes the changes visible to other threads, and {@link #rollback} undoes them.
  *
- * <p>Each change also writes its meta rows, with etcd's names and messages.
+ * <p>Each change also writes its meta rows, using the same names and protobuf messages as etcd.
  */
 public final class AuthStore {
   private final SimpleTokens tokens;
   private volatile AuthState published = AuthState.initial();
   private volatile boolean behind;
 
-  /** The state of the pending batch: the published one until the first change. */
+  /**
+   * The state as of the pending batch. It is the same object as the published state until the batch
+   * changes something.
+   */
   private AuthState working = published;
 
   public AuthStore(SimpleTokens tokens) {
     this.tokens = tokens;
   }
 
-  /** The committed state. Safe for any thread. */
+  /** Returns the committed state. May be called from any thread. */
   public AuthState current() {
     return published;
   }
 
   /**
-   * Whether rows may be visible that another instance wrote after changing permissions that this
-   * instance hasn't read yet. This happens while it reads many rows, in pages. Safe for any thread.
+   * Returns whether the permissions may be stale: another instance may have changed them and then
+   * written rows that are already visible here, although this instance hasn't read the permission
+   * change yet. This happens while it reads a large number of rows page by page. May be called from
+   * any thread.
    */
   public boolean behind() {
     return behind;
   }
 
-  /** Set it before publishing the first such row. Reset it after publishing the permissions. */
+  /**
+   * Sets the flag that {@link #behind} returns. Set it before publishing the first row that may be
+   * newer than the permissions, and clear it after publishing the permissions.
+   */
   public void setBehind(boolean behind) {
     this.behind = behind;
   }
 
-  /** The state with the changes of the pending batch. */
+  /** Returns the state including the changes of the pending batch. */
   public AuthState working() {
     return working;
   }
@@ -58,8 +66,9 @@ public final class AuthStore {
   }
 
   /**
-   * Rejects a caller whose token is invalid as of the pending batch: because the user was deleted,
-   * the password changed, or the token has an older auth revision. For the sequencer's thread.
+   * Rejects a caller whose token is invalid as of the pending batch, because the user was deleted,
+   * the password was changed, or the token has an older auth revision. Must be called on the
+   * sequencer's thread.
    */
   public void requireProof(Caller caller) {
     working.requireRevision(caller);
@@ -101,7 +110,7 @@ public final class AuthStore {
     rows.set(AuthRows.AUTH, AuthRows.ENABLED, AuthRows.enabled(enabled));
   }
 
-  /** Increments the auth revision, for a change that had an effect. */
+  /** Increments the auth revision after a change that had an effect. */
   void advanceRevision(AuthRows.Sink rows) {
     AuthState state = edit();
     state.setRevision(state.revision() + 1);
@@ -113,7 +122,7 @@ public final class AuthStore {
     writeToken(digest, user, rows);
   }
 
-  /** Writes a token's row, by which other instances learn that it is in use. */
+  /** Writes a token's row, so that other instances know that the token is in use. */
   void writeToken(ByteString digest, String user, AuthRows.Sink rows) {
     if (tokens.shared()) {
       rows.set(AuthRows.TOKENS, digest, ByteString.copyFromUtf8(user));
@@ -129,7 +138,10 @@ public final class AuthStore {
     }
   }
 
-  /** Applies a meta row that was loaded, or that another instance wrote. Ignores other buckets. */
+  /**
+   * Applies a meta row that was loaded from the log or written by another instance. Ignores rows of
+   * non-auth buckets.
+   */
   public void apply(MetaRow row) {
     if (!AuthRows.isAuthRow(row)) {
       return;
@@ -162,9 +174,9 @@ public final class AuthStore {
   }
 
   /**
-   * Resets the store before all its rows are applied again: forgets users, roles, settings, and the
+   * Resets the store before all its rows are reapplied, discarding users, roles, settings, and any
    * tokens that are not among the rows. Readers see the old state until {@link #commit}, except
-   * that tokens disappear at once.
+   * that tokens are removed immediately.
    */
   public void reset(List<MetaRow> rows) {
     working = AuthState.initial();

@@ -21,7 +21,10 @@ final class KeyIntervals {
     this.intervals = intervals;
   }
 
-  /** From one key up to another, which is excluded; null if there is no end. */
+  /**
+   * The keys from {@code from}, inclusive, to {@code to}, exclusive. {@code to} is null if the
+   * interval has no upper bound.
+   */
   private static final class Interval {
     private final byte[] from;
     private byte @Nullable [] to;
@@ -60,8 +63,8 @@ final class KeyIntervals {
   }
 
   /**
-   * Whether the union contains every key of a range. A range that ends before it begins has no
-   * keys; it is covered if its first key is, as in etcd.
+   * Returns whether the union contains every key in the range. A range whose end precedes its start
+   * has no keys; as in etcd, it is considered covered if its start key is covered.
    */
   boolean covers(KeyRange range) {
     Interval at = lastFrom(range.from());
@@ -77,7 +80,7 @@ final class KeyIntervals {
         && Arrays.compareUnsigned(end, at.to) <= 0;
   }
 
-  /** Finds the last interval that begins at or before a key. */
+  /** Finds the last interval that starts at or before the key. */
   private @Nullable Interval lastFrom(byte[] key) {
     int low = 0;
     int high = intervals.size();

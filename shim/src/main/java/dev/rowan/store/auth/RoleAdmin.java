@@ -23,9 +23,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Applies the commands on roles and their permissions, for {@link AuthAdmin}. */
+/**
+ * Applies the commands that manage roles and their permissions, on behalf of {@link AuthAdmin}
+ * (A-5, A-6).
+ */
 final class RoleAdmin {
-  /** The permission of the role root, as RoleGet reports it. */
+  /** The permission that RoleGet reports for the root role. */
   private static final Permission EVERYTHING =
       Permission.newBuilder()
           .setPermType(Permission.Type.READWRITE)
@@ -63,7 +66,7 @@ final class RoleAdmin {
     return AuthRoleAddResponse.newBuilder().setHeader(header).build();
   }
 
-  /** users may query their own roles. */
+  /** Returns a role's permissions. Users may query their own roles. */
   AuthRoleGetResponse get(AuthRoleGetRequest request, Caller caller, ResponseHeader header) {
     if (!store.working().hasRole(caller, request.getRole())) {
       store.working().requireRoot(caller);
@@ -82,7 +85,7 @@ final class RoleAdmin {
         .build();
   }
 
-  /** also revokes the role from all users. */
+  /** Deletes a role and revokes it from all users. */
   AuthRoleDeleteResponse delete(AuthRoleDeleteRequest request, ResponseHeader header) {
     if (store.working().enabled() && request.getRole().equals(AuthState.ROOT)) {
       throw EtcdError.INVALID_AUTH_MANAGEMENT.exception();

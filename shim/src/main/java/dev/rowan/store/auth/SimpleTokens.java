@@ -18,28 +18,33 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The valid simple tokens (A-9). A token consists of sixteen random letters, a dot, and the log's
- * position at which it was issued: another instance knows the token once it has read up to there. A
- * token expires some time after its last use. Only digests are kept.
+ * The set of valid simple tokens (A-9). A token consists of sixteen random letters, a dot, and the
+ * log position at which it was issued, so another instance knows the token once it has read the log
+ * up to that position. A token expires one TTL after its last use. Only the digests of tokens are
+ * stored.
  *
  * <p>Any thread may use a token. Only the sequencer's thread adds and removes tokens, and {@link
- * #rollback} undoes its changes since the last {@link #commit}. Other threads see these changes at
- * once. That does no harm: no client has a token before the commit, and a removed one is rejected a
- * moment early.
+ * #rollback} undoes its changes since the last {@link #commit}. Other threads see these changes
+ * immediately. That is harmless, because no client receives a token before the commit, and a
+ * removed token is merely rejected slightly early.
  *
- * <p>Over a shared log, each token is also a meta row. An instance where the token is used writes
- * the row again after half the token's time. The other instances don't know of uses before that. So
- * every instance keeps a token for one and a half times its time after the row was written, and
- * none expires a token that was used elsewhere in time.
+ * <p>With a shared log, each token is also stored as a meta row. An instance on which the token is
+ * used rewrites the row once half the TTL has passed. Until then, the other instances don't know
+ * that the token was used. Every instance therefore retains a token for one and a half TTLs after
+ * its row was written, so that no instance expires a token that was used on another instance within
+ * the TTL.
  *
  * <pre>
- * time 10 s     0        4              10             14   15
- * one           issued   .              .              .    ends, for all
- * other         .        used           .              ends .
+ * TTL 10 s      0        4              10     14             15
+ * instance A    issued   .              .      .              expires everywhere
+ * instance B    .        used           .      last use + TTL .
  * </pre>
  */
 public final class SimpleTokens {
-  /** The most tokens at a time, of about 200 bytes each. Beyond that, logins are rejected. */
+  /**
+   * The maximum number of tokens, each of which uses about 200 bytes. Logins are rejected once the
+   * limit is reached.
+   */
   static final int TOKENS_MAX = 1_000_000;
 
   private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -55,7 +60,7 @@ public final class SimpleTokens {
   /**
    * Creates an empty set.
    *
-   * @param ttl time from a token's last use until it expires
+   * @param ttl the time from a token's last use until it expires
    * @param shared whether other instances need the tokens too
    */
   public SimpleTokens(Duration ttl, LongSupplier nanoTime, boolean shared) {
@@ -75,7 +80,10 @@ public final class SimpleTokens {
       this.endNanos = endNanos;
     }
 
-    /** Extends the token. If two threads race, either end is fine: they are nanoseconds apart. */
+    /**
+     * Extends the token's lifetime. If two threads race, either expiry time is acceptable, because
+     * they are only nanoseconds apart.
+     */
     void endNotBefore(long nanos) {
       if (nanos - endNanos > 0) {
         endNanos = nanos;
@@ -83,7 +91,7 @@ public final class SimpleTokens {
     }
   }
 
-  /** Draws the letters of a new token. */
+  /** Generates the random letters of a new token. */
   public static String letters() {
     StringBuilder letters = new StringBuilder(LETTERS_OF_TOKEN);
     for (int i = 0; i < LETTERS_OF_TOKEN; i++) {
@@ -92,7 +100,7 @@ public final class SimpleTokens {
     return letters.toString();
   }
 
-  /** Reads the position at the end of a token; -1 if the text isn't a token. */
+  /** Returns the log position at the end of a token, or -1 if the string isn't a token. */
   public static long position(String token) {
     int dot = token.indexOf('.');
     if (dot < 0 || dot + 1 == token.length()) {
@@ -106,7 +114,7 @@ public final class SimpleTokens {
     try {
       return Long.parseLong(token, dot + 1, token.length(), 10);
     } catch (NumberFormatException e) {
-      return -1; // too large
+      return -1; // The number is too large.
     }
   }
 
@@ -123,7 +131,10 @@ public final class SimpleTokens {
     return tokens.size();
   }
 
-  /** Uses a token, which extends it. Returns its user, or null if it is invalid. */
+  /**
+   * Records a use of the token, which extends its lifetime. Returns the token's user, or null if
+   * the token is invalid.
+   */
   public @Nullable String use(ByteString digest) {
     Token token = tokens.get(digest);
     long now = nanoTime.getAsLong();
@@ -134,7 +145,10 @@ public final class SimpleTokens {
     return token.user;
   }
 
-  /** Returns true if the token's row is due to be written again, to one caller only. */
+  /**
+   * Returns true if the token's row is due to be rewritten. Among concurrent callers, only one
+   * receives true.
+   */
   public boolean claimRenewal(ByteString digest) {
     Token token = shared ? tokens.get(digest) : null;
     if (token == null) {
@@ -149,7 +163,7 @@ public final class SimpleTokens {
     return true;
   }
 
-  /** Reports that writing the token's row failed, so that the next use tries again. */
+  /** Records that writing the token's row failed, so that the next use retries the write. */
   public void renewalFailed(ByteString digest) {
     Token token = tokens.get(digest);
     if (token != null) {
@@ -157,18 +171,23 @@ public final class SimpleTokens {
     }
   }
 
-  /** Time from writing a token's row until it expires, unless it is used here. */
+  /**
+   * Returns how long a token remains valid after its row is written, unless it is used on this
+   * instance.
+   */
   private long lastsNanos() {
     return shared ? ttlNanos + ttlNanos / 2 : ttlNanos;
   }
 
-  /** Finds the user of a token, which may have expired. */
+  /** Returns the user of a token, even if the token has expired. */
   @Nullable String userOf(ByteString digest) {
     Token token = tokens.get(digest);
     return token == null ? null : token.user;
   }
 
-  /** Adds a new token, or extends one whose row another instance wrote. */
+  /**
+   * Adds a new token, or extends the lifetime of a token whose row another instance has rewritten.
+   */
   void add(ByteString digest, String user) {
     long now = nanoTime.getAsLong();
     Token before = tokens.put(digest, new Token(user, now, now + lastsNanos()));
@@ -204,7 +223,7 @@ public final class SimpleTokens {
     return found;
   }
 
-  /** Finds the expired tokens. Safe for any thread. */
+  /** Returns the expired tokens. May be called from any thread. */
   public List<ByteString> ended() {
     List<ByteString> found = new ArrayList<>();
     long now = nanoTime.getAsLong();

@@ -13,37 +13,48 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work that waits for the {@link Sequencer}. Any thread adds, and the sequencer takes.
+ * The queue of pending work for the {@link Sequencer}. Any thread may add work, and only the
+ * sequencer removes it for processing.
  *
- * <p>A batch may wait until the clients that were just answered have sent their next requests.
- * PostgreSQL has commit_delay for this; here the delay follows from measurement.
+ * <p>A batch may be delayed until the clients that have just received a response have sent their
+ * next requests. PostgreSQL's commit_delay serves the same purpose, but here the delay is derived
+ * from measurements.
  *
  * <pre>
- * 64 clients, one request each at a time; an append costs 3 ms, however much is in it
- * without   32 are appended while 32 wait, then the others: two halves that keep taking turns
- * with      the 32 that wait give those that were answered the time to come back: 64 an append
+ * 64 clients with one request in flight each; an append takes 3 ms regardless of its size
+ * without delay   32 requests are appended while 32 wait, and the two halves keep alternating
+ * with delay      the 32 queued requests wait for the other clients' next ones: 64 per append
  * </pre>
  *
- * <p>There is no delay if no command queued during the last append, as with few clients, or if the
- * last delay brought nothing.
+ * <p>There is no delay if no command was queued during the last append, which is typical with few
+ * clients, or if the last delay gained nothing.
  */
 final class Backlog {
-  /** Commands that wait at most; etcd rejects at a backlog of 5,000 too (C-10). */
+  /**
+   * The maximum number of queued commands. etcd also rejects requests, at a backlog of 5,000
+   * (C-10).
+   */
   private static final int COMMANDS_MAX = 10_000;
 
-  /** Commands in a batch at most: keeps a commit, and so everybody's wait, to some milliseconds. */
+  /**
+   * The maximum number of commands in a batch. It limits a commit, and therefore every client's
+   * wait, to a few milliseconds.
+   */
   private static final int BATCH_COMMANDS_MAX = 1_000;
 
-  /** Bytes in a batch at most while several owners write. Their commit takes a few milliseconds. */
+  /**
+   * The maximum size of a batch in bytes while several owners are writing. A batch of this size
+   * commits in a few milliseconds.
+   */
   private static final long CONTENDED_BATCH_BYTES_MAX = 512 << 10;
 
   private static final Duration DELAY_MAX = Duration.ofMillis(4);
   private static final long DELAY_STEP_NANOS = 100_000;
 
-  /** The part of the answered clients for which a batch waits. */
+  /** The fraction of the previous batch's clients that the next batch waits for. */
   private static final double AWAITED_SHARE = 0.9;
 
-  /** Batches that are appended without a delay after a delay brought nothing. */
+  /** The number of batches that are appended without a delay after a delay has gained nothing. */
   private static final int UNDELAYED_BATCHES = 32;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -52,7 +63,7 @@ final class Backlog {
   /** Guarded by the lock. */
   private final FairQueue<Queued> queue;
 
-  // Used by the sequencer's thread.
+  // These fields are used by the sequencer's thread.
   private int wanted;
   private long delayNanos;
   private int undelayed;
@@ -70,7 +81,10 @@ final class Backlog {
     }
   }
 
-  /** Adds work. Returns the work for which there is no room, which may be other work. */
+  /**
+   * Adds work to the queue. Returns the items that don't fit, which may be previously queued items
+   * rather than the new one.
+   */
   List<Queued> offer(Queued queued) {
     return locked(() -> {
       added.signal();
@@ -78,12 +92,12 @@ final class Backlog {
     });
   }
 
-  /** Removes work. Returns false if it was taken already. */
+  /** Removes work from the queue. Returns false if it has already been dequeued. */
   boolean remove(Queued queued) {
     return locked(() -> queue.removeIf(queued::equals));
   }
 
-  /** Waits for work; null if none comes in time. */
+  /** Waits for work and dequeues it. Returns null if none arrives within the timeout. */
   @Nullable Queued poll(Duration atMost) throws InterruptedException {
     lock.lockInterruptibly();
     try {
@@ -97,7 +111,7 @@ final class Backlog {
     }
   }
 
-  /** As {@link #poll}, without a time limit. */
+  /** Waits for work like {@link #poll}, but without a timeout. */
   Queued take() throws InterruptedException {
     lock.lockInterruptibly();
     try {
@@ -110,7 +124,10 @@ final class Backlog {
     }
   }
 
-  /** Waits for more commands after the first, at most half as long as the last batch took. */
+  /**
+   * Waits for more commands to follow the first one, for at most half the duration of the last
+   * batch.
+   */
   void awaitMore() {
     if (wanted == 0) {
       return;
@@ -125,9 +142,9 @@ final class Backlog {
   }
 
   /**
-   * Takes the work for a batch, except what is answered already.
+   * Removes the work for one batch from the queue, skipping commands that already have a response.
    *
-   * @param first the work that {@link #poll} returned; null for none
+   * @param first the work that {@link #poll} returned, or null if there was none
    */
   List<Queued> gather(@Nullable Queued first) {
     return locked(() -> {
@@ -147,9 +164,9 @@ final class Backlog {
   }
 
   /**
-   * Sets the next delay, once a batch's commands are answered.
+   * Computes the next delay. Called after the responses for a batch have been sent.
    *
-   * @param nanos duration of the commit
+   * @param nanos the duration of the commit
    */
   void committed(int commands, long nanos) {
     int waiting = size();
@@ -158,12 +175,14 @@ final class Backlog {
     delayNanos = Math.min(DELAY_MAX.toNanos(), nanos / 2);
   }
 
-  /** The number of commands that should be queued behind the first one; 0 for any. */
+  /**
+   * Returns how many commands should be queued behind the first before a batch starts, or 0 if
+   * there is no minimum.
+   */
   int wanted() {
     return wanted;
   }
 
-  /** Takes all work. */
   List<Queued> drain() {
     return locked(queue::drain);
   }

@@ -35,17 +35,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits a batch of commands: applies them to a {@link PendingBatch}, appends that in one
- * transaction, publishes it and answers the clients. If another instance was first, it reads what
- * that one wrote and begins again. Runs on the sequencer's thread.
+ * Commits a batch of commands: applies them to a {@link PendingBatch}, appends it in one
+ * transaction, publishes it, and responds to the clients. If another instance appended first, it
+ * reads that instance's changes and starts over. Runs on the sequencer's thread.
  */
 final class BatchCommit {
   private static final Logger log = LoggerFactory.getLogger(BatchCommit.class);
 
-  /** Bytes of requests, or of rows, in a batch at most; a single larger one makes its own. */
+  /**
+   * The maximum total size in bytes of the requests, or of the rows, in a batch. A single larger
+   * request forms a batch of its own.
+   */
   static final long BATCH_BYTES_MAX = 4L << 20;
 
-  /** Pause before a database that failed is asked again. */
+  /** The delay before retrying after a database failure. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   private final CommitLog revisionLog;
@@ -64,7 +67,10 @@ final class BatchCommit {
   private volatile Expiries expiries;
   private volatile boolean stopping;
 
-  /** The first failure since the last append, apart from a lack of space; null if there is none. */
+  /**
+   * The time of the first failure since the last successful append, or null if there was none.
+   * Out-of-space failures are excluded.
+   */
   private volatile @Nullable Long failingSinceNanos;
 
   BatchCommit(
@@ -88,40 +94,47 @@ final class BatchCommit {
     this.expiries = Expiries.in(state.backupNotes());
   }
 
-  /** Gives batches their times, which a history needs. */
+  /** Enables timestamps on batches, which the history requires. */
   void storeTimes() {
     clock.switchOn();
   }
 
-  /** Any thread. */
+  /** May be called from any thread. */
   Expiries expiries() {
     return expiries;
   }
 
-  /** Logs outages of the database for writes. */
+  /** Returns the logger for database outages that affect writes. */
   OutageLog outage() {
     return outage;
   }
 
   /**
-   * For how long appends have failed, apart from a lack of space; null if they don't. Any thread.
+   * Returns how long appends have been failing, or null if they aren't. Out-of-space failures are
+   * excluded. May be called from any thread.
    */
   @Nullable Duration failingFor() {
     Long since = failingSinceNanos;
     return since == null ? null : hostClock.since(since);
   }
 
-  /** From now on, a database that failed is not asked again. Any thread. */
+  /** Disables further retries after database failures. May be called from any thread. */
   void stopRetrying() {
     stopping = true;
   }
 
-  /** Sets who takes commands that another instance has to append. */
+  /**
+   * Sets the handler for commands that must be forwarded because another instance has to append
+   * them.
+   */
   void forwardTo(Forwarding there) {
     forwarding = there;
   }
 
-  /** Tries until each command of the batch is decided, or no client waits for one any more. */
+  /**
+   * Commits the batch, retrying until every command has an outcome or no client is waiting any
+   * longer.
+   */
   void commit(List<QueuedCommand<?>> batch) throws LogException, InterruptedException {
     boolean overtaken = false;
     boolean oneByOne = false;
@@ -152,7 +165,10 @@ final class BatchCommit {
     }
   }
 
-  /** Rejects the writes of a batch. If it has none, rejects its renewals, which need space too. */
+  /**
+   * Rejects the writes in a batch for lack of space. If there are none, rejects the lease renewals,
+   * which also need space.
+   */
   private void rejectForSpace(List<QueuedCommand<?>> batch, LogException.Full e) {
     state.rollback();
     noSpace(e);
@@ -162,7 +178,7 @@ final class BatchCommit {
     }
   }
 
-  /** Whether an append found no space since the last call. */
+  /** Returns whether an append has run out of space since the last call. */
   boolean foundNoSpace() {
     return foundNoSpace.getAndSet(false);
   }
@@ -174,7 +190,7 @@ final class BatchCommit {
     outage.failed(e);
   }
 
-  /** Rejects the commands that match. Returns false if there are none. */
+  /** Rejects the matching commands. Returns false if none matched. */
   private static boolean reject(List<QueuedCommand<?>> batch, Predicate<Command<?>> which) {
     List<QueuedCommand<?>> rejected =
         batch.stream().filter(queued -> which.test(queued.command())).toList();
@@ -184,10 +200,10 @@ final class BatchCommit {
   }
 
   /**
-   * Rejects the command that the database rejects, once it is known.
+   * Narrows down which command the database rejected, and fails that command once it is identified.
    *
-   * @param oneByOne whether the batch's first command was tried alone
-   * @return whether to try the commands one by one until that command is found
+   * @param oneByOne whether the batch's first command was attempted on its own
+   * @return whether to attempt the commands one at a time until the offending command is found
    */
   private boolean searchRejected(
       List<QueuedCommand<?>> batch, boolean oneByOne, LogException.Rejected e) {
@@ -201,8 +217,8 @@ final class BatchCommit {
   }
 
   /**
-   * Pauses after a query without an answer: {@link #appendUntilKnown} finds out the outcome of
-   * appends. Drops the commands for which no client waits any more.
+   * Pauses after a query that got no response, and drops the commands whose clients are no longer
+   * waiting. Appends with an unknown outcome are resolved by {@link #appendUntilKnown}.
    */
   private void awaitLog(List<QueuedCommand<?>> batch, LogException e) throws InterruptedException {
     state.rollback();
@@ -214,9 +230,10 @@ final class BatchCommit {
   }
 
   /**
-   * Commits as many of the batch's first commands as one transaction should hold.
+   * Commits as many commands from the front of the batch as fit in one transaction.
    *
-   * @param one whether to take one only, to find the one that the database rejects
+   * @param one whether to commit only the first command, in order to find the command that the
+   *     database rejects
    */
   private void attempt(List<QueuedCommand<?>> batch, boolean one)
       throws LogException, InterruptedException {
@@ -230,7 +247,8 @@ final class BatchCommit {
       List<QueuedCommand<?>> applied = batch.subList(0, responses.size());
       Expiries expired = expiries.plus(applier.expiries());
       if (!expired.equals(expiries) && !state.backupNotes().isEmpty()) {
-        // After a crash, the backup must still tell these revisions from clients' writes.
+        // The backup must be able to distinguish these revisions from client writes even after a
+        // crash.
         pending.addMeta(expired.row(StoreState.BACKUP_BUCKET));
       }
       if (pending.isEmpty()) {
@@ -253,11 +271,11 @@ final class BatchCommit {
   }
 
   /**
-   * Applies commands until the pending batch is as large as a transaction may be, or compacts: the
-   * listener of commits has to see each compaction (M-5).
+   * Applies commands until the pending batch reaches the size limit of a transaction or contains a
+   * compaction, because the commit listener has to see every compaction (M-5).
    *
-   * @return what responds to each of them; null if the batch lost a command that failed halfway,
-   *     and the others are to be applied again
+   * @return one action per applied command that sends its response, or null if a command failed
+   *     partway and was dropped, in which case the remaining commands must be applied again
    */
   private @Nullable List<Runnable> apply(
       List<QueuedCommand<?>> batch, Applier applier, PendingBatch pending) throws LogException {
@@ -279,7 +297,7 @@ final class BatchCommit {
             e.temporary() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE);
         return null;
       } catch (FollowApplier.Mismatch e) {
-        log.atError().addKeyValue("error", e.getMessage()).log("the source differs from the copy");
+        log.atError().addKeyValue("error", e.getMessage()).log("the mirror differs from its source");
         drop(batch, queued, EtcdError.CORRUPT);
         return null;
       } catch (RuntimeException e) {
@@ -291,7 +309,9 @@ final class BatchCommit {
     return responses;
   }
 
-  /** Applies a command. Returns what responds to its client, once the batch is committed. */
+  /**
+   * Applies a command. Returns the action that responds to its client once the batch is committed.
+   */
   private static <R> Runnable applyOne(QueuedCommand<R> queued, Applier applier)
       throws LogException {
     try {
@@ -328,13 +348,13 @@ final class BatchCommit {
   }
 
   /**
-   * Appends a batch. If the connection is lost during the commit, the same batch is appended again:
-   * its token and the head's position tell whether it is in the log.
+   * Appends a batch. If the connection is lost during the commit, the append is retried with the
+   * same batch, because its token and the head's position show whether it is already in the log.
    *
-   * @param waiting the batch's commands. They are answered and removed if the outcome can't be
-   *     found out
-   * @return whether a recovery came in between, so that the batch was read back from the log and is
-   *     published already
+   * @param waiting the batch's commands, which are failed and removed if the outcome can't be
+   *     determined
+   * @return whether a recovery intervened, in which case the batch was read back from the log and
+   *     has already been published
    */
   private boolean appendUntilKnown(Batch batch, List<QueuedCommand<?>> waiting)
       throws LogException, InterruptedException {
@@ -374,33 +394,36 @@ final class BatchCommit {
   }
 
   /**
-   * Resolves a batch that was sent to the former server. The standby may have received it, or
-   * another instance may have replayed it. Otherwise it can never reach the log, unless the head
+   * Resolves a batch that was sent to the previous database server. The standby may have received
+   * it, or another instance may have replayed it. Otherwise it can only be appended if the head
    * hasn't moved.
    */
   private void appendAfterRecovery(Batch batch) throws LogException, InterruptedException {
     reader.recoverIfDue();
     if (state.head().position() < batch.expectedPosition()) {
-      throw new LogException.Conflict("the batches before this one are lost");
+      throw new LogException.Conflict("the preceding batches were lost");
     }
     revisionLog.append(batch);
     reader.sync(false);
   }
 
   /**
-   * Waits before a batch of unknown outcome is appended again, as long as a client waits for it. If
-   * no client does, it may still be in the log: the next batch then finds it as if another instance
-   * had written it.
+   * Waits before retrying a batch whose outcome is unknown, provided that a client is still waiting
+   * for it. An abandoned batch may nevertheless be in the log, in which case the next batch finds
+   * it as if another instance had written it.
    */
   private void awaitRetry(LogException e, List<QueuedCommand<?>> waiting)
       throws LogException.Unavailable, InterruptedException {
     pauseAfter(e);
     if (waiting.stream().allMatch(QueuedCommand::closed)) {
-      throw new LogException.Unavailable("a batch whose outcome nobody waits for any more", e);
+      throw new LogException.Unavailable("gave up on a batch with an unknown outcome because no client is waiting for it", e);
     }
   }
 
-  /** Other instances have written since, so the token no longer shows the outcome (T-9). */
+  /**
+   * Fails the commands of a batch whose outcome can't be determined. Other instances have written
+   * in the meantime, so the token no longer reveals the outcome (T-9).
+   */
   private static void outcomeLost(List<QueuedCommand<?>> waiting) {
     log.atWarn()
         .addKeyValue("requests", waiting.size())
@@ -409,7 +432,7 @@ final class BatchCommit {
     waiting.clear();
   }
 
-  /** Notes that the database failed, and pauses before the next attempt. */
+  /** Records a database failure, and pauses before the next attempt. */
   private void pauseAfter(LogException e) throws InterruptedException {
     metrics.commitFailed();
     if (failingSinceNanos == null) {
@@ -439,8 +462,8 @@ final class BatchCommit {
   }
 
   /**
-   * Appends a batch without changes, because only an append shows that an outage is over. Returns
-   * false if the disk is still full. Reads continue then.
+   * Appends an empty batch, because only a successful append proves that an outage is over. Returns
+   * false if the disk is still full, in which case reads continue to be served.
    */
   private boolean tryEmptyAppend(PendingBatch pending, List<QueuedCommand<?>> applied)
       throws LogException, InterruptedException {
@@ -453,19 +476,24 @@ final class BatchCommit {
     }
   }
 
-  /** Rejects a command that failed halfway, so that the others can go on without it. */
+  /**
+   * Rejects a command that failed partway, so that the rest of the batch can proceed without it.
+   */
   private void drop(List<QueuedCommand<?>> batch, QueuedCommand<?> command, EtcdError error) {
     state.rollback();
     command.fail(error.exception());
     batch.remove(command);
   }
 
-  /** A batch without changes is answered from this view, so the view has to be the newest. */
+  /**
+   * Checks that this instance's view is current, because the responses for a batch without changes
+   * are computed from that view.
+   */
   private void proveCurrent(List<QueuedCommand<?>> batch) throws LogException {
     boolean answersClients =
         batch.stream().anyMatch(queued -> !(queued.command() instanceof Command.ExpireLeases));
     if (answersClients && reader.isOutdated()) {
-      throw new LogException.Conflict("another instance has written");
+      throw new LogException.Conflict("another instance has appended to the log");
     }
   }
 }

@@ -5,11 +5,11 @@ import dev.rowan.dialects.History;
 import java.util.function.LongSupplier;
 
 /**
- * Gives batches their time, or says that it is unknown because this instance keeps no history. One
- * batch a second has it. Runs on the sequencer's thread.
+ * Assigns timestamps to batches, or marks the time as unknown if this instance doesn't retain
+ * history. Only one batch per second carries a timestamp. Runs on the sequencer's thread.
  */
 final class CommitClock {
-  /** No time. */
+  /** Indicates that a batch carries no timestamp. */
   private static final long NONE = 0;
 
   private static final long PERIOD_NANOS = History.TIME_PRECISION.toNanos();
@@ -21,10 +21,10 @@ final class CommitClock {
   private long storedNanos;
 
   /**
-   * Creates a clock that is off: times are unknown.
+   * Creates a clock that is switched off, so that it reports times as unknown.
    *
-   * @param millis since 1970
-   * @param nanoTime never goes back
+   * @param millis supplies the milliseconds since 1970
+   * @param nanoTime a monotonic clock
    */
   CommitClock(LongSupplier millis, LongSupplier nanoTime) {
     this.millis = millis;
@@ -35,7 +35,10 @@ final class CommitClock {
     on = true;
   }
 
-  /** The time for the next batch, as {@link Batch} takes it: 0 if the last stored one is recent. */
+  /**
+   * Returns the timestamp for the next batch, in the form that {@link Batch} expects. Returns 0 if
+   * a timestamp was stored recently.
+   */
   long next() {
     if (stored && nanoTime.getAsLong() - storedNanos < PERIOD_NANOS) {
       return NONE;
@@ -43,7 +46,7 @@ final class CommitClock {
     return on ? millis.getAsLong() : Batch.UNKNOWN_TIME;
   }
 
-  /** A batch with this time was appended. */
+  /** Records that a batch with the given timestamp was appended. */
   void stored(long time) {
     if (time != NONE) {
       stored = true;

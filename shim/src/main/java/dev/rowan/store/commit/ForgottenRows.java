@@ -12,23 +12,24 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * The rows of a log that an index has forgotten, with their ends. They were pruned, and a failover
- * has taken that back. Used by one thread.
+ * Collects the rows that are in the log but no longer in the index, along with their end revisions.
+ * Such rows were pruned, and a failover then undid the pruning. Not thread-safe.
  */
 final class ForgottenRows implements CommitLog.LoadVisitor {
   private final KeyIndexView view;
   private final Predicate<byte[]> kept;
 
-  /** The forgotten puts whose next change has not come yet, as indexes of {@link #ids}. */
+  /**
+   * The collected puts whose key's next change hasn't been visited yet, as indexes into {@link
+   * #ids}.
+   */
   private final Map<ByteString, Integer> open = new HashMap<>();
 
   private long[] ids = new long[64];
   private long[] ends = new long[64];
   private int size;
 
-  /**
-   * @param kept whether a history keeps a key's rows
-   */
+  /** @param kept tests whether the history retains a key's rows */
   ForgottenRows(KeyIndexView view, Predicate<byte[]> kept) {
     this.view = view;
     this.kept = kept;
@@ -71,12 +72,12 @@ final class ForgottenRows implements CommitLog.LoadVisitor {
     return size;
   }
 
-  /** Ascending, so that a key's deletion is removed after its puts. */
+  /** Returns row IDs in ascending order, so that a key's deletion is removed after its puts. */
   long[] ids(int from, int to) {
     return Arrays.copyOfRange(ids, from, to);
   }
 
-  /** As {@link History#move} takes them. */
+  /** Returns the rows' end revisions, in the form that {@link History#move} expects. */
   long[] ends(int from, int to) {
     return Arrays.copyOfRange(ends, from, to);
   }

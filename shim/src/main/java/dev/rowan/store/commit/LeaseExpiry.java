@@ -12,25 +12,25 @@ public final class LeaseExpiry {
   /** How often leases are checked (L-3). */
   public static final Duration PERIOD = Duration.ofMillis(500);
 
-  /** Leases revoked in one period at most (L-3: 1,000 a second). */
+  /** The maximum number of leases revoked per period (L-3: 1,000 per second). */
   private static final int LEASES_MAX = 500;
 
-  /** How long after its expiry a lease is revoked by an instance that doesn't lead. */
+  /** How long an instance that isn't the leader waits before it revokes an expired lease. */
   private static final Duration FOLLOWER_DELAY = Duration.ofSeconds(2);
 
   private final Leadership leadership;
   private final @Nullable LongSupplier electedTerm;
   private final Consumer<Command<?>> submit;
 
-  /** The term in which this member last led. */
+  /** The last term in which this member was the leader. */
   private long ledTerm = -1;
 
   /**
-   * Revokes leases of one instance.
+   * Creates the lease expiry task for one instance.
    *
-   * @param electedTerm the current term if the leader is elected and alone appends; null if all
+   * @param electedTerm supplies the current term if only an elected leader appends; null if all
    *     instances append
-   * @param submit submits a command whose answer nobody waits for
+   * @param submit submits a command without waiting for its response
    */
   public LeaseExpiry(
       Leadership leadership, @Nullable LongSupplier electedTerm, Consumer<Command<?>> submit) {
@@ -40,10 +40,12 @@ public final class LeaseExpiry {
   }
 
   /**
-   * Checks once. Over a shared database, an instance that doesn't lead revokes a lease only if the
-   * leader hasn't. If the leader is elected, only the leader does.
+   * Checks once for expired leases. With a shared database, an instance that isn't the leader
+   * revokes a lease only if the leader has failed to do so. If the leader is elected, only the
+   * leader revokes leases.
    *
-   * @param leases whether the store has any. Without them, the sequencer need not wake up
+   * @param leases whether the store has any leases; without leases, there is no need to wake the
+   *     sequencer
    */
   public void expire(boolean leases) {
     boolean leads = leadership.leads();

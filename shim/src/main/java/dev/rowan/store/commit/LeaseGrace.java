@@ -5,37 +5,37 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Gives leases more time for outages. While nothing can be committed, no lease can be renewed, so
- * the holder isn't to blame (L-8). Runs on the sequencer's thread, except {@link #headRequested}
- * and {@link #headReceived}.
+ * Extends leases by the duration of outages. While nothing can be committed, no lease can be
+ * renewed, so lease holders must not be penalized (L-8). Runs on the sequencer's thread, except for
+ * {@link #headRequested} and {@link #headReceived}.
  *
- * <p>An outage begins with the work during which the log failed or didn't answer. It lasts until an
- * append succeeds. An instance that writes nothing notices an outage when the log doesn't answer
- * its questions for the head.
+ * <p>An outage starts at the beginning of the round of work during which the log failed or didn't
+ * respond, and lasts until an append succeeds. An instance that doesn't write detects an outage
+ * when its queries for the head get no response.
  *
  * <pre>
- * time 0 s    10               40       41         42
- * work begins; hangs           fails    the next   an append succeeds
- * leases                       get 40 s more       and the time since then
+ * time     0 s              40                 42
+ * work     starts, hangs    fails              an append succeeds
+ * leases                    extended by 40 s   extended by the time since then
  * </pre>
  */
 final class LeaseGrace {
-  /** Work that takes longer delays renewals, even if it succeeds. */
+  /** Work that takes longer than this delays lease renewals, even if it succeeds. */
   static final Duration STALLED = Duration.ofSeconds(1);
 
   private final Lessor leases;
   private final LongSupplier nanoTime;
 
-  /** When the current work began. */
+  /** When the current round of work started. */
   private long workNanos;
 
-  /** Start of the outage; 0 if there is none. */
+  /** When the current outage started, or 0 if there is none. */
   private long outageNanos;
 
-  /** When the log was asked for its head without an answer so far; 0 if it has answered. */
+  /** When the oldest unanswered query for the head was sent, or 0 if the log has responded. */
   private volatile long silentSinceNanos;
 
-  /** The time up to which leases were extended. */
+  /** The point in time up to which leases have been extended. */
   private long extendedUntilNanos;
 
   LeaseGrace(Lessor leases, LongSupplier nanoTime) {
@@ -45,7 +45,7 @@ final class LeaseGrace {
     extendedUntilNanos = workNanos;
   }
 
-  /** The sequencer begins to work. */
+  /** Records that the sequencer is starting a round of work. */
   void workBegins() {
     workNanos = nanoTime.getAsLong();
   }
@@ -55,19 +55,19 @@ final class LeaseGrace {
   }
 
   /**
-   * Whether an outage lasts until an append succeeds. The log's silence alone ends with its next
-   * answer.
+   * Returns whether there is an outage that only a successful append can end. This excludes a log
+   * that is merely unresponsive, because that condition ends with its next response.
    */
   boolean inOutage() {
     return outageNanos != 0;
   }
 
-  /** An append failed. */
+  /** Records that an append failed. */
   void failed() {
     beginOutage(workNanos);
   }
 
-  /** An append succeeded. */
+  /** Records that an append succeeded. */
   void committed() {
     extendLeases();
     outageNanos = 0;
@@ -76,37 +76,41 @@ final class LeaseGrace {
   }
 
   /**
-   * Another instance appends, so this one can't see the end of an outage. It must not extend leases
-   * by one when it appends again: by then, the first step is to give each lease its whole time.
+   * Discards the current outage, because another instance is appending and this instance can't
+   * observe when the outage ends. The outage must not extend leases when this instance resumes
+   * appending, because its first step then is to reset every lease to its full TTL.
    */
   void notAppending() {
     outageNanos = 0;
   }
 
-  /** The log is asked for its head. {@link #headReceived} follows when it answers. */
+  /**
+   * Records that a query for the head was sent. Call {@link #headReceived} when the log responds.
+   */
   void headRequested() {
     if (silentSinceNanos == 0) {
       silentSinceNanos = nanoTime.getAsLong();
     }
   }
 
-  /** The log has answered or sent a notification. */
+  /** Records that the log has responded or sent a notification. */
   void headReceived() {
     silentSinceNanos = 0;
   }
 
   /**
-   * Extends leases by the outage until now. Runs before each decision on which leases have expired.
+   * Extends leases by the duration of the outage so far. Runs before every check for expired
+   * leases.
    *
    * <pre>
-   * an outage    a question for the head has
-   * lasts        had no answer for over 1 s     leases are extended by the time since
+   * outage in    a query for the head has
+   * progress     gone unanswered for over 1 s   leases are extended by the time since
    * no           no                             (not extended)
-   * no           yes                            that question
+   * no           yes                            that query
    * yes          yes or no                      the start of the outage
    * </pre>
    *
-   * <p>Time by which leases were extended before doesn't count again.
+   * <p>A period by which leases have already been extended isn't counted twice.
    */
   void extendLeases() {
     long now = nanoTime.getAsLong();

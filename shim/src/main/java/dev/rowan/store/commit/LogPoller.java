@@ -13,23 +13,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices what other instances append to a shared log, and lets the sequencer read it. The database
- * notifies this class of appends, and it also asks for the head at intervals.
+ * Detects appends by other instances to a shared log, and has the sequencer read them. The poller
+ * receives notifications from the database, and also polls the head periodically.
  *
- * <p>The interval is a twentieth of the time since a question last found an append without a
- * notification. It is one second if the database sends notifications, or if nothing is written.
- * Over MySQL, which sends none, a change that comes three seconds after the last one is found
- * within 150 ms, and one that comes right away within 10 ms.
+ * <p>The polling interval is one twentieth of the time since a poll last found an append for which
+ * there was no notification. It is one second if the database sends notifications or if nothing is
+ * being written. With MySQL, which has no notifications, a change made three seconds after the
+ * previous one is detected within 150 ms, and a change made immediately after it within 10 ms.
  */
 public final class LogPoller implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogPoller.class);
 
   private static final Duration PAUSE_MIN = Duration.ofMillis(10);
 
-  /** Longest time until another instance's append is noticed while the database answers. */
+  /**
+   * The maximum delay before another instance's append is detected, provided that the database is
+   * responsive.
+   */
   public static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
-  /** The interval is the time since the last find divided by this. */
+  /** The polling interval is the time since a poll last found an append, divided by this value. */
   private static final int PAUSE_DIVISOR = 20;
 
   private final SharedLog revisionLog;
@@ -45,7 +48,8 @@ public final class LogPoller implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * Makes a poller that is not started yet. A defect fails the store: watchers would get no events.
+   * Creates a poller without starting it. An unexpected exception in the poller is fatal to the
+   * store, because watchers would stop receiving events.
    */
   public LogPoller(SharedLog revisionLog, KeyIndex index, Sequencer sequencer, Host host) {
     this.revisionLog = revisionLog;
@@ -73,7 +77,7 @@ public final class LogPoller implements AutoCloseable {
         }
       }
     } catch (InterruptedException e) {
-      // close() asks to stop.
+      // close() interrupts this thread to stop it.
     } catch (RuntimeException | Error e) {
       if (!stopping) {
         fatal.accept(e);
@@ -81,7 +85,7 @@ public final class LogPoller implements AutoCloseable {
     }
   }
 
-  /** The interval until the next question. */
+  /** Returns the interval until the next poll. */
   static Duration pause(long nanosSinceFound) {
     long pause = nanosSinceFound / PAUSE_DIVISOR;
     return Duration.ofNanos(Math.clamp(pause, PAUSE_MIN.toNanos(), PAUSE_MAX.toNanos()));
@@ -93,24 +97,26 @@ public final class LogPoller implements AutoCloseable {
       long position = sequencer.positionToReach();
       sequencer.grace().headReceived();
       if (position > index.view().position()) {
-        // Only one waits, or a long recovery would leave a queue of them ahead of the writes.
+        // At most one sync is queued, because otherwise a long recovery would leave many of them
+        // queued ahead of the writes.
         if (polled.isDone()) {
           polled = sequencer.sync(position, true);
         }
         long now = System.nanoTime();
         if (now - notifiedNanos > PAUSE_MAX.toNanos()) {
-          // While notifications come, there is no reason to ask more often.
+          // Polling speeds up only when no notifications are arriving.
           foundNanos = now;
         }
       }
     } catch (LogException e) {
-      log.atDebug().addKeyValue("error", e.getMessage()).log("the head cannot be read");
+      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot read the head of the log");
     }
   }
 
   /**
-   * Starts one catch-up at a time. A notification that arrives meanwhile starts another one when it
-   * ends. Anybody may notify, so a position is only a hint.
+   * Starts a catch-up unless one is already running. If a notification arrives during a catch-up,
+   * another catch-up starts afterwards. Any database client can send a notification, so its
+   * position is only a hint.
    */
   private void follow() {
     long position = notified;
@@ -129,10 +135,11 @@ public final class LogPoller implements AutoCloseable {
   }
 
   /**
-   * The position to read up to. This is the position of the log's head. If the log doesn't continue
-   * what was known, it is the greatest number, so that the sequencer finds the reason.
+   * Returns the position to read up to, which is normally that of the log's head. If the log has
+   * diverged from the known head, returns the maximum value, so that the sequencer determines the
+   * cause.
    *
-   * @param known read before the log's head was
+   * @param known this instance's head, which must have been read before the log's head
    */
   static long positionToReach(Head known, Head log) {
     boolean replaced = log.position() == known.position() && log.token() != known.token();

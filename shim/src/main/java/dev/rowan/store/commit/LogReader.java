@@ -24,17 +24,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads what other instances appended to the log, and takes turns with those that write at the same
- * time. Without turns, an overtaken batch is applied for nothing, and the instance that was first
- * is first again. Runs on the sequencer's thread, and may block.
+ * Reads the batches that other instances appended to the log, and acquires the write lock when
+ * other instances are writing concurrently. Without the lock, the work of applying a conflicting
+ * batch is wasted, and the instance that won the race keeps winning. Runs on the sequencer's
+ * thread, and may block.
  */
 final class LogReader {
   private static final Logger log = LoggerFactory.getLogger(LogReader.class);
 
-  /** Rows in one page of other instances' changes. */
+  /** The maximum number of rows per page when reading other instances' changes. */
   private static final int SYNC_ROWS_MAX = 10_000;
 
-  /** Time after another instance's append during which appends go by turns. */
+  /** How long appends use the write lock after another instance has appended. */
   private static final Duration CONTENDED = Duration.ofSeconds(1);
 
   private final CommitLog revisionLog;
@@ -44,19 +45,22 @@ final class LogReader {
   /** Null if no other instance can append. */
   private final @Nullable SharedLog shared;
 
-  /** Null if the log cannot lose writes. */
+  /** The failover handler, or null if the log cannot lose writes. */
   private final @Nullable Failover failover;
 
-  /** Whether the log has been bound to another server, or has gone backwards. */
+  /** Whether the log has been bound to another database server, or has lost writes. */
   private boolean disrupted;
 
-  /** Rows with a lease whose lease comes with a later page. */
+  /** Rows attached to a lease that won't be read until a later page. */
   private final List<LogRow> unattached = new ArrayList<>();
 
-  /** When another instance's append was last noticed. */
+  /** When an append by another instance was last detected. */
   private long contendedNanos = System.nanoTime() - CONTENDED.toNanos() - 1;
 
-  /** What the others appended before this instance's turn; null once it is read. */
+  /**
+   * The changes that other instances appended before this instance acquired the write lock, or null
+   * once they have been applied.
+   */
   private CommitLog.@Nullable Changes unread;
 
   LogReader(CommitLog revisionLog, StoreState state, @Nullable Failover failover, Host host) {
@@ -67,12 +71,15 @@ final class LogReader {
     this.shared = revisionLog instanceof SharedLog others ? others : null;
   }
 
-  /** Notes that another instance appends too. */
+  /** Records that another instance is also appending. */
   void noteContention() {
     contendedNanos = System.nanoTime();
   }
 
-  /** Takes the turn if other instances append too. Returns whether {@link #endTurn} must follow. */
+  /**
+   * Acquires the write lock if other instances are also appending. Returns whether the caller must
+   * call {@link #endTurn}.
+   */
   boolean takeTurn() {
     if (shared != null && System.nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
       unread = shared.takeTurn(state.head(), SYNC_ROWS_MAX);
@@ -80,7 +87,9 @@ final class LogReader {
     return unread != null;
   }
 
-  /** Reads what the others appended before this turn. */
+  /**
+   * Applies the changes that other instances appended before this instance acquired the write lock.
+   */
   void readTurn() throws LogException {
     CommitLog.Changes changes = unread;
     unread = null;
@@ -96,17 +105,17 @@ final class LogReader {
   }
 
   /**
-   * Whether the log has left the known head: another instance appended, or the database went
-   * backwards.
+   * Returns whether the log's head differs from the known head, because another instance appended
+   * or the database lost writes.
    */
   boolean isOutdated() throws LogException {
     return shared != null && !state.head().isSameAs(shared.head());
   }
 
   /**
-   * Asks for a recovery after the log has changed its server or gone backwards.
+   * Requests a recovery after the database server has changed or the log has lost writes.
    *
-   * @throws LogException the same failure if this log has no recovery
+   * @throws LogException the given failure, if this log doesn't support recovery
    */
   void requireRecovery(LogException failure) throws LogException {
     if (failover == null) {
@@ -116,7 +125,10 @@ final class LogReader {
     failover.require();
   }
 
-  /** Recovers the log if that is due, and continues with what it holds then. */
+  /**
+   * Recovers the log if a recovery is due, and then brings the store in line with the log's
+   * contents.
+   */
   void recoverIfDue() throws LogException, InterruptedException {
     if (failover == null || !failover.isDue()) {
       return;
@@ -124,7 +136,7 @@ final class LogReader {
     if (shared != null) {
       endTurn();
     }
-    // The step that ends a switch may be among the lost writes.
+    // The final step of a switch may be among the lost writes.
     Phase phase = state.ownership().committed().ownership().getPhase();
     failover.recover(state.head(), phase == Phase.OWN || phase == Phase.SWITCHING);
     if (failover.hasSkipped(state.head())) {
@@ -137,7 +149,7 @@ final class LogReader {
     failover.recovered();
   }
 
-  /** Fails if a shared log went backwards. */
+  /** Fails if a shared log has lost writes. */
   void checkContinues() throws LogException {
     if (shared != null) {
       sync(false);
@@ -145,15 +157,17 @@ final class LogReader {
   }
 
   /**
-   * Reads and publishes what other instances appended, or the whole log if that is pruned.
+   * Reads and publishes the batches that other instances appended, or reloads the whole log if they
+   * have been pruned.
    *
-   * @param certain whether there must be something to read. A recovery may have read it already
+   * @param certain whether the log is known to contain unread batches, although a recovery may have
+   *     read them already
    */
   void sync(boolean certain) throws LogException {
     long before = state.head().position();
     catchUp();
     if (certain && !disrupted && state.head().position() == before) {
-      throw new LogException.Corrupt("a row that must be there is missing from the log", null);
+      throw new LogException.Corrupt("an expected row is missing from the log", null);
     }
   }
 
@@ -169,9 +183,9 @@ final class LogReader {
   }
 
   /**
-   * Loads the whole log again. The previous state is served until everything is loaded.
+   * Reloads the whole log. The previous state is served until loading has finished.
    *
-   * @param continues whether the log must have all that this instance knows
+   * @param continues whether the log must contain every write that this instance has seen
    */
   private void reload(boolean continues) throws LogException {
     List<MetaRow> metaRows = new ArrayList<>();
@@ -189,7 +203,7 @@ final class LogReader {
     state.replaceBy(loaded.index(), read);
     state.meta().auth().setBehind(false);
     unattached.clear();
-    log.atInfo().addKeyValue("revision", read.revision()).log("read the log anew");
+    log.atInfo().addKeyValue("revision", read.revision()).log("reloaded the store from the log");
   }
 
   /** Applies a page and reads the following ones. */
@@ -205,7 +219,7 @@ final class LogReader {
 
   private void apply(CommitLog.Changes read) {
     if (read.more()) {
-      // The last page has the permissions that changed among these rows.
+      // Permission changes made among these rows only arrive with the last page.
       state.meta().auth().setBehind(true);
     }
     if (failover != null) {
@@ -229,7 +243,10 @@ final class LogReader {
     state.publish(read.head(), changes);
   }
 
-  /** Attaches keys that were read before their lease: meta rows come last. */
+  /**
+   * Attaches keys to leases that were read after the keys, which happens because meta rows arrive
+   * last.
+   */
   private void attach() {
     for (LogRow row : unattached) {
       KeyEntry entry = state.index().get(row.key().toByteArray());

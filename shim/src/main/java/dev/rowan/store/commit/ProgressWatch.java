@@ -8,16 +8,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices a sequencer that makes no progress while commands wait, whatever it waits for. A long
- * computation, such as a large deletion, counts as progress. The timer thread calls {@link #check},
- * and any thread may ask.
+ * Detects that the sequencer is making no progress while commands are queued, regardless of the
+ * cause. A long computation, such as a large deletion, is treated as progress. The timer thread
+ * calls {@link #check}, and any thread may query the result.
  */
 final class ProgressWatch {
   private static final Logger log = LoggerFactory.getLogger(ProgressWatch.class);
 
   static final Duration PERIOD = Duration.ofSeconds(1);
 
-  /** The processor time in one period that shows a computation. */
+  /** The minimum CPU time per period that indicates a running computation. */
   private static final Duration COMPUTING_MIN = PERIOD.dividedBy(20);
 
   private final Clock clock;
@@ -29,15 +29,17 @@ final class ProgressWatch {
   private long seenRounds;
   private long progressNanos;
 
-  /** At the last check; negative if that found progress without it. */
+  /**
+   * The sequencer's CPU time at the last check, or negative if that check didn't need to read it.
+   */
   private long seenCpuNanos = -1;
 
-  /** The round in which the sequencer has stalled; negative if it never has. */
+  /** The round in which the sequencer stalled, or negative if it hasn't stalled. */
   private volatile long stalledRound = -1;
 
   /**
-   * @param rounds counts the sequencer's finished rounds of work
-   * @param cpuNanos the processor time of its thread
+   * @param rounds supplies the number of rounds of work that the sequencer has completed
+   * @param cpuNanos supplies the CPU time of the sequencer's thread
    */
   ProgressWatch(
       Clock clock,
@@ -66,7 +68,8 @@ final class ProgressWatch {
     } else if (clock.since(progressNanos).compareTo(limit) >= 0 && stalledRound != round) {
       stalledRound = round;
       log.warn(
-          "requests wait and nothing is committed, so this server is not ready. Check its disk or its database");
+          "requests are queued but nothing is being committed, so this server is not "
+              + "ready. Check its disk or its database");
     }
   }
 

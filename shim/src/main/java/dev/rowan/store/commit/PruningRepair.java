@@ -15,17 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats the pruning that a database has lost in a failover. The index has forgotten those rows.
- * If only the deletion of such a key were pruned, the key would return at the next start, and the
- * history lacks them meanwhile. So other pruning and reads of the history wait for the repair.
- * Writes don't. Any thread.
+ * Repeats the pruning that the database lost in a failover. The affected rows are back in the log,
+ * but no longer in the index. If only the deletion of such a key were pruned, the key would
+ * reappear at the next startup, and in the meantime the rows are missing from the history. Other
+ * pruning and history reads therefore wait for the repair, but writes don't. Thread-safe.
  */
 public final class PruningRepair {
   private static final Logger LOG = LoggerFactory.getLogger(PruningRepair.class);
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** How long a read of the history waits. */
+  /** How long a history read waits for the repair. */
   private static final Duration WAIT_MAX = Duration.ofSeconds(5);
 
   private final CommitLog log;
@@ -35,14 +35,17 @@ public final class PruningRepair {
   private final Steps steps;
   private final Host host;
 
-  /** The server changes up to which the index knows all rows. */
+  /** The number of database server changes for which the repair has completed. */
   private volatile int repaired;
 
   private volatile CompletableFuture<?> running = CompletableFuture.completedFuture(null);
   private volatile @Nullable Thread thread;
   private volatile boolean closed;
 
-  /** Runs a step between two batches, if the log continues what is known, and waits for it. */
+  /**
+   * Runs a step between two batches, provided that the log hasn't diverged from the known head, and
+   * waits for it to finish.
+   */
   interface Steps {
     int run(Sequencer.Task<Integer> step) throws InterruptedException;
   }
@@ -78,16 +81,16 @@ public final class PruningRepair {
       var done = new CompletableFuture<Void>();
       running = done;
       Thread started = host.named("rowan-repair", () -> run(done));
-      started.setDaemon(true); // it may wait for a database that hangs
+      started.setDaemon(true); // The thread may be blocked on an unresponsive database.
       thread = started;
       started.start();
     }
   }
 
-  /** Waits a moment for the repair, and fails if it is still due. */
+  /** Waits briefly for the repair, and fails if it still hasn't completed. */
   public void await() throws LogException {
     if (isDue()) {
-      start(); // the sequencer of an idle store doesn't wake up
+      start(); // In an idle store, the sequencer doesn't wake up to start the repair.
       running.copy().completeOnTimeout(null, WAIT_MAX.toNanos(), TimeUnit.NANOSECONDS).join();
     }
     if (isDue()) {
@@ -102,12 +105,12 @@ public final class PruningRepair {
         try {
           attempt();
         } catch (LogException | RuntimeException e) {
-          LOG.debug("the repair of the pruning is tried again", e);
+          LOG.debug("retrying the pruning repair", e);
           Thread.sleep(RETRY_AFTER);
         }
       }
     } catch (InterruptedException e) {
-      LOG.trace("the store closes");
+      LOG.trace("the store is closing");
     } finally {
       done.complete(null);
     }
@@ -136,7 +139,7 @@ public final class PruningRepair {
     }
     repaired = changes;
     if (rows.size() > 0) {
-      LOG.atInfo().addKeyValue("rows", rows.size()).log("pruned again what the database had lost");
+      LOG.atInfo().addKeyValue("rows", rows.size()).log("repeated the pruning that the database lost in a failover");
     }
   }
 

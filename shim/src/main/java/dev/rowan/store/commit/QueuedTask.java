@@ -7,7 +7,7 @@ import dev.rowan.store.request.Queued;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.util.concurrent.CompletableFuture;
 
-/** A task that waits to run between two batches. */
+/** A queued task that runs between two batches. */
 final class QueuedTask<R> extends Queued {
   private final Sequencer.Task<R> task;
   private final CompletableFuture<R> result = new CompletableFuture<>();

@@ -25,24 +25,27 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Delays linearizable reads until this instance has every write that was acknowledged before they
- * came (KV-3).
+ * Delays linearizable reads until this instance has seen every write that was acknowledged before
+ * they arrived (KV-3).
  *
- * <p>Only a shared log needs the gate. One query of the head serves all reads that wait, and new
- * reads gather for the next query. Then the index catches up, and each read runs on the event loop
- * that it came from.
+ * <p>The gate is only needed with a shared log. A single query for the head serves all pending
+ * reads, while newly arriving reads accumulate for the next query. Once the index has caught up,
+ * each read runs on the event loop that it came from.
  */
 public final class ReadGate implements AutoCloseable {
-  /** Pause before a database that failed is asked again. */
+  /** The delay before retrying after a database failure. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   /**
-   * Nanoseconds for which a query waits for more reads when several come at a time. This is about
-   * as long as a query takes, so twice as many reads share it. A single read doesn't wait.
+   * How long a query waits for more reads when several are arriving concurrently. This is roughly
+   * the duration of a query, so twice as many reads share each query. A lone read doesn't wait.
    */
   private static final long GATHER_NANOS = 300_000;
 
-  /** If a query served this many reads, the next query waits for as many and more. */
+  /**
+   * If a query served at least this many reads, the next query waits for a somewhat larger number
+   * of reads than that query served.
+   */
   private static final int GATHER_FROM = 4;
 
   private final KeyIndex index;
@@ -60,8 +63,8 @@ public final class ReadGate implements AutoCloseable {
   private volatile boolean stopping;
 
   /**
-   * Makes a gate that is not started yet. A defect fails the store: no read could be proven
-   * current.
+   * Creates a gate without starting it. An unexpected exception in the gate is fatal to the store,
+   * because no read could be verified to be up to date.
    */
   public ReadGate(KeyIndex index, Sequencer sequencer, Duration requestTimeout, Host host) {
     this.index = index;
@@ -77,7 +80,7 @@ public final class ReadGate implements AutoCloseable {
     thread.start();
   }
 
-  /** Runs a read when it is linearizable. */
+  /** Runs a read as soon as it can be served linearizably. */
   public void whenCurrent(LinearizableRead read) {
 
     WaitingRead waiting = new WaitingRead(read, home.get(), clock.nanoTime() + timeoutNanos);
@@ -112,7 +115,7 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
+  /** Rejects reads that have exceeded their deadline. See {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     return TimedCall.failLate(all(), nowNanos);
   }
@@ -123,7 +126,7 @@ public final class ReadGate implements AutoCloseable {
         serve(next());
       }
     } catch (InterruptedException e) {
-      // close() asks to stop.
+      // close() interrupts this thread to stop it.
     } catch (RuntimeException | Error e) {
       fatal.accept(e);
     } finally {
@@ -131,7 +134,7 @@ public final class ReadGate implements AutoCloseable {
     }
   }
 
-  /** Takes the reads that wait, at least one. */
+  /** Waits for at least one pending read, and dequeues all of them. */
   private List<WaitingRead> next() throws InterruptedException {
     lock.lockInterruptibly();
     try {

@@ -11,15 +11,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes rows of the log, or moves them into the history. Runs on the sequencer's thread, between
- * batches.
+ * Deletes rows from the log, or moves them into the history. Runs on the sequencer's thread,
+ * between batches.
  */
 final class RowRemoval {
   private final LogUpkeep revisionLog;
   private final StoreState state;
   private final Metrics metrics;
 
-  /** Null if pruned rows are deleted. */
+  /** The history that receives pruned rows, or null if they are deleted. */
   private volatile @Nullable History history;
 
   private volatile Predicate<byte[]> keptKeys = _ -> false;
@@ -30,7 +30,7 @@ final class RowRemoval {
     this.metrics = metrics;
   }
 
-  /** Sets where pruned rows go, and those of which keys. */
+  /** Sets the history that receives pruned rows, and the keys whose rows it retains. */
   void keepIn(History kept, Predicate<byte[]> keys) {
     history = kept;
     keptKeys = keys;
@@ -40,7 +40,10 @@ final class RowRemoval {
     return keptKeys.test(key);
   }
 
-  /** Removes the first of some rows, and returns how many. */
+  /**
+   * Removes some or all of the given rows, starting with the first, and returns how many were
+   * removed.
+   */
   int remove(long[] ids, long @Nullable [] ends) throws LogException {
     History kept = history;
     if (kept == null || ends == null) {
@@ -50,7 +53,7 @@ final class RowRemoval {
     return ids.length > 0 ? kept.move(ids, ends) : 0;
   }
 
-  /** Removes a part of the garbage from the log. */
+  /** Removes part of the garbage from the log. */
   Sequencer.Pruned prune(Garbage garbage, int from, int end, long compactRevision)
       throws LogException {
     long started = System.nanoTime();

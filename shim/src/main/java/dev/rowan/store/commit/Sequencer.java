@@ -43,27 +43,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Group commit: takes all commands that wait, applies them in order into one batch, appends it in
- * one database transaction, publishes it to readers and watchers, and answers everybody.
+ * Implements group commit: dequeues all pending commands, applies them in order to one batch,
+ * appends the batch in one database transaction, publishes it to readers and watchers, and responds
+ * to the clients.
  *
- * <p>While a batch commits the next one gathers in the queue, so throughput is batch size over
- * commit time, and a lone put still takes one commit only. One thread, {@code rowan-sequencer},
- * does all of it and owns index, leases and head; any thread may {@link #submit}.
+ * <p>While one batch is committing, the next accumulates in the queue, so throughput is the batch
+ * size divided by the commit time, while a lone put still needs only one commit. A single thread,
+ * {@code rowan-sequencer}, does all this work and owns the index, the leases and the head. Any
+ * thread may call {@link #submit}.
  *
  * <pre>
- * queue:  put a, txn b, put c          position 7
- * batch:  rev 12: a   rev 13: b        put c rejected (unknown lease), nothing of it in the pending batch
- * append: head 7 → 8, rows 12 and 13   in one transaction, only if the head is still at 7
- * publish index at 13, tell the hub, answer a and b with their revisions and c with its rejection
+ * queue:   put a, txn b, put c          position 7
+ * batch:   rev 12: a   rev 13: b        put c is rejected (unknown lease) and adds no rows
+ * append:  head 7 → 8, rows 12 and 13   in one transaction, only if the head is still at 7
+ * publish: index at 13, notify the hub, return revisions for a and b, and the error for c
  * </pre>
  */
 public final class Sequencer implements CommandQueue, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Sequencer.class);
 
-  /** After this time without commands, the log may do its upkeep. */
+  /** How long the sequencer must be idle before the log may run its maintenance. */
   private static final Duration IDLE_AFTER = Duration.ofMillis(100);
 
-  /** How long a stop waits for the database, which may be in the middle of rewriting gigabytes. */
+  /**
+   * How long shutdown waits for the database, which may be in the middle of rewriting gigabytes of
+   * data.
+   */
   private static final Duration STOP_MAX = Duration.ofSeconds(1);
 
   private final RevisionLog revisionLog;
@@ -89,7 +94,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private volatile boolean stopping;
   private volatile Forwarding forwarding = Forwarding.NONE;
 
-  /** Work on the log that changes no key and no meta state. */
+  /** An operation on the log that changes neither keys nor meta state. */
   public interface Task<R> {
     R run() throws LogException;
   }
@@ -97,18 +102,22 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   /**
    * The result of {@link #prune}.
    *
-   * @param to after the last of the garbage's units that it removed. Large rows take several steps
+   * @param to the index just past the last unit of garbage that was removed. Large rows need
+   *     several steps
    */
   public record Pruned(int to, Duration took) {
-    /** Nothing was removed, because the index has been replaced, or a repair comes first. */
+    /**
+     * Indicates that nothing was removed, because the index has been replaced or a repair must run
+     * first.
+     */
     public static final Pruned OUTDATED = new Pruned(-1, Duration.ZERO);
   }
 
   /**
-   * Makes a sequencer that is not started yet.
+   * Creates a sequencer without starting it.
    *
    * @param failover null if the log cannot lose writes
-   * @param quota null unless the quota policy is fair
+   * @param quota null unless the fair quota policy is in use
    */
   public Sequencer(
       RevisionLog revisionLog,
@@ -147,7 +156,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
             () -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()));
   }
 
-  /** Begins the checks for {@link #isStalled}. */
+  /** Starts the periodic checks that {@link #isStalled} relies on. */
   public void watchProgress(Threads threads) {
     threads.every(ProgressWatch.PERIOD, progress::check);
     if (!(revisionLog instanceof SharedLog)) {
@@ -156,8 +165,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * A server that is not ready gets no writes from clients, so it finds the end of an outage
-   * itself: during an outage, even a command that changes nothing is appended.
+   * Probes for the end of an outage, because a server that isn't ready receives no client writes
+   * that would reveal it. During an outage, even a command that changes nothing causes an append.
    */
   private void probeFailingFile() {
     if (commits.failingFor() != null && inFlight.isEmpty() && backlog.size() == 0) {
@@ -167,7 +176,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
 
   @Override
   public boolean isStalled() {
-    // The instances of a database have heartbeats for this, and a member exits if its file fails.
+    // Instances that share a database detect failing appends through heartbeats, and a quorum
+    // member exits if its file fails.
     Duration failing = revisionLog instanceof SharedLog ? null : commits.failingFor();
     return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
   }
@@ -183,30 +193,33 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     commits.forwardTo(there);
   }
 
-  /** Keeps pruned rows, and the times of batches. Called before the start. */
+  /**
+   * Retains pruned rows in the history, and enables timestamps on batches. Must be called before
+   * the sequencer starts.
+   */
   public void keepIn(History history, Predicate<byte[]> keys) {
     removal.keepIn(history, keys);
     commits.storeTimes();
   }
 
-  /** Exports what waits. Called once. */
+  /** Registers the metrics for queued requests. Called once. */
   public void register(Registrar register) {
-    register.gauge("Requests that wait for the sequencer.", backlog::size, "rowan_queue_requests");
+    register.gauge("Requests waiting for the sequencer.", backlog::size, "rowan_queue_requests");
     register.gauge(
-        "Bytes of requests that wait for the sequencer.", backlog::bytes, "rowan_queue_bytes");
+        "Bytes of requests waiting for the sequencer.", backlog::bytes, "rowan_queue_bytes");
     register.gauge(
         "Requests that wait for the sequencer. On a follower, also those that wait for the leader.",
         () -> backlog.size() + forwarding.waiting(),
         "etcd_server_proposals_pending");
   }
 
-  /** Recovers the log if that is due. Called before the start, or by a task. */
+  /** Recovers the log if a recovery is due. Called before the sequencer starts, or from a task. */
   public void recover() throws LogException {
     try {
       reader.recoverIfDue();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new LogException.Unavailable("the server stops", e);
+      throw new LogException.Unavailable("the server is shutting down", e);
     }
   }
 
@@ -215,7 +228,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     thread.start();
   }
 
-  /** Gives each lease at least its whole time to live from now, and then runs an action. */
+  /** Extends every lease to at least its full TTL from now, and then runs the given action. */
   public void renewLeases(Runnable then) {
     var _ =
         runBetweenBatches(
@@ -227,10 +240,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Queues a command. The reply comes on the sequencer's thread, after the command is durable and
-   * visible to readers, or with the rejection. It must not block.
+   * Queues a command. The reply is delivered on the sequencer's thread, either once the command is
+   * durable and visible to readers, or when it is rejected. The reply handler must not block.
    *
-   * @param caller on whose behalf. Permissions are checked when the command is applied
+   * @param caller the caller on whose behalf the command runs. Permissions are checked when the
+   *     command is applied
    */
   public <R> void submit(Command<R> command, Caller caller, StreamObserver<R> reply) {
     submit(command, caller, reply, CallTrace.current());
@@ -293,10 +307,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Runs a task once on the sequencer's thread, after the commands that wait. The caller tries
-   * again after a failure, and other commands get their turn meanwhile.
+   * Runs a task once on the sequencer's thread, after the queued commands. Retrying after a failure
+   * is left to the caller, so that other commands can run in the meantime.
    *
-   * @param atMost time after which the result is "request timed out"
+   * @param atMost the timeout after which the result is "request timed out"
    * @return the result, or an {@link EtcdException}. Dependent stages must not block
    */
   private <R> CompletableFuture<R> runBetweenBatches(Task<R> task, Duration atMost) {
@@ -313,16 +327,20 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Runs a step of upkeep, and waits for it. A file has one writer, so there the step runs between
-   * two batches. Over a shared log, it runs on the calling thread.
+   * Runs a maintenance step and waits for it to finish. A database file allows only one writer, so
+   * in that case the step runs between two batches. With a shared log, it runs on the calling
+   * thread.
    *
-   * @throws EtcdException if the sequencer could not run it
+   * @throws EtcdException if the sequencer could not run the step
    */
   public <R> R runUpkeep(Task<R> step, Duration atMost) throws LogException, InterruptedException {
     return revisionLog instanceof SharedLog ? step.run() : runAndAwait(step, atMost);
   }
 
-  /** Reads what was added to the log past the sequencer, and waits until it is published. */
+  /**
+   * Reads the changes that were added to the log without going through the sequencer, and waits
+   * until they are published.
+   */
   public void catchUp(Duration atMost) throws InterruptedException {
     Head _ =
         runAndAwait(
@@ -343,12 +361,12 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     }
   }
 
-  /** As {@link #runUpkeep(Task, Duration)}, within a request's time. */
+  /** Calls {@link #runUpkeep(Task, Duration)} with the request timeout. */
   public <R> R runUpkeep(Task<R> step) throws LogException, InterruptedException {
     return runUpkeep(step, Duration.ofNanos(requestTimeoutNanos));
   }
 
-  /** As {@link #runBetweenBatches(Task, Duration)}, within a request's time. */
+  /** Calls {@link #runBetweenBatches(Task, Duration)} with the request timeout. */
   public <R> CompletableFuture<R> runBetweenBatches(Task<R> task) {
     return runBetweenBatches(task, Duration.ofNanos(requestTimeoutNanos));
   }
@@ -378,18 +396,19 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Removes a part of the garbage that the index found. With the last part, the index forgets it.
+   * Removes part of the garbage that the index found. Once the last part is removed, the index
+   * drops the corresponding entries.
    *
-   * @param from the first of the garbage's units
-   * @param to after the last one
-   * @param reloads {@link #reloads} before the garbage was found. After a loss of writes, its rows
-   *     may be current again
+   * @param from the index of the first unit of garbage to remove
+   * @param to the index just past the last unit to remove
+   * @param reloads the value of {@link #reloads} before the garbage was found. If writes have been
+   *     lost since then, its rows may be current again
    */
   public CompletableFuture<Pruned> prune(
       Garbage garbage, int from, int to, long compactRevision, int reloads) {
     return runBetweenBatches(() -> {
       try {
-        // Rows that were garbage may live in a restored backup.
+        // If the database was restored from a backup, rows that were garbage may be live there.
         reader.checkContinues();
         return reloads != reloads() || repair.isDue()
             ? Pruned.OUTDATED
@@ -415,24 +434,25 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Changes whenever the index has been loaded again, or the server has changed. A pruning must
-   * begin again then, because its first steps may be lost.
+   * Returns a counter that changes whenever the index is reloaded or the database server changes.
+   * Pruning must then start over, because its earlier steps may have been lost.
    */
   public int reloads() {
     return state.reloads() + serverChanges.getAsInt();
   }
 
   /**
-   * Loads rows that {@link #prune} is about to remove. Runs on the calling thread, and may wait.
+   * Prefetches the rows that {@link #prune} is about to remove. Runs on the calling thread, and may
+   * block.
    */
   public void readAhead(long[] ids) throws LogException {
     revisionLog.readAhead(ids);
   }
 
   /**
-   * Asks the log for its head, and returns the position that the index must reach. If the log
-   * doesn't continue what is known, that is the greatest number, so that {@link #sync} finds the
-   * reason. Any thread that may block.
+   * Queries the log's head, and returns the position that the index must reach. If the log has
+   * diverged from the known head, returns the maximum value, so that {@link #sync} determines the
+   * cause. May be called from any thread that is allowed to block.
    */
   long positionToReach() throws LogException {
     try {
@@ -455,12 +475,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     }
   }
 
-  /** Logs outages of the database for reads. */
+  /** Returns the logger for database outages that affect reads. */
   OutageLog reads() {
     return reads;
   }
 
-  /** Gives leases more time for outages. */
   LeaseGrace grace() {
     return grace;
   }
@@ -474,22 +493,28 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return commits.expiries();
   }
 
-  /** Whether a batch was rejected since the last call because the database has no space left. */
+  /**
+   * Returns whether a batch has been rejected since the last call because the database is out of
+   * space.
+   */
   public boolean foundNoSpace() {
     return commits.foundNoSpace();
   }
 
-  /** Commands that wait. */
+  /** Returns the number of queued commands. */
   int queued() {
     return backlog.size();
   }
 
-  /** Submits the commands again that wait for room. */
+  /** Resubmits the commands that were postponed for lack of space. */
   public void retryPostponed() {
     local.postponed().take().forEach(this::route);
   }
 
-  /** Rejects expired commands, which may still be committed. See {@link Deadlines.WaitingCalls}. */
+  /**
+   * Rejects commands that have exceeded their deadline, although they may still be committed. See
+   * {@link Deadlines.WaitingCalls}.
+   */
   public long rejectLate(long nowNanos) {
     long forwarded = forwarding.rejectLate(nowNanos);
     long queued = TimedCall.failLate(backlog.waiting(), nowNanos);
@@ -512,7 +537,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
         forwarding.published(state.head().position());
       }
     } catch (InterruptedException e) {
-      // close() asks to stop.
+      // close() interrupts this thread to stop it.
     } catch (LogException | RuntimeException | Error e) {
       stopping = true;
       noteFailure(e);
@@ -527,7 +552,10 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     }
   }
 
-  /** Lets the log use pauses for its upkeep. Once that is done, only work wakes the thread. */
+  /**
+   * Waits for work, letting the log run its maintenance while the sequencer is idle. Once
+   * maintenance is complete, only new work wakes the thread.
+   */
   private Queued awaitWork() throws LogException, InterruptedException {
     do {
       Queued first = backlog.poll(IDLE_AFTER);
@@ -542,17 +570,20 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return backlog.take();
   }
 
-  /** Returns whether upkeep is left. */
+  /** Runs one step of the log's maintenance, and returns whether more remains. */
   private boolean doUpkeep() throws LogException {
     try {
       return revisionLog.idle();
     } catch (LogException.Unavailable | LogException.Full e) {
-      log.atDebug().setCause(e).log("upkeep of the log put off");
+      log.atDebug().setCause(e).log("postponed maintenance of the log");
       return true;
     }
   }
 
-  /** Takes the turn if other instances write too. Commands that arrive meanwhile join the batch. */
+  /**
+   * Processes the work, first acquiring the write lock if other instances are also writing.
+   * Commands that arrive while it waits for the lock join the batch.
+   */
   private void workInTurn(List<Queued> gathered) throws LogException, InterruptedException {
     inFlight = gathered;
     if (gathered.stream().noneMatch(Sequencer::mayAppend) || !reader.takeTurn()) {
@@ -629,8 +660,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Stops after the current batch, and answers "server stopped" to all commands that wait. Doesn't
-   * wait for a database that doesn't answer: see {@link #stopped}.
+   * Stops after the current batch, and fails all queued commands with "server stopped". Doesn't
+   * wait for an unresponsive database; see {@link #stopped}.
    */
   @Override
   public void close() {
@@ -646,7 +677,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     }
   }
 
-  /** Whether the sequencer has ended and no longer uses the log. */
+  /** Returns whether the sequencer's thread has exited, so that the log is no longer in use. */
   public boolean stopped() {
     return !thread.isAlive();
   }

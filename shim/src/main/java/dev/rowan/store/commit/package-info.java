@@ -1,6 +1,5 @@
 /**
- * Puts commands in order and commits them; reads what other instances commit; keeps reads
- * linearizable.
+ * Orders and commits commands, reads the commits of other instances, and keeps reads linearizable.
  */
 @NullMarked
 package dev.rowan.store.commit;

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the store on a schedule (CFG-3). If several instances share a database, only the leading
- * one compacts. The others keep the schedule too, so that they can take over: a revision that
- * another instance has compacted counts as done. The timer thread calls {@link #step}; any thread
- * may deliver the reply to a compaction.
+ * Compacts the store on a schedule (CFG-3). If several instances share a database, only the leader
+ * compacts. The other instances also track the schedule, so that they can continue it if they
+ * become the leader; a revision that another instance has already compacted is treated as done. The
+ * timer thread calls {@link #step}, and any thread may deliver the response to a compaction.
  */
 public final class AutoCompaction {
   private static final Logger log = LoggerFactory.getLogger(AutoCompaction.class);
@@ -31,7 +31,7 @@ public final class AutoCompaction {
   private final Compactor compactor;
   private boolean compacting;
 
-  /** Compacts, and answers as the KV service does. */
+  /** Performs a compaction, and responds in the same way as the KV service. */
   @FunctionalInterface
   public interface Compactor {
     void compact(Command.Compact command, StreamObserver<CompactionResponse> reply);
@@ -51,12 +51,12 @@ public final class AutoCompaction {
   }
 
   /**
-   * Starts a schedule. The caller then calls {@link #step} once a {@link #period}.
+   * Starts a schedule. The caller must then call {@link #step} once per {@link #period}.
    *
-   * @param revision supplies the store's newest
-   * @param nanoTime a clock that never goes back
-   * @param leads whether this instance compacts
-   * @return empty if all revisions are kept
+   * @param revision supplies the store's current revision
+   * @param nanoTime a monotonic clock
+   * @param leads whether this instance is the one that compacts
+   * @return empty if all revisions are retained
    */
   public static Optional<AutoCompaction> of(
       Retention retention,
@@ -76,7 +76,7 @@ public final class AutoCompaction {
     };
   }
 
-  /** Time between two steps. */
+  /** Returns the interval between steps. */
   public Duration period() {
     return schedule.step();
   }
@@ -92,7 +92,7 @@ public final class AutoCompaction {
       }
       compacting = true;
     }
-    log.atInfo().addKeyValue("revision", due).log("auto-compaction begins");
+    log.atInfo().addKeyValue("revision", due).log("starting auto-compaction");
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(due).build();
     compactor.compact(
         new Command.Compact(request),
@@ -110,7 +110,7 @@ public final class AutoCompaction {
     log.atWarn()
         .addKeyValue("revision", revision)
         .addKeyValue("error", t.getMessage())
-        .log("auto-compaction failed; it is tried again at the next step");
+        .log("auto-compaction failed; retrying at the next step");
   }
 
   private void finish(long revision, long beganNanos) {
@@ -121,6 +121,6 @@ public final class AutoCompaction {
     log.atInfo()
         .addKeyValue("revision", revision)
         .addKeyValue("millis", (nanoTime.getAsLong() - beganNanos) / 1_000_000)
-        .log("auto-compaction done");
+        .log("auto-compaction finished");
   }
 }

@@ -6,35 +6,41 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Chooses the pauses between the steps of pruning. Any thread counts written rows, and one at a
- * time asks for a pause.
+ * Chooses the pauses between pruning steps. Any thread may report written rows, but only one thread
+ * at a time may request a pause.
  *
- * <p>Each written row becomes garbage at most once. So pruning keeps up if it removes rows a little
- * faster than clients write them, and then takes a steady share of the time between compactions:
+ * <p>Each written row becomes garbage at most once, so pruning keeps up if it removes rows slightly
+ * faster than clients write them. It then uses a steady share of the time between compactions:
  *
  * <pre>
- * clients write 4,000 rows a second, so pruning removes 5,000
+ * clients write 4,000 rows per second, so pruning removes 5,000
  * a step waits 4 ms for a commit and removes 500 rows in 10 ms, so a pause of 86 ms follows
  * </pre>
  */
 public final class Pace {
-  /** Rows that are removed for each written row. */
+  /** The number of rows to remove per written row. */
   private static final double LEAD = 1.25;
 
-  /** The longest pause, in multiples of the step's time. Pruning gets at least 5 % of the time. */
+  /**
+   * The maximum pause, as a multiple of the step's duration. This gives pruning at least 5% of the
+   * time.
+   */
   private static final int PAUSE_STEPS_MAX = 19;
 
-  /** The same if a client or the next compaction waits for the pruning: 25 %. */
+  /**
+   * The maximum pause, as a multiple of the step's duration, while a client or the next compaction
+   * is waiting. This gives pruning at least 25% of the time.
+   */
   private static final int AWAITED_PAUSE_STEPS_MAX = 3;
 
-  /** The longest pause after a step that the disk held up. */
+  /** The upper limit on a pause, which matters after a step that was delayed by the disk. */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
   private final Duration pauseMin;
   private final BooleanSupplier lacksSpace;
   private final LongSupplier nanoTime;
 
-  /** Rows that were written since {@link #countedNanos}. */
+  /** The number of rows written since {@link #countedNanos}. */
   private final AtomicLong written = new AtomicLong();
 
   private volatile long countedNanos;
@@ -42,8 +48,9 @@ public final class Pace {
   private volatile boolean hadWriters;
 
   /**
-   * @param pauseMin {@code --compaction-sleep-interval}
-   * @param lacksSpace whether the store is near its quota. Every pause is then the shortest
+   * @param pauseMin the value of {@code --compaction-sleep-interval}
+   * @param lacksSpace whether the store is near its quota, in which case the minimum pause is
+   *     always used
    */
   public Pace(Duration pauseMin, BooleanSupplier lacksSpace, LongSupplier nanoTime) {
     this.pauseMin = pauseMin;
@@ -52,21 +59,21 @@ public final class Pace {
     this.countedNanos = nanoTime.getAsLong();
   }
 
-  /** Counts the rows of a commit. */
+  /** Records the number of rows that a commit wrote. */
   public void written(int rows) {
     written.addAndGet(rows);
   }
 
-  /** Whether clients have written since the step before the last one. */
+  /** Returns whether clients have written anything since the second-to-last step. */
   boolean hasWriters() {
     return hadWriters || written.get() > 0;
   }
 
   /**
-   * The pause after a step.
+   * Returns how long to pause after a step.
    *
-   * @param removed rows that the step removed
-   * @param awaited whether a client or the next compaction waits for the pruning
+   * @param removed the number of rows that the step removed
+   * @param awaited whether a client or the next compaction is waiting for pruning to finish
    */
   Duration pauseAfter(int removed, Duration took, boolean awaited) {
     long now = nanoTime.getAsLong();
@@ -77,7 +84,7 @@ public final class Pace {
     long pauseNanos = 0;
     if (rows > 0 && !lacksSpace.getAsBoolean()) {
       long cycleNanos = (long) ((double) elapsedNanos * removed / (LEAD * rows));
-      // The step, and its waits for the disk and for the sequencer.
+      // The busy time includes the step itself and its waits for the disk and the sequencer.
       long busyNanos = elapsedNanos - lastPauseNanos;
       long longestNanos = took.toNanos() * (awaited ? AWAITED_PAUSE_STEPS_MAX : PAUSE_STEPS_MAX);
       pauseNanos = Math.min(cycleNanos - busyNanos, Math.min(longestNanos, PAUSE_MAX.toNanos()));

@@ -5,19 +5,20 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Keeps the revisions of a period (CFG-3). Each step notes the newest revision. Once the period has
- * passed, the oldest note is one period old, and the store is compacted there.
+ * A schedule that retains revisions for a fixed period (CFG-3). Each step samples the current
+ * revision. Once the period has elapsed, the oldest sample is one period old, and the store is
+ * compacted at that revision.
  *
- * <p>Example: with a period of 10 h there is a step every 6 minutes. The first compaction is due
- * after 100 steps, at the revision noted at the start, and then one each hour. A compaction that
- * fails is due again at the next step. If the revision hasn't changed, none is due until the oldest
- * note is a newer revision.
+ * <p>For example, a period of 10 h has a step every 6 minutes. The first compaction is due after
+ * 100 steps, at the revision sampled at startup, and after that one is due every hour. A failed
+ * compaction is due again at the next step. If the revision hasn't changed, no compaction is due
+ * until the oldest sample is a newer revision.
  */
 final class PeriodicSchedule implements Schedule {
-  /** Longest time between two compactions, as in etcd. */
+  /** The maximum interval between compactions, as in etcd. */
   private static final Duration INTERVAL_MAX = Duration.ofHours(1);
 
-  /** Steps between two compactions, as in etcd. */
+  /** The number of steps between compactions, as in etcd. */
   private static final int STEPS = 10;
 
   private final Duration step;
@@ -25,7 +26,10 @@ final class PeriodicSchedule implements Schedule {
   private final int notesMax;
   private final Deque<Long> notes = new ArrayDeque<>();
 
-  /** Time from the last compaction to the next one. Before the first, the whole period. */
+  /**
+   * The time from the last compaction to the next. Before the first compaction, this is the whole
+   * period.
+   */
   private long waitNanos;
 
   private long compactedNanos;
@@ -34,7 +38,7 @@ final class PeriodicSchedule implements Schedule {
   /**
    * Starts the first period.
    *
-   * @param revision the newest revision
+   * @param revision the current revision
    * @param nanos the current time
    */
   PeriodicSchedule(Duration period, long revision, long nanos) {

@@ -26,29 +26,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the rows that compaction made unreadable, as the key index names them, or moves them into
- * the history. It works in short steps, between which writes go on. After a restart it continues,
- * since the index still names the remaining rows.
+ * Deletes the rows that compaction has made unreadable, or moves them into the history. The key
+ * index identifies these rows. The pruner works in short steps, so that writes can proceed in
+ * between. It resumes after a restart, because the index still lists the remaining rows.
  *
- * <p>The pruner's thread finds the rows of a step, and the sequencer deletes them. The {@link Pace}
- * sets the pauses.
+ * <p>The pruner's thread finds the rows for each step, and the sequencer deletes them. The {@link
+ * Pace} determines the pauses between steps.
  */
 public final class Pruner {
   private static final Logger log = LoggerFactory.getLogger(Pruner.class);
 
-  /** Rows that are found at once: 8 MB of ids, sorted in the order of the database. */
+  /**
+   * The maximum number of rows to collect at a time. Their IDs occupy 8 MB, and are sorted in
+   * database order.
+   */
   private static final int FOUND_MAX = 1_000_000;
 
-  /** The same with a history, whose rows take four times the memory while they are found. */
+  /**
+   * The maximum number of rows to collect at a time when history is enabled, because each row then
+   * needs four times as much memory.
+   */
   private static final int FOUND_KEPT_MAX = FOUND_MAX / 4;
 
-  /** Keys that the index forgets in one step once their rows have moved, in about 3 ms. */
+  /**
+   * The maximum number of keys to drop from the index in one step after their rows have been moved.
+   * This takes about 3 ms.
+   */
   private static final int FORGOTTEN_MAX = 5_000;
 
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** Longest time for which a hold delays pruning that is urgent. */
+  /** The maximum time for which a hold may delay urgent pruning. */
   private static final Duration URGENT_MAX = Duration.ofSeconds(2);
 
   private final KeyIndex index;
@@ -60,19 +69,19 @@ public final class Pruner {
   private final LongSupplier prunableTo;
   private final @Nullable Predicate<byte[]> kept;
 
-  /** Clients that wait until everything below their compact revision is deleted. */
+  /** The clients that are waiting for all garbage below their compact revision to be deleted. */
   private final List<Waiting> waiting = new ArrayList<>();
 
   private final Set<Hold> holds = new HashSet<>();
   private long prunedTo = -1;
 
-  /** Compact revision of the run that is scheduled or in progress; -1 if there is none. */
+  /** The compact revision of the run that is scheduled or in progress, or -1 if there is none. */
   private long pruningTo = -1;
 
-  /** Compact revision of the last run that has begun. */
+  /** The compact revision of the most recently started run. */
   private long begunTo = -1;
 
-  /** The sequencer's count of reloads before the current garbage was found. */
+  /** The sequencer's reload count from just before the current garbage was collected. */
   private volatile int reloads;
 
   /** Decides how long to wait before the first step. */
@@ -86,12 +95,13 @@ public final class Pruner {
   /**
    * Creates a pruner.
    *
-   * @param thread may wait for the disk
-   * @param rowsMax the most rows in a step ({@code --compaction-batch-limit})
-   * @param delay before the first step; receives whether a client waits for the pruning
+   * @param thread the executor for pruning, which may block on disk I/O
+   * @param rowsMax the maximum number of rows per step ({@code --compaction-batch-limit})
+   * @param delay computes the delay before the first step, given whether a client is waiting for
+   *     the pruning
    * @param prunableTo the compact revision up to which rows may be deleted; call {@link #compacted}
-   *     when it grows
-   * @param kept whether the rows of a key move into the history; null to delete all
+   *     when it increases
+   * @param kept tests whether a key's rows move into the history; null to delete all rows
    */
   public Pruner(
       KeyIndex index,
@@ -112,7 +122,7 @@ public final class Pruner {
     this.kept = kept;
   }
 
-  /** Starts pruning if the store has been compacted further than it is pruned. */
+  /** Starts pruning if the store has been compacted beyond the last pruned revision. */
   public synchronized void compacted() {
     long to = prunableTo.getAsLong();
     for (Hold hold : holds) {
@@ -126,8 +136,9 @@ public final class Pruner {
   }
 
   /**
-   * Begins a run, once: each client that waits schedules it again. A second run would overlap later
-   * ones, and the index would forget rows that are still stored.
+   * Starts a run unless it has already started, because every waiting client schedules it again. A
+   * duplicate run would overlap with later runs, and the index would drop rows that are still
+   * stored.
    */
   private synchronized void begin(long to) {
     if (to > begunTo) {
@@ -137,12 +148,13 @@ public final class Pruner {
   }
 
   /**
-   * Keeps the rows that a compaction at a revision would leave, and all later ones. Compactions go
-   * on, but their garbage stays in the log until the hold moves on or ends.
+   * Prevents pruning of the rows that a compaction at the given revision would retain, and of all
+   * later rows. Compactions continue, but their garbage stays in the log until the hold advances or
+   * is released.
    *
-   * @param holder for the log line about a hold that timed out
-   * @param atMost time after which the hold ends by itself
-   * @return a hold that has ended already if some of these rows may be pruned
+   * @param holder the name to log if the hold times out
+   * @param atMost the time after which the hold expires
+   * @return the hold, which is already released if some of these rows may have been pruned
    */
   public synchronized PruningHold hold(String holder, long revision, Duration atMost) {
     Hold hold = new Hold(holder, revision, atMost);
@@ -153,7 +165,9 @@ public final class Pruner {
     return hold;
   }
 
-  /** Keeps the rows that the index's current view, or a later one, can read. */
+  /**
+   * Prevents pruning of the rows that the current view of the index, or any later view, can read.
+   */
   public synchronized PruningHold hold(String holder, Duration atMost) {
     return hold(holder, index.view().compactRevision(), atMost);
   }
@@ -242,7 +256,7 @@ public final class Pruner {
     private void timeOut() {
       log.atWarn()
           .addKeyValue("holder", holder)
-          .log("a hold on pruning timed out; pruning goes on");
+          .log("a hold on pruning timed out; resuming pruning");
       close();
     }
 
@@ -263,7 +277,7 @@ public final class Pruner {
             step.run();
           } catch (RuntimeException e) {
             if (!thread.isShutdown()) {
-              log.atError().setCause(e).log("a step of pruning failed; it is tried again");
+              log.atError().setCause(e).log("a pruning step failed and will be retried");
               schedule(step, RETRY_AFTER);
             }
           }
@@ -271,11 +285,11 @@ public final class Pruner {
     try {
       var _ = thread.schedule(guarded, delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
-      log.atDebug().log("pruning goes on after the next start");
+      log.atDebug().log("pruning will resume at the next startup");
     }
   }
 
-  /** Prunes the keys after this one, or all if it is null. */
+  /** Prunes the keys that follow the given key, or all keys if it is null. */
   private void pruneAfter(byte @Nullable [] after) {
     int most = kept == null ? FOUND_MAX : FOUND_KEPT_MAX;
     reloads = sequencer.reloads();
@@ -288,10 +302,11 @@ public final class Pruner {
   }
 
   /**
-   * Prepares the step that deletes the garbage from an index on. Old rows may have left the page
-   * cache, and writers would wait while the sequencer reads them from the disk.
+   * Prepares the step that deletes the garbage starting at the given index, by prefetching its
+   * rows. Old rows may have been evicted from the page cache, and writers would otherwise be
+   * blocked while the sequencer reads them from disk.
    *
-   * @param dueNanos when the step may begin
+   * @param dueNanos the earliest time at which the step may start
    */
   private void prepare(Garbage garbage, int from, long dueNanos) {
     int rows = garbage.ids().length;
@@ -300,7 +315,7 @@ public final class Pruner {
       try {
         sequencer.readAhead(garbage.ids(from, to));
       } catch (LogException e) {
-        log.atDebug().setCause(e).log("rows could not be read ahead of their pruning");
+        log.atDebug().setCause(e).log("cannot prefetch the rows to be pruned");
       }
     }
     schedule(() -> delete(garbage, from, to), Duration.ofNanos(dueNanos - System.nanoTime()));
@@ -357,12 +372,15 @@ public final class Pruner {
     compacted();
   }
 
-  /** A failure must not reach the step: its retry would begin a second run. */
+  /**
+   * Responds to a waiting client. An exception must not propagate to the step, because retrying the
+   * step would start a second run.
+   */
   private static void answer(Waiting client) {
     try {
       client.done.run();
     } catch (RuntimeException e) {
-      log.atError().setCause(e).log("answering a compaction failed");
+      log.atError().setCause(e).log("cannot respond to a compaction request");
     }
   }
 
@@ -379,7 +397,10 @@ public final class Pruner {
         });
   }
 
-  /** Prunes all compacted rows as soon as possible, and then runs an action that must not block. */
+  /**
+   * Prunes all compacted rows as soon as possible, and then runs the given action, which must not
+   * block.
+   */
   public void whenPruned(Runnable done) {
     long compactRevision = index.view().compactRevision();
     synchronized (this) {

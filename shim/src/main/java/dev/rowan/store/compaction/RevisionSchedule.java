@@ -2,9 +2,12 @@ package dev.rowan.store.compaction;
 
 import java.time.Duration;
 
-/** Keeps a number of the newest revisions. Checks every five minutes whether there are more. */
+/**
+ * A schedule that retains a fixed number of recent revisions. It checks every five minutes whether
+ * the store has more than that.
+ */
 final class RevisionSchedule implements Schedule {
-  /** etcd's. */
+  /** The same interval as in etcd. */
   private static final Duration STEP = Duration.ofMinutes(5);
 
   private final long kept;

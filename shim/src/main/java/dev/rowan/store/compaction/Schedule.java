@@ -4,25 +4,26 @@ import java.time.Duration;
 
 /** Decides when to compact, and at which revision. Used by one thread at a time. */
 sealed interface Schedule permits PeriodicSchedule, RevisionSchedule {
-  /** No compaction is due. */
+  /** Indicates that no compaction is due. */
   long NONE = 0;
 
-  /** Time between two steps. */
+  /** Returns the interval between steps. */
   Duration step();
 
   /**
-   * Takes a step. A revision stays due until {@link #compacted} reports it.
+   * Advances the schedule by one step. A compaction remains due until it is reported through {@link
+   * #compacted}.
    *
-   * @param revision the newest revision
-   * @param nanos the current time, of a clock that never goes back
+   * @param revision the current revision
+   * @param nanos the current time, from a monotonic clock
    * @return the revision to compact at, or {@link #NONE}
    */
   long dueRevision(long revision, long nanos);
 
   /**
-   * Reports that the store was compacted.
+   * Records that the store was compacted.
    *
-   * @param revision as a step returned it
+   * @param revision the revision that a step returned
    * @param nanos the time of that step
    */
   void compacted(long revision, long nanos);

@@ -3,46 +3,48 @@ package dev.rowan.store.compaction;
 import java.time.Duration;
 
 /**
- * Chooses how many rows the next step of pruning takes, by the time that the last one took. Any
- * thread reads it, and one at a time updates it.
+ * Chooses the number of rows for the next pruning step, based on the duration of the previous step.
+ * Any thread may read the size, but only one thread at a time may update it.
  */
 final class StepSize {
-  /** The longest time for a step. Writers wait for it. */
+  /** The target for a step's maximum duration. Writers are blocked while a step runs. */
   private static final Duration STEP = Duration.ofMillis(10);
 
-  /** Rows that a step takes even if that is longer: a commit takes its time for one row too. */
+  /**
+   * The minimum number of rows per step, even if the step then exceeds its target duration, because
+   * a commit has a fixed cost even for a single row.
+   */
   private static final int ROWS_MIN = 50;
 
   /**
-   * Time above which a step takes even fewer rows. Then it isn't the commit that takes long, but
-   * large values on their way into the history.
+   * The duration above which a step may shrink below the minimum number of rows. Such a step is
+   * slow not because of the commit, but because it moves large values into the history.
    */
   private static final Duration LONG_STEP = Duration.ofMillis(500);
 
   private final int rowsMax;
   private volatile int rows;
 
-  /** Duration of the fastest step so far. */
+  /** The duration of the fastest step so far. */
   private volatile long shortestNanos = Long.MAX_VALUE / 2;
 
-  /**
-   * @param rowsMax the most rows in a step
-   */
+  /** @param rowsMax the maximum number of rows per step */
   StepSize(int rowsMax) {
     this.rowsMax = rowsMax;
     this.rows = Math.min(ROWS_MIN, rowsMax);
   }
 
-  /** Rows for the next step; at least 1. */
+  /** Returns the number of rows for the next step, which is at least 1. */
   int rows() {
     return rows;
   }
 
   /**
-   * Learns from a step. The next one shall take {@link #STEP}, or twice as long as the fastest step
-   * if that is more: where a commit alone takes longer, fewer rows save nothing.
+   * Adjusts the size after a step. The next step should take {@link #STEP}, or twice as long as the
+   * fastest step if that is longer, because smaller steps gain nothing when the commit alone
+   * exceeds the target.
    *
-   * @param removed rows that the step removed. A step without any says nothing
+   * @param removed the number of rows that the step removed. A step that removed none is ignored
    */
   void took(int removed, Duration time) {
     if (removed > 0) {
@@ -58,7 +60,7 @@ final class StepSize {
     return removed * Math.max(wanted.toNanos(), 2 * shortestNanos) / nanos;
   }
 
-  /** Takes fewer rows after a failure: the database may have taken too long. */
+  /** Reduces the size after a failure, because the step may have taken the database too long. */
   void failed() {
     rows = Math.max(1, rows / 10);
   }

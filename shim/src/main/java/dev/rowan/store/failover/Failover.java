@@ -30,22 +30,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an instance keeps so that it can recover when its database changes servers or loses writes:
- * its registration, its newest batches and the server that it uses. The sequencer's thread calls
- * it, unless a method says otherwise.
+ * The state that an instance needs in order to recover when its database switches servers or loses
+ * writes: its registration, its most recent batches, and the server that it is using. Methods are
+ * called on the sequencer's thread unless documented otherwise.
  */
 public final class Failover {
   private static final Logger LOG = LoggerFactory.getLogger(Failover.class);
 
-  /** The stored time is renewed at this age. An older time only makes a skip larger. */
+  /**
+   * The age at which the stored timestamp is refreshed. A stale timestamp is harmless, because it
+   * only increases the number of skipped revisions.
+   */
   private static final Duration TIME_PERIOD = Duration.ofMinutes(10);
 
-  /** Keys that the log line about lost writes names. */
+  /** The maximum number of keys listed in the log message about lost writes. */
   private static final int LOGGED_KEYS = 20;
 
   /**
-   * Epochs that {@link #bump} skips. The server that the operator has chosen must outrank those
-   * that were abandoned, whose later epochs it doesn't know.
+   * The number of epochs that {@link #bump} skips. The server that the operator chose must outrank
+   * the abandoned servers, whose later epochs it doesn't know.
    */
   private static final long BUMPED_EPOCHS = 1_000_000;
 
@@ -54,13 +57,13 @@ public final class Failover {
   private final Peers peers;
   private final boolean keepsHistory;
 
-  /** Null unless batches may be replayed. */
+  /** The recent batches, or null if they can't be replayed. */
   private final @Nullable ReplayBuffer buffer;
 
   private final AtomicLong failovers = new AtomicLong();
   private final AtomicLong replayed = new AtomicLong();
 
-  /** As of the head that this instance has published, or a later one. */
+  /** The failover rows as of the head that this instance has published, or a later head. */
   private volatile FailoverRows rows;
 
   /** The server that the log was last bound to. */
@@ -68,38 +71,47 @@ public final class Failover {
 
   private final AtomicInteger serverChanges = new AtomicInteger();
 
-  /** The newest epoch that this instance has used. */
+  /** The latest epoch that this instance has used. */
   private volatile long epoch;
 
-  /** The server that has this instance's report, until the recovery ends. */
+  /** The server that received this instance's report. Cleared when the recovery finishes. */
   private @Nullable Primary reportedTo;
 
   private long reportedEpoch;
   private @Nullable KnownState recorded;
   private boolean due = true;
 
-  /** When the server last answered. Any thread. */
+  /** When the server last responded. Accessed from any thread. */
   private volatile long contactNanos;
 
   private volatile Runnable recovered = () -> {};
   private volatile boolean missing;
   private volatile Runnable missingChanged = () -> {};
 
-  /** This instance among those that share the log. Any thread. */
+  /**
+   * Describes this instance and the other instances that share the log. May be called from any
+   * thread.
+   */
   public interface Peers {
     long id();
 
-    /** Whether a live instance has a version that doesn't register. */
+    /**
+     * Returns whether any live instance runs an earlier version of Rowan that doesn't register
+     * itself.
+     */
     boolean hasEarlierVersion();
 
-    /** Whether all instances read renewals from notices, even those that were suspended. */
+    /**
+     * Returns whether all instances, including those that were suspended, read lease renewals from
+     * notices.
+     */
     boolean readNotices();
   }
 
   /**
-   * Binds a log to its present server, before the log is loaded. Blocks.
+   * Binds the log to its current server. Must be called before the log is loaded, and blocks.
    *
-   * @param bufferBytes memory for the batches that may be replayed
+   * @param bufferBytes the memory budget for batches that may have to be replayed
    */
   public Failover(
       RewindableLog log, FailoverConfig config, Peers peers, long bufferBytes, boolean keepsHistory)
@@ -127,9 +139,10 @@ public final class Failover {
   }
 
   /**
-   * Raises the revision of a store that no instance serves.
+   * Raises the revision of a store that no instance is serving.
    *
-   * @param amount added to the newest revision that the store or the record knows
+   * @param amount the amount to add to the highest revision known to the store or to the recorded
+   *     state
    */
   public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
       throws LogException {
@@ -149,19 +162,22 @@ public final class Failover {
     return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch);
   }
 
-  /** Whether an instance has found a loss in the log, and has stopped before it was resolved. */
+  /**
+   * Returns whether an instance detected lost writes in the log and stopped before the loss was
+   * resolved.
+   */
   public static boolean hasReportedLoss(RewindableLog log) throws LogException {
     return !FailoverRows.of(log.inspect().rows()).reports().isEmpty();
   }
 
   /**
-   * Exports the failovers and their outcomes. Called once.
+   * Registers the metrics for failovers and their outcomes. Called once.
    *
-   * @param failover null for a quorum's member, which exports zeros
+   * @param failover null for a quorum member, whose metrics are always zero
    */
   public static void register(@Nullable Failover failover, Registrar register) {
     register.counter(
-        "Changes of the database's timeline, by a promotion or a restore.",
+        "Changes of the database's timeline, caused by a promotion or a restore.",
         () -> failover == null ? 0 : failover.failovers.get(),
         "rowan_database_failovers_total");
     register.counter(
@@ -178,7 +194,7 @@ public final class Failover {
         "rowan_lost_writes_timestamp_seconds");
   }
 
-  /** The rows that the next batch must carry. */
+  /** Returns the meta rows that the next batch must include. */
   public List<MetaRow> rowsToAppend() {
     if (!isShared()) {
       return List.of();
@@ -197,12 +213,12 @@ public final class Failover {
     return added;
   }
 
-  /** Whether renewals of leases may be written as notices. */
+  /** Returns whether lease renewals may be written as notices. */
   public boolean renewsByNotice() {
     return isShared() && peers.readNotices();
   }
 
-  /** Notes a batch of this instance, before it is published. */
+  /** Records a batch that this instance appended. Called before the batch is published. */
   public void appended(Head before, Batch batch) {
     apply(batch.meta());
     if (buffer != null) {
@@ -210,7 +226,7 @@ public final class Failover {
     }
   }
 
-  /** Notes batches of other instances, before they are published. */
+  /** Records batches that other instances appended. Called before they are published. */
   public void read(Head before, CommitLog.Changes page) {
     apply(page.meta());
     if (buffer != null) {
@@ -227,7 +243,7 @@ public final class Failover {
     answered();
   }
 
-  /** Notes that the whole log was loaded again. */
+  /** Records that the whole log was reloaded. */
   public void reloaded(Head head, List<MetaRow> meta) {
     rows = FailoverRows.of(meta);
     if (buffer != null) {
@@ -235,15 +251,18 @@ public final class Failover {
     }
   }
 
-  /** Notes that the bound server has answered. Any thread. */
+  /**
+   * Records that the server that the log is bound to has responded. May be called from any thread.
+   */
   public void answered() {
     contactNanos = config.nanoTime().getAsLong();
     setMissing(false);
   }
 
-  /** Notes a failure of the log. Any thread that may block. */
+  /** Records a failure of the log. May be called from any thread that is allowed to block. */
   public void failed(LogException failure) {
-    // A database that is unavailable may come back empty, after this process has been restarted.
+    // An unavailable database may be empty when it becomes available again, possibly after this
+    // process has restarted.
     if (Outages.isStoreMissing(failure) || (isShared() && Outages.mayPass(failure))) {
       setMissing(true);
     }
@@ -253,28 +272,33 @@ public final class Failover {
     if (missing != value) {
       missing = value;
       if (!value) {
-        serverChanges.incrementAndGet(); // MySQL doesn't show a restart
+        serverChanges.incrementAndGet(); // A MySQL restart can't be detected directly.
       }
       missingChanged.run();
     }
   }
 
-  /** Whether the store was gone, or its database unavailable, at the last attempt. Any thread. */
+  /**
+   * Returns whether the store was missing, or its database unavailable, at the last attempt. May be
+   * called from any thread.
+   */
   public boolean isMissing() {
     return missing;
   }
 
-  /** Sets what runs when {@link #isMissing} changes. It may block. */
+  /** Sets the action to run when {@link #isMissing} changes. The action may block. */
   public void whenMissingChanges(Runnable action) {
     missingChanged = action;
   }
 
-  /** Asks for a recovery before the log is used again. */
+  /** Requests a recovery before the log is used again. */
   public void require() {
     due = true;
   }
 
-  /** Asks for a recovery that also compares the log with a record outside the database. */
+  /**
+   * Requests a recovery that also compares the log with the state recorded outside the database.
+   */
   public void require(KnownState state) {
     recorded = state;
     epoch = Math.max(epoch, state.epoch());
@@ -286,11 +310,11 @@ public final class Failover {
   }
 
   /**
-   * Runs a {@link Recovery}, and binds the log to its server. The caller then reads or loads the
-   * log, and calls {@link #recovered}.
+   * Runs a {@link Recovery}, and binds the log to the current server. The caller must then catch up
+   * with or reload the log, and call {@link #recovered}.
    *
    * @param known the head that this instance has published
-   * @param owner false while the store follows another one
+   * @param owner false while the store is a mirror
    */
   public void recover(Head known, boolean owner) throws LogException, InterruptedException {
     bind(null);
@@ -343,37 +367,48 @@ public final class Failover {
     recovered.run();
   }
 
-  /** Sets what runs after each recovery. It must not block. */
+  /** Sets the action to run after each recovery. The action must not block. */
   public void whenRecovered(Runnable action) {
     recovered = action;
   }
 
-  /** Whether the store has skipped revisions since a head. */
+  /** Returns whether the store has skipped revisions since the given head. */
   public boolean hasSkipped(Head since) {
     return rows.skippedPast(since.revision());
   }
 
-  /** How often the database server may have been restarted or replaced. Any thread. */
+  /**
+   * Returns how many times the database server may have been restarted or replaced. May be called
+   * from any thread.
+   */
   public int serverChanges() {
     return serverChanges.get();
   }
 
-  /** Null if the store has never skipped revisions. Any thread. */
+  /**
+   * Returns the most recent revision skip, or null if the store has never skipped revisions. May be
+   * called from any thread.
+   */
   public @Nullable RevisionSkip lastSkip() {
     return rows.skip();
   }
 
-  /** The number of the newest epoch that this instance has used. Any thread. */
+  /**
+   * Returns the number of the latest epoch that this instance has used. May be called from any
+   * thread.
+   */
   public long epoch() {
     return epoch;
   }
 
-  /** The instances that may acknowledge writes. Any thread. */
+  /**
+   * Returns the IDs of the instances that may acknowledge writes. May be called from any thread.
+   */
   public Set<Long> registered() {
     return rows.registered();
   }
 
-  /** The row that registers an instance, or removes it. */
+  /** Returns the meta row that registers or deregisters an instance. */
   public static MetaRow registration(long instanceId, boolean registered) {
     return FailoverRows.registration(instanceId, registered);
   }
@@ -394,7 +429,7 @@ public final class Failover {
     return recorded;
   }
 
-  /** Notes that a server is about to get this instance's report. */
+  /** Records that this instance is about to send its report to the given server. */
   void reporting(Primary server, FailoverRows stored) {
     if (!server.timeline().equals(primary.timeline())) {
       reportedTo = server;
@@ -403,8 +438,8 @@ public final class Failover {
   }
 
   /**
-   * Whether this instance is back on its former server after it reported to another one. That one
-   * may issue the revisions that follow the reported head.
+   * Returns whether this instance has returned to its previous server after reporting to a
+   * different one. That other server may issue the revisions that follow the reported head.
    */
   boolean hasReportedElsewhere(Primary server, FailoverRows stored) {
     return reportedTo != null
@@ -413,7 +448,10 @@ public final class Failover {
         && Objects.equals(stored.skip(), rows.skip());
   }
 
-  /** The next batches to append again; null if there are none, or the limits forbid it. */
+  /**
+   * Returns the next batches to replay, or null if there are none or the limits don't allow a
+   * replay.
+   */
   ReplayBuffer.@Nullable Entry replayable(Inspected state) {
     ReplayBuffer.Entry next = buffer == null ? null : buffer.after(state.head());
     return next != null
@@ -426,8 +464,9 @@ public final class Failover {
   }
 
   /**
-   * Two standbys that are promoted apart can get the same timeline ID. The epoch of the first one
-   * would end the recovery on the second.
+   * Returns whether the span starts an epoch on the given server. Two standbys that are promoted
+   * independently can get the same timeline ID, so replaying the first standby's epoch would
+   * complete the recovery on the second prematurely.
    */
   private static boolean startsEpochOn(Span span, Primary server) {
     Epoch started =

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * epoch          the timeline on which the store accepts writes ({@link Epoch})
- * time           a time at which the store had not yet passed its present revision
+ * time           a time at which the store had not yet passed its current revision
  * skip           the last {@link RevisionSkip}
- * instance/ID    an instance that may acknowledge writes. Its first batch registers it
- * report/ID      the newest head that an instance knew when it found another timeline
+ * instance/ID    an instance that may acknowledge writes, registered by its first batch
+ * report/ID      the latest head that an instance knew when it detected a timeline change
  * </pre>
  */
 final class FailoverRows {
@@ -35,10 +35,11 @@ final class FailoverRows {
   private final Map<ByteString, MetaRow> rows;
 
   /**
-   * What an instance knows of the log.
+   * An instance's report of the latest head that it knows.
    *
-   * @param fingerprint of the server that it was made for. Replication may carry it to another one
-   * @param epoch the number of the store's epoch at that time
+   * @param fingerprint identifies the server that the report was written for, because replication
+   *     may copy the report to another server
+   * @param epoch the store's epoch number at the time of the report
    */
   record Report(long fingerprint, long epoch, long position, long token, long revision) {
     static Report decode(ByteString content) {
@@ -58,7 +59,7 @@ final class FailoverRows {
     this.rows = rows;
   }
 
-  /** Takes the rows of this bucket among others. */
+  /** Extracts this bucket's rows from a list of meta rows. */
   static FailoverRows of(List<MetaRow> all) {
     return new FailoverRows(Map.of()).with(all);
   }
@@ -87,13 +88,13 @@ final class FailoverRows {
     return Epoch.in(rows.values());
   }
 
-  /** 0 if the store has no epoch yet. */
+  /** Returns the epoch number, or 0 if the store has no epoch yet. */
   long epochNumber() {
     Epoch epoch = epoch();
     return epoch == null ? 0 : epoch.number();
   }
 
-  /** Milliseconds since 1970; 0 if the store has no time. */
+  /** Returns the stored timestamp in milliseconds since 1970, or 0 if there is none. */
   long timeMillis() {
     ByteString content = content(TIME);
     return content == null ? 0 : Long.parseLong(content.toStringUtf8());
@@ -104,7 +105,10 @@ final class FailoverRows {
     return content == null ? null : RevisionSkip.decode(content);
   }
 
-  /** Whether every client that knew a revision has since been told to read everything again. */
+  /**
+   * Returns whether the store has skipped past the given revision, which forces every client that
+   * saw the revision to read everything again.
+   */
   boolean skippedPast(long revision) {
     RevisionSkip skip = skip();
     return skip != null && skip.to() > revision;
@@ -134,7 +138,7 @@ final class FailoverRows {
         .collect(Collectors.toSet());
   }
 
-  /** The rows of the batch that ends a recovery. They remove all reports. */
+  /** Returns the meta rows for the batch that completes a recovery. They delete all reports. */
   List<MetaRow> ending(@Nullable Epoch next, long nowMillis) {
     List<MetaRow> changes = new ArrayList<>();
     instances(REPORT).forEach(instanceId -> changes.add(row(id(REPORT, instanceId), null)));

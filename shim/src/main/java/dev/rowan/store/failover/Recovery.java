@@ -30,31 +30,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One attempt to bring a log into a state in which no revision can get a second meaning. It blocks
- * the sequencer's thread.
+ * A single attempt to bring the log into a state in which no revision number can be reused for a
+ * different change. It blocks the sequencer's thread.
  *
- * <p>No instance appends an ordinary batch to a timeline that the store's {@link Epoch} doesn't
- * name. An instance that finds another timeline reports its newest head, and replays the batches
- * that the log lacks. One batch then starts the next epoch. It also skips revisions, unless every
- * registered instance has reported a head that the log has. All of these appends are
- * compare-and-sets, so any number of instances may recover at once, or crash at any step.
+ * <p>Instances append ordinary batches only on the timeline named by the store's {@link Epoch}. An
+ * instance that finds a different timeline reports its latest head, and replays the batches that
+ * are missing from the log. A final batch then starts the next epoch. That batch also skips
+ * revisions, unless every registered instance has reported a head that the log contains. All of
+ * these appends are compare-and-set operations, so any number of instances may recover
+ * concurrently, or crash at any step.
  *
  * <pre>
  * old primary   … 97 98 99 100      instance A knows 100, B knows 99
- * new primary   … 97                B arrives: reports 99, replays 98 and 99, waits for A
- *               … 97 98 99 100      A arrives: reports 100, replays 100
+ * new primary   … 97                B connects: reports 99, replays 98 and 99, waits for A
+ *               … 97 98 99 100      A connects: reports 100, replays 100
  *               … 97 98 99 100 101  one of them appends the next epoch; no client notices
- *
- * if A is dead  … 97 98 99 100'     B waits in vain, and 100' skips a million revisions or more
+ * if A is dead  … 97 98 99 100'     B times out, and 100' skips a million revisions or more
  * </pre>
  */
 final class Recovery {
   private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
-  /** Inspections during one wait for the other instances. */
+  /** How many times the log is inspected while waiting for the other instances to report. */
   private static final long PAUSES_PER_WAIT = 100;
 
-  /** How long a replica's log may keep moving without a report that explains it. */
+  /**
+   * How long a replica's log may keep advancing without a report that accounts for the new batches.
+   */
   private static final Duration APPLYING_MAX = Duration.ofMinutes(30);
 
   private static final CommitLog.LoadVisitor IGNORED =
@@ -75,22 +77,22 @@ final class Recovery {
   private final long beganNanos;
   private final Throttle loggedWait = new Throttle(Duration.ofSeconds(10));
 
-  /** The last inspection. */
+  /** The result of the last inspection. */
   private Inspected now;
 
   private FailoverRows rows;
 
-  /** When the log last came closer to a reported head, or another report arrived. */
+  /** When the log last advanced towards a reported head, or a new report arrived. */
   private long progressNanos;
 
   private boolean replaying;
   private long replayed;
 
   /**
-   * Inspects a log.
+   * Creates a recovery and inspects the log.
    *
-   * @param known the newest head that this instance has published
-   * @param owner false while the store follows another one, whose revisions it must keep
+   * @param known the latest head that this instance has published
+   * @param owner false while the store is a mirror, which must preserve its source's revisions
    */
   Recovery(RewindableLog log, FailoverConfig config, Failover self, Head known, boolean owner)
       throws LogException {
@@ -105,16 +107,19 @@ final class Recovery {
     this.owner = owner || hasLostOwnership();
   }
 
-  /** Whether the log has lost the switch after which this store issued its own revisions. */
+  /**
+   * Returns whether the log has lost the switch from mirror to writable store, after which this
+   * store issued its own revisions.
+   */
   private boolean hasLostOwnership() throws LogException {
     KnownState recorded = self.recorded();
     return recorded != null && recorded.owner() && !isAccountedFor(report(recorded));
   }
 
   /**
-   * Returns the log's state once ordinary batches may be appended.
+   * Runs the recovery, and returns the log's state once ordinary batches may be appended.
    *
-   * @throws LogException.Corrupt if writes may be lost, and the store must stop then
+   * @throws LogException.Corrupt if writes may have been lost and the store must stop in that case
    */
   Inspected run() throws LogException, InterruptedException {
     while (true) {
@@ -123,13 +128,13 @@ final class Recovery {
           return now;
         }
       } catch (LogException.Conflict | LogException.Rewound e) {
-        LOG.atDebug().addKeyValue("error", e.getMessage()).log("another instance was first");
+        LOG.atDebug().addKeyValue("error", e.getMessage()).log("another instance appended first");
       }
       inspect();
     }
   }
 
-  /** The number of batches that this instance has replayed. */
+  /** Returns the number of batches that this instance has replayed. */
   long replayed() {
     return replayed;
   }
@@ -140,7 +145,8 @@ final class Recovery {
     now = log.inspect();
     rows = FailoverRows.of(now.rows());
     long awaited = rows.reports().values().stream().mapToLong(Report::position).max().orElse(0);
-    // Beyond the reports, the writer is the replica's relay log, unless an earlier version runs.
+    // Batches beyond the reported heads come from the replica's relay log, unless an earlier
+    // version of Rowan is running.
     boolean applying =
         !applyWait().isZero()
             && !self.sharesWithEarlierVersion()
@@ -153,7 +159,7 @@ final class Recovery {
     }
   }
 
-  /** Returns true if nothing is left to do. */
+  /** Performs one step of the recovery. Returns true if the recovery is complete. */
   private boolean step() throws LogException, InterruptedException {
     ChangesPage.checkSameStore(known, now.head());
     Timeline before = previousTimeline();
@@ -187,13 +193,19 @@ final class Recovery {
     return false;
   }
 
-  /** A store of an earlier version names no timeline until this instance has appended. */
+  /**
+   * Returns the timeline of the stored epoch, or else this instance's timeline. A store written by
+   * an earlier version has no epoch until this instance appends.
+   */
   private Timeline previousTimeline() {
     Epoch epoch = rows.epoch();
     return epoch == null ? self.timeline() : epoch.timeline();
   }
 
-  /** A mirror that has lost writes stops, and copies them from its source at the next start. */
+  /**
+   * Performs one recovery step for a mirror. A mirror that has lost writes stops, and copies them
+   * from its source at the next startup.
+   */
   private boolean stepOfMirror(boolean changed) throws LogException {
     if (!has(report(known))) {
       throw new LogException.Corrupt(
@@ -221,7 +233,10 @@ final class Recovery {
     return report(head != null ? head : new Head(Long.MAX_VALUE, state.revision(), -1, 0, 0));
   }
 
-  /** The state of a record outside the database if the log lacks it, else this instance's head. */
+  /**
+   * Returns this instance's report: the state recorded outside the database if that is missing from
+   * the log, and otherwise this instance's head.
+   */
   private Report ownReport() throws LogException {
     KnownState recorded = self.recorded();
     return recorded == null || isAccountedFor(report(recorded)) ? report(known) : report(recorded);
@@ -243,22 +258,24 @@ final class Recovery {
     return token == null || token == report.token();
   }
 
-  /** Serving it would discard everything that was written since the failover. */
+  /**
+   * Rejects a former primary, because using it would discard everything written since the failover.
+   */
   private void rejectFormerPrimary(boolean changed, Report own) throws LogException {
     if (!changed
         && rows.epoch() != null
         && rows.epochNumber() < self.epoch()
         && !rows.skippedPast(own.revision())) {
       String message =
-          ("the server on timeline %s is a former primary: the store has moved on to another one."
-                  + " Stop it, and let the endpoint lead to the current primary. If it is a backup"
-                  + " that you have restored, run rowan bump")
+          ("the server on timeline %s is a former primary: the store has moved on to "
+              + "another one. Stop it, and point the endpoint at the current primary. If it is "
+              + "a backup that you have restored, run rowan bump")
               .formatted(now.primary().timeline());
       throw new LogException.ServerChanged(message);
     }
   }
 
-  /** The registered instances that have not reported to this server. */
+  /** Returns the registered instances that have not reported to this server. */
   private List<Long> silent() {
     Map<Long, Report> reports = rows.reports();
     return rows.registered().stream()
@@ -272,15 +289,17 @@ final class Recovery {
   }
 
   /**
-   * Whether the registered instances would know of every later write. If there are none, another
-   * one may have started and stopped since. Instances of earlier versions never register.
+   * Returns whether the registered instances would know about every later write. If none is
+   * registered, another instance may have started and stopped in the meantime. Instances of earlier
+   * versions never register.
    */
   private boolean hasWitnesses() {
     return !rows.registered().isEmpty() && !self.sharesWithEarlierVersion();
   }
 
   private boolean mayStillRecover(Timeline before, List<Report> missing) {
-    // An instance in the middle of a long read has later revisions, but no later position yet.
+    // An instance in the middle of a multi-page read has a later revision, but not yet a later
+    // position.
     Head head = now.head();
     boolean ahead =
         missing.stream()
@@ -298,7 +317,10 @@ final class Recovery {
     return now.primary().timeline().mayBePromotedFrom(before) && !now.primary().restored();
   }
 
-  /** An append would collide with the same batch from the replica's relay log. */
+  /**
+   * Returns how long to wait for a promoted replica to apply its relay log, because a replayed
+   * batch would collide with the same batch from the relay log.
+   */
   private Duration applyWait() {
     return log instanceof FailoverLog shared && shared.appliesAfterPromotion()
         ? config.applyWait()
@@ -319,7 +341,8 @@ final class Recovery {
         LOG.atInfo()
             .addKeyValue("silentInstances", silent().size())
             .addKeyValue("position", now.head().position())
-            .log("writes wait until the other instances have reported, and the log stands still");
+            .log("writes are blocked until the other instances have reported and the log has "
+                + "stopped advancing");
       }
       Thread.sleep(config.reportWait().dividedBy(PAUSES_PER_WAIT));
       return;
@@ -330,14 +353,15 @@ final class Recovery {
       }
       replaying = true;
     } catch (LogException.Rejected e) {
-      LOG.atWarn().addKeyValue("error", e.getMessage()).log("the new primary rejects a replay");
+      LOG.atWarn().addKeyValue("error", e.getMessage()).log("the new primary rejected a replayed batch");
       self.forgetBatches();
     }
   }
 
   /**
-   * Reads the whole log, unless a standby was promoted. MySQL restores a dump table by table, and
-   * would overwrite a part of a batch that is appended in between.
+   * Verifies that a restore is complete by reading the whole log, unless a standby was promoted.
+   * MySQL restores a dump table by table, and would overwrite part of any batch appended during the
+   * restore.
    */
   private void checkRestoreIsComplete(Timeline before) throws LogException {
     if (isPromotion(before)) {
@@ -377,14 +401,15 @@ final class Recovery {
     for (Report report : missing) {
       newest = Math.max(newest, report.revision());
     }
-    // A clock that was wrong by decades must not use up the revisions.
+    // The amount is capped so that a clock that was wrong by decades can't exhaust the revision
+    // numbers.
     long amount = Math.min(RevisionSkip.amount(age()), (RowId.REVISION_MAX - newest) / 16);
     Cause cause = changed && isPromotion(before) ? Cause.FAILOVER : Cause.RESTORE;
     var _ = skip(log, now, newest + amount, cause, changed ? nextEpoch() : rows.epoch());
     LOG.atWarn().addKeyValue("reason", evidence).log("raised the revision and compacted the store");
   }
 
-  /** An upper limit for the time in which the lost revisions were issued. */
+  /** Returns an upper bound on the length of the period in which the lost revisions were issued. */
   private Duration age() {
     KnownState recorded = self.recorded();
     long since =
@@ -409,13 +434,13 @@ final class Recovery {
             before,
             silent().isEmpty()
                 ? "no running instance can confirm that it is complete"
-                : silent().size() + " of the registered instances did not report what they know");
+                : silent().size() + " of the registered instances did not report their latest revision");
   }
 
   /**
    * Appends the batch that raises the revision.
    *
-   * @param epoch null for a file
+   * @param epoch the epoch to store, or null if the log is a local file
    */
   static RevisionSkip skip(
       RewindableLog log, Inspected state, long revision, Cause cause, @Nullable Epoch epoch)

@@ -16,14 +16,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest batches that an instance has appended or read, without gaps, within a limit of bytes
- * and of age. It shares the rows' keys and values with the caches. Used by the sequencer's thread.
+ * A contiguous sequence of the most recent batches that an instance has appended or read, limited
+ * by size and age. The rows' keys and values are shared with the caches. Used only by the
+ * sequencer's thread.
  */
 final class ReplayBuffer {
-  /** Memory of a head, or of a row without its key and value. */
+  /** The estimated memory usage of a head, or of a row excluding its key and value. */
   private static final int OBJECT_BYTES = 128;
 
-  /** One transaction of a replay ends after this many bytes. */
+  /** The size at which a replay transaction is considered full. */
   private static final long STEP_BYTES = 4L << 20;
 
   private final long bytesMax;
@@ -31,15 +32,18 @@ final class ReplayBuffer {
   private final Deque<Entry> entries = new ArrayDeque<>();
   private long bytes;
 
-  /** The head before the pages that were read so far, and their rows; null between reads. */
+  /**
+   * The head that precedes the pages read so far, whose rows are in the next field. Null between
+   * reads.
+   */
   private @Nullable Head pagedFrom;
 
   private final List<LogRow> paged = new ArrayList<>();
 
   /**
-   * Batches, and when this instance learned of them.
+   * A span of batches, and the time at which this instance learned of them.
    *
-   * @param millis since 1970, for the history
+   * @param millis the time in milliseconds since 1970, which the history needs
    */
   record Entry(Span span, long bytes, long nanos, long millis) {}
 
@@ -48,7 +52,9 @@ final class ReplayBuffer {
     this.ageMaxNanos = ageMax.toNanos();
   }
 
-  /** Adds batches. If they don't follow the last ones, those are dropped. */
+  /**
+   * Adds batches. If they don't directly follow the buffered batches, the buffer is cleared first.
+   */
   void add(Span span, long nanos, long millis) {
     if (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(span.from())) {
       clear();
@@ -66,7 +72,10 @@ final class ReplayBuffer {
     }
   }
 
-  /** Adds a page of other instances' batches. Only the last page of a read has their heads. */
+  /**
+   * Adds a page of other instances' batches. Only the last page of a read includes the batches'
+   * heads.
+   */
   void add(Head before, CommitLog.Changes page, long nanos, long millis) {
     Head from = pagedFrom == null ? before : pagedFrom;
     if (page.more()) {
@@ -100,7 +109,10 @@ final class ReplayBuffer {
     return size;
   }
 
-  /** Drops a read that was given up, and the batches unless they lead to the loaded head. */
+  /**
+   * Clears the buffer after a reload if a read was abandoned, or if the buffered batches don't end
+   * at the loaded head.
+   */
   void reloaded(Head head) {
     if (pagedFrom != null || (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(head))) {
       clear();
@@ -115,8 +127,9 @@ final class ReplayBuffer {
   }
 
   /**
-   * The batches of one transaction that follow a head, with the times of the first of them; null if
-   * the head isn't an ancestor of the newest batch, or is older than all batches.
+   * Returns the batches that follow the given head and fit in one transaction, with the timestamps
+   * of the first batch. Returns null if the head isn't an ancestor of the latest batch, or is older
+   * than all buffered batches.
    */
   @Nullable Entry after(Head head) {
     List<Span> spans = new ArrayList<>();
@@ -138,7 +151,7 @@ final class ReplayBuffer {
     return first == null ? null : new Entry(Span.join(spans), size, first.nanos, first.millis);
   }
 
-  /** The first keys that changed after a revision, as far as the buffer reaches. */
+  /** Returns the first keys that changed after the given revision, among the buffered batches. */
   List<String> keysAfter(long revision, int keysMax) {
     return entries.stream()
         .flatMap(entry -> entry.span.rows().stream())

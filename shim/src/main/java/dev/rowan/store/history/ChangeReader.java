@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the changes of a range, newest first, from the key index and the history. As in {@link
- * StateReader}, take the index view before reading the history.
+ * Reads the changes in a key range, newest first, from the key index and the history. As with
+ * {@link StateReader}, the index view must be obtained before the history is read.
  */
 final class ChangeReader {
   private final RevisionLog log;
@@ -34,10 +34,10 @@ final class ChangeReader {
   }
 
   /**
-   * Which changes to read.
+   * Selects the changes to read.
    *
-   * @param afterId exclusive lower bound of the ids
-   * @param beforeId exclusive upper bound of the ids
+   * @param afterId the exclusive lower bound of the row IDs
+   * @param beforeId the exclusive upper bound of the row IDs
    */
   record Query(KeysWanted wanted, long afterId, long beforeId, boolean deletionsOnly) {
     private Query between(long after, long before) {
@@ -45,27 +45,31 @@ final class ChangeReader {
     }
   }
 
-  /** A change that was found. Only a change from the history has its {@code row}. */
+  /**
+   * A change that matches the query. {@code row} is set only for changes that come from the
+   * history.
+   */
   private record Change(
       long id, ByteString key, boolean deleted, long previousId, @Nullable BareRow row) {}
 
   /**
-   * Reads a page.
+   * Reads one page of changes.
    *
-   * @param rowsMax below {@link History#ROWS_MAX}
-   * @param search time limit for the history, which is searched after the index
+   * @param rowsMax the page size, which must be less than {@link History#ROWS_MAX}
+   * @param search the time limit for searching the history, which is searched after the index
    */
   HistoryPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
       throws LogException, HistoryRows.GoneException {
     History history = log.history();
     NavigableMap<Long, Change> found = indexed(view, query, rowsMax + 1);
-    // If the index has more than a page, older rows of the history can't be part of it.
+    // If the index alone yields more than a page, older history rows can't be on the page.
     long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
     History.Place last =
         history == null
             ? null
             : addMoved(history, query.between(after, query.beforeId), found, rowsMax, search);
-    // The history's page may end before the query does. Cut the index's rows off there too.
+    // The history scan may have stopped before the end of the query's range, so the rows from the
+    // index are truncated at the same point.
     List<Change> newest =
         List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
     if (newest.size() > rowsMax) {
@@ -76,10 +80,11 @@ final class ChangeReader {
   }
 
   /**
-   * Adds the history's newest changes, until more than a page of the newest changes is known.
+   * Adds the most recent changes from the history, until more than a page of the most recent
+   * changes has been found.
    *
-   * @param found changes by id
-   * @return the last row that was scanned; null if no row follows
+   * @param found the changes found so far, by row ID
+   * @return the last row that was scanned, or null if there are no more rows
    */
   private static History.@Nullable Place addMoved(
       History history, Query query, NavigableMap<Long, Change> found, int rowsMax, Duration search)
@@ -102,7 +107,10 @@ final class ChangeReader {
     }
   }
 
-  /** The id of a key's change at a revision; 0 if it isn't known any more. */
+  /**
+   * Returns the row ID of a key's change at the given revision, or 0 if the change is no longer
+   * available.
+   */
   long idOf(KeyIndexView view, ByteString key, long revision) throws LogException {
     Query query =
         new Query(
@@ -125,8 +133,8 @@ final class ChangeReader {
   }
 
   /**
-   * Finds the newest changes in the index. The index is ordered by key, so the search starts with
-   * the last revisions and widens from there.
+   * Finds the most recent changes in the index. Because the index is ordered by key, the search
+   * starts with a small window of the latest revisions and widens it progressively.
    */
   private static NavigableMap<Long, Change> indexed(KeyIndexView view, Query query, int rowsMax) {
     NavigableMap<Long, Change> newest = new TreeMap<>();
@@ -159,8 +167,8 @@ final class ChangeReader {
   }
 
   /**
-   * Adds the content of each change. For excluded keys, the index may still name compacted rows
-   * that were pruned. Skips those rows.
+   * Loads the content of each change. For keys excluded from the history, the index may still list
+   * compacted rows that have already been pruned; such rows are skipped.
    */
   private List<HistoryPage.Found> complete(
       KeyIndexView view, List<Change> changes, @Nullable History history)
@@ -185,12 +193,18 @@ final class ChangeReader {
     return found;
   }
 
-  /** The id of the row with the content of a change from the index; 0 if it is unknown. */
+  /**
+   * Returns the ID of the row that contains the content of a change from the index, or 0 if it is
+   * unknown.
+   */
   private static long toRead(Change change) {
     return change.deleted ? change.previousId : change.row == null ? change.id : 0;
   }
 
-  /** Reads the deleted rows that have moved to the history, by the id of their deletion. */
+  /**
+   * Reads the last content of deleted keys from the history. The result is keyed by the row ID of
+   * each deletion.
+   */
   private static Map<Long, BareRow> deleted(List<Change> changes, @Nullable History history)
       throws LogException {
     List<Change> deletions =

@@ -6,12 +6,12 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Makes a store's requests decode one value at a time, in the order of arrival. So the heap needs
- * room for only one tree and its text, and the other processors remain free for clients. Any
- * thread.
+ * Serializes the decoding of values across a store's requests, in order of arrival. The heap
+ * therefore needs room for only one decoded tree and its text, and the other CPUs remain available
+ * for clients. Thread-safe.
  */
 final class Decoding {
-  /** Time after which a page decodes no further value, so that other requests get their turn. */
+  /** The time after which a page stops decoding values, so that other requests can proceed. */
   static final Duration PAGE_TIME_MAX = Duration.ofSeconds(1);
 
   private final Lock turn = new ReentrantLock(true);

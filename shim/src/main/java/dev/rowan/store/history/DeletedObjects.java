@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the state in which a deleted object comes back. That is its last one, unless its
- * namespace was deleted and the request includes the namespace. Then it is the state when that
- * deletion began, and objects that were gone by then stay deleted. Blocks on the database. Used by
- * one thread at a time.
+ * Chooses the state to which a deleted object is restored. This is normally the object's last
+ * state. If its namespace was deleted and the request includes that namespace, it is the state at
+ * the start of the namespace's deletion, and objects that had already been deleted by then stay
+ * deleted. Blocks on the database. Used by one thread at a time.
  */
 final class DeletedObjects {
   private final HistoryStore store;
@@ -24,11 +24,14 @@ final class DeletedObjects {
   /**
    * A row to read.
    *
-   * @param omission why its object stays deleted; null if it comes back
+   * @param omission the reason why the row's object stays deleted, or null if it is restored
    */
   record Choice(HistoryPage.Found row, @Nullable Omission omission) {}
 
-  /** Prepares the choice among the deletions after one revision and up to another. */
+  /**
+   * Creates a chooser for the deletions after revision {@code since}, up to and including {@code
+   * until}.
+   */
   DeletedObjects(HistoryStore store, KeysWanted wanted, long since, long until) {
     this.store = store;
     this.namespaces =
@@ -41,14 +44,17 @@ final class DeletedObjects {
   }
 
   /**
-   * The revision after which deletions matter, as far as it is known. It is before the requested
-   * one if that cuts through the deletion of a namespace.
+   * Returns the revision after which deletions are relevant, as far as is known so far. It precedes
+   * the requested revision if that revision falls in the middle of a namespace's deletion.
    */
   long earliest() {
     return earliest;
   }
 
-  /** Chooses for a deletion. Returns null if the request doesn't cover it. */
+  /**
+   * Chooses the row to restore for a deletion. Returns null if the request doesn't cover the
+   * deletion.
+   */
   @Nullable Choice choose(HistoryPage.Found deletion, KeyIndexView view)
       throws LogException, HistoryRows.GoneException {
     NamespaceDeletions.Deletion whole = namespaces.last(deletion.key(), until, view);

@@ -12,7 +12,7 @@ import dev.rowan.store.index.KeyIndexView;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Adds the explanations to a page of changes. Blocks on the database. Used by one thread. */
+/** Adds explanations to a page of changes. Blocks on the database. Not thread-safe. */
 final class Explainer {
   private final HistoryStore store;
   private final NamespaceDeletions namespaces;
@@ -20,9 +20,9 @@ final class Explainer {
   private final boolean showSecrets;
 
   /**
-   * Prepares one page.
+   * Creates an explainer for one page.
    *
-   * @param readable whether the caller may read the key of a namespace
+   * @param readable tests whether the caller may read a namespace's key
    */
   Explainer(
       HistoryStore store, KeyIndexView view, Predicate<ByteString> readable, boolean showSecrets) {
@@ -32,7 +32,10 @@ final class Explainer {
     this.showSecrets = showSecrets;
   }
 
-  /** Returns the rows that it has explained: at least one, and fewer than all if time is up. */
+  /**
+   * Adds explanations to the rows, and returns the explained rows. At least one row is returned,
+   * but not all of them if the time limit is reached.
+   */
   List<HistoryRow.Builder> explain(List<HistoryPage.Found> changes, List<HistoryRow.Builder> rows)
       throws LogException, HistoryRows.GoneException {
     TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);

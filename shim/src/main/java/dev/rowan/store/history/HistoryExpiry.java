@@ -22,30 +22,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the history's rows after the retention, and its oldest rows while it exceeds its quota.
- * If writes find no space in the database, a tenth of the history is deleted. A full disk would end
- * a quorum's member, so its history shrinks earlier. Works in short steps, so that writes continue.
+ * Deletes history rows once the retention period has passed, and deletes the oldest rows while the
+ * history exceeds its quota. If writes fail because the database is out of space, a tenth of the
+ * history is deleted. A full disk would terminate a quorum member, so a member's history shrinks
+ * before the disk fills up. The work is done in short steps, so that writes can continue.
  *
- * <p>A thread that may block finds the due rows. That thread also deletes them from a shared log.
- * Otherwise the sequencer deletes them.
+ * <p>A thread that is allowed to block finds the rows to delete. With a shared log, that thread
+ * also deletes them; otherwise the sequencer does.
  */
 public final class HistoryExpiry {
-  /** How often to look for rows that are due. */
+  /** How often to check for rows to delete. */
   public static final Duration PERIOD = Duration.ofSeconds(10);
 
   private static final Logger log = LoggerFactory.getLogger(HistoryExpiry.class);
 
   /**
-   * The limits if the store has a history, but this instance runs without the option. The operator
-   * has a day to restart with it.
+   * The limits that apply if the store has a history but this instance was started without the
+   * history option. They give the operator one day to restart with the option.
    */
   private static final HistoryConfig LEFT_BEHIND =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
 
-  /** Rows that a step deletes unless it is urgent. Takes a few milliseconds. */
+  /** The number of rows that a non-urgent step deletes, which takes a few milliseconds. */
   private static final int ROWS_MAX = 250;
 
-  /** Pause between two such steps. */
+  /** The pause between non-urgent steps. */
   private static final Duration PAUSE = Duration.ofMillis(20);
 
   private final LogUpkeep revisionLog;
@@ -59,24 +60,27 @@ public final class HistoryExpiry {
   private final Throttle failureWarning = new Throttle(Duration.ofHours(1));
   private final Throttle clockWarning = new Throttle(Duration.ofHours(1));
 
-  /** Whether the warning was logged that the history gets no more rows. */
+  /** Whether the warning that the history is no longer being recorded has been logged. */
   private boolean warnedOfLeftBehind;
 
-  /** The last work that was completed. */
+  /** The most recently completed deletion. */
   private volatile @Nullable Due done;
 
   private volatile long bytes;
 
-  /** Size to which the history shrinks so that writes find space; the quota may be lower. */
+  /**
+   * The size to which the history is shrinking to free space for writes. The quota may be lower.
+   */
   private volatile long makingRoomTo = Long.MAX_VALUE;
 
   /**
-   * Rows to delete.
+   * Describes the rows to delete.
    *
-   * @param through newest end of the rows
-   * @param state of the history, which changes when it gets more rows
-   * @param urgent whether the history is too large. Urgent steps have no pauses, and delete as many
-   *     rows as pruning moves in a step. So the history can't grow faster than it shrinks
+   * @param through the highest end revision of the rows
+   * @param state the state of the history, which changes when rows are added
+   * @param urgent whether the history is too large. Urgent steps run without pauses, and delete as
+   *     many rows as pruning moves in one step, so that the history can't grow faster than it
+   *     shrinks
    */
   private record Due(long through, History.State state, boolean urgent) {
     int rowsMax() {
@@ -85,11 +89,13 @@ public final class HistoryExpiry {
   }
 
   /**
-   * Creates the task. The caller calls {@link #check} once a {@link #PERIOD}.
+   * Creates the task. The caller must call {@link #check} once per {@link #PERIOD}.
    *
-   * @param config null if this instance runs without a history. An existing history then expires
-   * @param responsible whether this instance deletes: it leads, or it has a history of its own
-   * @param readers may block on the database
+   * @param config null if this instance runs without a history, in which case any existing history
+   *     expires
+   * @param responsible whether this instance deletes rows, because it is the leader or has its own
+   *     history
+   * @param readers an executor whose threads may block on the database
    */
   public HistoryExpiry(
       LogUpkeep revisionLog,
@@ -124,12 +130,12 @@ public final class HistoryExpiry {
     this.clock = clock;
   }
 
-  /** Starts to delete the due rows, unless that is in progress. Never waits. */
+  /** Starts deleting expired rows, unless a deletion is already in progress. Never blocks. */
   public void check() {
     job.start();
   }
 
-  /** Bytes of the history, as last measured. */
+  /** Returns the size of the history in bytes, as last measured. */
   public long bytes() {
     return bytes;
   }
@@ -152,7 +158,7 @@ public final class HistoryExpiry {
     return null;
   }
 
-  /** Deletes some rows, and returns their number. */
+  /** Deletes some rows, and returns how many were deleted. */
   private int delete(Due due) throws LogException, InterruptedException {
     Sequencer.Task<Integer> expire =
         () -> {
@@ -162,7 +168,7 @@ public final class HistoryExpiry {
     return sequencer.runUpkeep(expire);
   }
 
-  /** Finds the rows to delete; null if there are none. */
+  /** Returns the rows to delete, or null if there are none. */
   private @Nullable Due due() throws LogException {
     History history = revisionLog.history();
     if (history == null) {
@@ -205,8 +211,8 @@ public final class HistoryExpiry {
   }
 
   /**
-   * Whether the newest time came from a clock that was ahead. The last step of an expiry clears
-   * such times.
+   * Returns whether the latest timestamp came from a clock that was set too far ahead. The final
+   * step of an expiry clears such timestamps.
    */
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];
@@ -214,7 +220,8 @@ public final class HistoryExpiry {
     if (wrong && clockWarning.passes()) {
       log.atWarn()
           .addKeyValue("time", Instant.ofEpochMilli(newest))
-          .log("the last changes have times in the future, of a wrong clock: these are forgotten");
+          .log("the latest changes have timestamps in the future because a clock was wrong; "
+              + "discarding those timestamps");
     }
     return wrong;
   }
@@ -223,8 +230,8 @@ public final class HistoryExpiry {
     if (!warnedOfLeftBehind) {
       warnedOfLeftBehind = true;
       log.warn(
-          "the store has a history, but this instance runs without --history-retention: it keeps"
-              + " nothing more, and deletes what is there after a day");
+          "the store has a history, but this instance runs without --history-retention: "
+              + "no new history is recorded, and the existing history is deleted after a day");
     }
     return LEFT_BEHIND;
   }
@@ -233,7 +240,7 @@ public final class HistoryExpiry {
     if (spaceWarning.passes()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
-          .log("little or no disk space is left: the oldest part of the history goes early");
+          .log("little or no disk space is left: deleting the oldest part of the history early");
     }
   }
 
@@ -242,7 +249,8 @@ public final class HistoryExpiry {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .addKeyValue("quota", limits.quotaBytes())
-          .log("the history is larger than --history-quota-bytes: its oldest part goes early");
+          .log("the history is larger than --history-quota-bytes: deleting its oldest part "
+              + "early");
     }
   }
 
@@ -252,7 +260,7 @@ public final class HistoryExpiry {
     if (!stops && failureWarning.passes()) {
       log.atWarn()
           .addKeyValue("error", failure.getMessage())
-          .log("old rows of the history can't be deleted; it is tried again");
+          .log("cannot delete old history rows; will retry");
     }
   }
 }

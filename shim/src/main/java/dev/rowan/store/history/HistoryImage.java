@@ -23,17 +23,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole store at an earlier moment, as if it had been compacted there. Users, roles and leases
- * are the current ones. A lease that has expired since is granted again for a minute, as after a
- * restore. A live holder renews that lease; otherwise its keys are deleted. Alarms are left out.
+ * An image of the whole store at an earlier point in time, as if it had been compacted at that
+ * revision. Users, roles and leases are taken from the current state. A lease that has expired
+ * since then is granted again for one minute, as after a restore; unless a live holder renews it,
+ * its keys are then deleted. Alarms are omitted.
  *
  * <p>Used by one thread, which blocks on the database.
  */
 public final class HistoryImage {
-  /** Rows that are read at a time, with their values. */
+  /** The number of rows, including their values, to read at a time. */
   private static final int ROWS_PER_READ = 64;
 
-  /** The time to live of leases that have ended since. Their original one is unknown. */
+  /** The TTL given to leases that no longer exist, because their original TTL is unknown. */
   private static final long LEASE_SECONDS = 60;
 
   private final RevisionLog log;
@@ -47,9 +48,10 @@ public final class HistoryImage {
   }
 
   /**
-   * Loads a store's keys at a moment. If the store is a file, no server may be using it.
+   * Loads the store's keys as of a point in time. If the store is a file, no server may be using
+   * it.
    *
-   * @throws io.grpc.StatusRuntimeException if the moment is before the history's beginning
+   * @throws io.grpc.StatusRuntimeException if the point in time precedes the start of the history
    */
   public static HistoryImage of(RevisionLog log, Moment at) throws LogException {
     HistoryStore historyStore = HistoryStore.of(log);
@@ -81,12 +83,12 @@ public final class HistoryImage {
     }
   }
 
-  /** The keys, each with its one row. */
+  /** Returns a view of the keys, with exactly one row per key. */
   public StoreView view() {
     return view;
   }
 
-  /** Brings back a lease that has ended, for a minute. */
+  /** Returns a meta row that recreates an expired lease with a TTL of one minute. */
   public static MetaRow endedLease(long lease) {
     return new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS));
   }
@@ -116,17 +118,18 @@ public final class HistoryImage {
   }
 
   /**
-   * Checks that the rows pruned during the scan belong to excluded keys. The image lacks those
-   * keys, as it does at older revisions.
+   * Verifies that the rows pruned during the scan belong to keys that are excluded from the
+   * history. Those keys are missing from the image, as they are at older revisions.
    */
   private void requireComplete() throws LogException {
     History history = log.history();
     if (history == null) {
-      throw HistoryRejection.outOfRange("the store was compacted meanwhile: try again");
+      throw HistoryRejection.outOfRange("the store was compacted while it was being read: try again");
     }
     if (history.state().completeFrom() > view.revision()) {
       throw HistoryRejection.outOfRange(
-          "the history of this moment expired meanwhile: choose a later one");
+          "the history for this point in time expired while it was being read: choose a "
+              + "later one");
     }
   }
 
@@ -144,11 +147,14 @@ public final class HistoryImage {
     return leases;
   }
 
-  /** Passes on the current head, and the current meta rows that belong to the image. */
+  /** Forwards the current head, and those current meta rows that belong in the image. */
   private final class Settings implements LogScans.ScanVisitor {
     private final LogScans.ScanVisitor visitor;
 
-    /** The leases of the image's keys. The scan passes on each live lease and removes it here. */
+    /**
+     * The leases of the image's keys. The scan forwards each live lease and removes it from this
+     * set.
+     */
     private final Set<Long> leases;
 
     private final MetaRows meta;

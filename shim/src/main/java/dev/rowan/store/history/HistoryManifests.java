@@ -32,30 +32,32 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the Kubernetes objects of a request for manifests, page by page. Manifests have their
- * own order, so the values stay in memory until all manifests are written. Used by one thread at a
- * time, which blocks on the database.
+ * Collects the Kubernetes objects for a manifests request, page by page. Manifests aren't written
+ * in key order, so the values stay in memory until all manifests have been written. Used by one
+ * thread at a time, which blocks on the database.
  *
- * <p>An object keeps an owner reference only if the owner exists. So later pages search all keys
+ * <p>An object keeps an owner reference only if the owner exists, so later pages search all keys
  * that the caller may read for live objects with the owners' names. A request for missing objects
- * omits an object whose controller exists, if Kubernetes then recreates it. It also compares each
- * object that is back with its former state, to give it the owners that are back too.
+ * omits an object if its controller exists and Kubernetes will recreate it. Such a request also
+ * compares each recreated object with its former state, in order to restore owner references whose
+ * targets were also restored.
  *
- * <p>A namespace may have thousands of pods. So the values of objects with a controller don't stay
- * in memory. The last pages read a value again if no controller will recreate its object.
+ * <p>Because a namespace may have thousands of pods, the values of objects that have a controller
+ * aren't kept in memory. The final pages reread the value of each object that no controller will
+ * recreate.
  */
 public final class HistoryManifests {
 
-  /** Most bytes of the objects in one file. */
+  /** The maximum total size in bytes of the objects in one file. */
   private static final long BYTES_MAX = 64L << 20;
 
-  /** Approximate bytes of an object without its value. */
+  /** The approximate size in bytes of an object without its value. */
   private static final long DEPENDENT_BYTES = 1 << 10;
 
-  /** Bytes of heap that a name in a set takes, without its characters. */
+  /** The heap usage in bytes of a name in a set, excluding its characters. */
   private static final long NAME_BYTES = 80;
 
-  /** Makes each page read the revision that is newest at that time. */
+  /** A revision that causes each page to be read at the latest revision. */
   private static final long NOW = Long.MAX_VALUE;
 
   private final HistoryStore store;
@@ -71,7 +73,10 @@ public final class HistoryManifests {
   private final Set<ByteString> unwanted;
   private final Set<ByteString> seen = new HashSet<>();
 
-  /** Names of the owners and Services of the collected objects. They need not exist. */
+  /**
+   * The names of the owners and Services of the collected objects. These owners and Services don't
+   * necessarily exist.
+   */
   private final Set<String> related = new HashSet<>();
 
   private final List<Dependent> dependents = new ArrayList<>();
@@ -79,22 +84,22 @@ public final class HistoryManifests {
   private @Nullable Step next = this::first;
   private int takenKib;
 
-  /** Bytes of {@link #dependents} and {@link #related}. */
+  /** The memory used by {@link #dependents} and {@link #related}, in bytes. */
   private long trackedBytes;
 
   /** An object that its controller may recreate, without its value. */
   private record Dependent(HistoryPage.Found row, KubernetesObject object) {}
 
-  /** Reads a page. Returns the next step; null at the end. */
+  /** Reads one page and returns the next step, or null after the last page. */
   private interface Step {
     @Nullable Step run() throws LogException;
   }
 
   /**
-   * Prepares the collection.
+   * Creates a collector for one request.
    *
-   * @param readable whether the caller may read a key outside of the request's range
-   * @param memory the budget that all collections share, in KiB
+   * @param readable tests whether the caller may read a key outside the request's range
+   * @param memory the memory budget shared by all collectors, in KiB
    */
   HistoryManifests(
       HistoryStore store,
@@ -118,12 +123,12 @@ public final class HistoryManifests {
     return next != null;
   }
 
-  /** The manifests as one file, once all pages are read. */
+  /** Returns the manifests as a single file. Call this after all pages have been read. */
   public ManifestFile file() {
     return new ManifestFile(manifests.iterator(), store.decoding(), this::takeMemory);
   }
 
-  /** Releases the memory. Don't read the documents afterwards. */
+  /** Releases the reserved memory. The documents must not be read afterwards. */
   public void close() {
     memory.release(takenKib);
     takenKib = 0;
@@ -143,7 +148,10 @@ public final class HistoryManifests {
     return deletions(new DeletedObjects(store, wanted, since, revision), RowId.last(revision) + 1);
   }
 
-  /** Names the prefixes whose objects may be missing without a trace. */
+  /**
+   * Reports the prefixes excluded from the history, whose objects would otherwise be silently
+   * missing from the result.
+   */
   private void nameLostKeys(long since) throws LogException {
     for (ByteString prefix :
         request.getOwnership() ? List.<ByteString>of() : store.lostPrefixes(since)) {
@@ -190,7 +198,7 @@ public final class HistoryManifests {
     };
   }
 
-  /** Reads objects again if their controller neither exists nor is among the manifests. */
+  /** Rereads the objects whose controller neither exists nor is among the manifests. */
   private @Nullable Step orphans() {
     List<HistoryPage.Found> rows = new ArrayList<>();
     for (Dependent each : dependents) {
@@ -221,7 +229,10 @@ public final class HistoryManifests {
     };
   }
 
-  /** Kubernetes' keys end with the object's name. */
+  /**
+   * Returns whether the key may belong to a related object. Kubernetes keys end with the object's
+   * name.
+   */
   private boolean mayBeRelated(byte[] key) {
     int name = key.length;
     while (name > 0 && key[name - 1] != '/') {
@@ -231,13 +242,13 @@ public final class HistoryManifests {
     return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
   }
 
-  /** Chooses the row to read for a row of a page; null for none. */
+  /** Given a row of a page, chooses the row to read, or returns null to skip it. */
   private interface Chooser {
     DeletedObjects.@Nullable Choice choose(HistoryPage.Found row, KeyIndexView now)
         throws LogException, HistoryRows.GoneException;
   }
 
-  /** Adds the objects of a page. If a key occurs twice, its first row counts. */
+  /** Adds the objects of a page. If a key occurs twice, its first row is used. */
   private int add(List<HistoryPage.Found> page, KeyIndexView now, Chooser chooser)
       throws LogException, HistoryRows.GoneException {
     TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
@@ -274,7 +285,7 @@ public final class HistoryManifests {
   }
 
   private void add(LogRow row, @Nullable Omission omission) {
-    seen.add(row.key()); // the page is read again if a later row was deleted
+    seen.add(row.key()); // The page is reread if a later row has been deleted.
     KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {
       manifests.skip(row.key(), row.value());
@@ -283,7 +294,7 @@ public final class HistoryManifests {
         manifests.leaveOut(object, omission);
       }
     } else if (unwanted.contains(row.key())) {
-      manifests.expect(object); // so its pods stay out too
+      manifests.expect(object); // This ensures that the object's pods are omitted too.
       manifests.leaveOut(object, Omission.ON_REQUEST);
     } else if (Manifests.isRecreatedByController(object)) {
       addRelated(object);
@@ -296,7 +307,7 @@ public final class HistoryManifests {
     }
   }
 
-  /** Compares an object that somebody has created again with its former state. */
+  /** Compares a recreated object with its former state. */
   private void addReturned(DeletedObjects.Choice choice, KeyEntry entry)
       throws LogException, HistoryRows.GoneException {
     BareRow content = choice.row().content();
@@ -343,14 +354,15 @@ public final class HistoryManifests {
     long bytesMax = Math.min(BYTES_MAX, store.manifestBytesMax());
     if (allBytes > bytesMax) {
       throw HistoryRejection.tooMuch(
-          "these objects have more than "
+          "these objects exceed "
               + (bytesMax >> 20)
-              + " MiB: ask for fewer, by their prefix, their namespace or both");
+              + " MiB: request fewer by specifying a prefix, a namespace or both");
     }
     int moreKib = (int) ((allBytes + textBytes) >> 10) - takenKib;
     if (moreKib > 0 && !memory.tryAcquire(moreKib)) {
       throw HistoryRejection.tooMuch(
-          "there is no memory for more manifests now: try again later, or ask for fewer objects");
+          "there is currently not enough memory for more manifests: try again later, or "
+              + "request fewer objects");
     }
     memory.release(Math.max(0, -moreKib));
     takenKib += moreKib;
@@ -363,7 +375,10 @@ public final class HistoryManifests {
         row -> Optional.ofNullable(KubernetesObject.of(row.key(), row.value())).ifPresent(target));
   }
 
-  /** Passes rows to the target until the time limit, but at least one. Returns their number. */
+  /**
+   * Passes rows to the target until the time limit is reached, but always at least one. Returns the
+   * number of rows processed.
+   */
   private int read(List<HistoryPage.Found> page, Consumer<LogRow> target)
       throws LogException, HistoryRows.GoneException {
     TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);

@@ -8,16 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of the history's rows, without their values.
+ * A page of history rows, without their values.
  *
- * @param last the last row that was scanned, even if a filter left it out; null if no row follows
+ * @param last the last row that was scanned, even if a filter excluded it, or null if there are no
+ *     more rows
  */
 record HistoryPage(List<Found> rows, @Nullable Place last) {
   /**
-   * A change of a key.
+   * A change to a key.
    *
-   * @param id the change's own row
-   * @param content the row that the change put or deleted; null if it is unknown
+   * @param id the ID of the change's own row
+   * @param content the row that the change put or deleted, or null if it is unknown
    */
   record Found(long id, ByteString key, boolean deleted, @Nullable BareRow content) {
     static Found put(BareRow row) {
@@ -33,7 +34,10 @@ record HistoryPage(List<Found> rows, @Nullable Place last) {
     }
   }
 
-  /** The ids of the rows with the contents. Skips unknown contents. */
+  /**
+   * Returns the IDs of the rows that contain the changes' contents, skipping changes whose content
+   * is unknown.
+   */
   static long[] contentIds(List<Found> rows) {
     return rows.stream().mapToLong(HistoryPage::contentId).filter(id -> id >= 0).toArray();
   }
@@ -43,7 +47,7 @@ record HistoryPage(List<Found> rows, @Nullable Place last) {
     return content == null ? -1 : content.id();
   }
 
-  /** The first rows of this page, which may be all. */
+  /** Returns a page with the first {@code count} rows of this page. */
   HistoryPage first(int count) {
     return count == rows.size()
         ? this

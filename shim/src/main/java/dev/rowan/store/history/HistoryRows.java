@@ -13,11 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows by id from the cache, the log or the history, in this order. Rows move only from the
- * log to the history, so this order misses none. Blocks on the database. Any thread.
+ * Reads rows by ID from the cache, the log or the history, in that order. Rows only ever move from
+ * the log to the history, so this order can't miss a row. Blocks on the database. Thread-safe.
  */
 final class HistoryRows {
-  /** Moved rows in one read. The read fetches their values only to measure them. */
+  /**
+   * The maximum number of moved rows per read. The read fetches their values only to determine
+   * their sizes.
+   */
   private static final int MOVED_MAX = 16;
 
   private final RevisionLog log;
@@ -28,24 +31,24 @@ final class HistoryRows {
     this.values = values;
   }
 
-  /** A row was deleted after its id was found. The caller must repeat its search. */
+  /** Signals that a row was deleted after its ID was found. The caller must repeat its search. */
   static final class GoneException extends Exception {
     private static final long serialVersionUID = 1;
 
     GoneException() {
-      super("a row was deleted meanwhile", null, false, false);
+      super("a row was deleted concurrently", null, false, false);
     }
   }
 
-  /** Fills the gaps of {@code found} with rows that are read by their ids. */
+  /** Reads rows by ID, to fill the gaps in {@code found}. */
   private interface Source<R> {
     List<@Nullable R> read(long[] ids) throws LogException;
   }
 
   /**
-   * Reads rows without their values; null for those that were deleted.
+   * Reads rows without their values. The result contains null for each row that has been deleted.
    *
-   * @param ids at most {@link History#ROWS_MAX}
+   * @param ids at most {@link History#ROWS_MAX} row IDs
    */
   List<@Nullable BareRow> bare(long[] ids) throws LogException {
     @Nullable BareRow[] found = new BareRow[ids.length];
@@ -70,7 +73,7 @@ final class HistoryRows {
         kv.getValue().size());
   }
 
-  /** Reads rows that moved since their ids were found. There are few. */
+  /** Reads the few rows that have moved to the history since their IDs were found. */
   private List<@Nullable BareRow> readMoved(long[] ids) throws LogException {
     List<@Nullable BareRow> rows = new ArrayList<>(ids.length);
     for (int from = 0; from < ids.length; from += MOVED_MAX) {
@@ -87,7 +90,7 @@ final class HistoryRows {
     return complete(wholeOrGone(ids));
   }
 
-  /** Reads rows with their values; null for those that were deleted. */
+  /** Reads rows with their values. The result contains null for each row that has been deleted. */
   List<@Nullable LogRow> wholeOrGone(long[] ids) throws LogException {
     @Nullable LogRow[] found = new LogRow[ids.length];
     for (int i = 0; i < ids.length; i++) {

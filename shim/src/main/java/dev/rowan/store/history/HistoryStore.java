@@ -38,36 +38,39 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a store's history: the state at a moment, and the changes between two moments. The
- * responses have no header. Blocks on the database. Any thread.
+ * Reads a store's history: its state at a point in time, and the changes between two points in
+ * time. Responses are returned without a header. Blocks on the database. Thread-safe.
  */
 public final class HistoryStore {
-  /** A command reads most values once. */
+  /** The value cache is small because a CLI command reads most values only once. */
   private static final long CACHE_BYTES = 1 << 20;
 
-  /** Most rows in one response. */
+  /** The maximum number of rows in one response. */
   static final int ROWS_MAX = 500;
 
-  /** Most attempts of a read whose rows are deleted concurrently. */
+  /** The maximum number of attempts for a read whose rows are deleted concurrently. */
   private static final int ATTEMPTS_MAX = 10;
 
   /**
-   * Time limit of a search for rows that pass a filter. The client continues with its next request,
-   * which passes the whole index again.
+   * The time limit for finding rows that match a filter. The client continues the search with its
+   * next request, which scans the whole index again.
    */
   private static final Duration SEARCH_MAX = Duration.ofMillis(250);
 
-  /** Most prefixes that a filter leaves out. A search compares each with every key. */
+  /**
+   * The maximum number of prefixes that a filter may exclude, because a search compares each prefix
+   * with every key.
+   */
   private static final int PREFIXES_MAX = 16;
 
-  /** The moment of a request that names none. */
+  /** The default for a request that doesn't specify a point in time. */
   private static final Moment NOW = Moment.getDefaultInstance();
 
   private volatile KeyIndex index;
   private volatile Supplier<List<CopyGap>> gaps = List::of;
   private volatile Completeness completeness = () -> {};
 
-  /** The log from which to read the index again; null if a server keeps the index current. */
+  /** The log from which to reload the index, or null if a server keeps the index up to date. */
   private final @Nullable RevisionLog reloadFrom;
 
   private final HistoryRows rows;
@@ -82,8 +85,8 @@ public final class HistoryStore {
   /**
    * Opens the history of a store.
    *
-   * @param index kept current by a server
-   * @param config null if pruning moves no rows into the history
+   * @param index the key index, which a server keeps up to date
+   * @param config null if pruning doesn't move rows into the history
    */
   public HistoryStore(
       RevisionLog log,
@@ -112,7 +115,9 @@ public final class HistoryStore {
     this.forms = new RowForms(rows, decoding);
   }
 
-  /** Opens the history of a store, and reads its keys. Servers may use it meanwhile. */
+  /**
+   * Opens the history of a store, and loads its keys. Servers may be using the store concurrently.
+   */
   public static HistoryStore of(RevisionLog log) throws LogException {
     var store =
         new HistoryStore(
@@ -128,12 +133,12 @@ public final class HistoryStore {
     return store;
   }
 
-  /** Sets the source of the revisions that a follower has missed. */
+  /** Sets the supplier of the revision ranges that a mirror has missed. */
   public void markGaps(Supplier<List<CopyGap>> known) {
     gaps = known;
   }
 
-  /** Waits until each row is in the index or in the history. */
+  /** Waits until every row is in either the index or the history. */
   public interface Completeness {
     void await() throws LogException;
   }
@@ -142,14 +147,17 @@ public final class HistoryStore {
     completeness = awaited;
   }
 
-  /** The gaps that lack changes after one revision, up to another. */
+  /**
+   * Returns the gaps that are missing changes after revision {@code after}, up to and including
+   * {@code through}.
+   */
   private List<CopyGap> gapsBetween(long after, long through) {
     return gaps.get().stream()
         .filter(gap -> gap.getAfterRevision() < through && after + 1 < gap.getUntilRevision())
         .toList();
   }
 
-  /** Reads which rows hold the keys of a log that no server uses. */
+  /** Loads the key index of a log that no server is using, and returns a view of it. */
   public static StoreView view(RevisionLog log) throws LogException {
     return IndexLoader.load(log).view();
   }
@@ -166,7 +174,7 @@ public final class HistoryStore {
     return decoding;
   }
 
-  /** Resolves a moment to a revision. */
+  /** Resolves a point in time to a revision. */
   long revision(Moment at) throws LogException {
     return attempt(view -> moments.revision(at, view));
   }
@@ -191,7 +199,7 @@ public final class HistoryStore {
     }
   }
 
-  /** The keys of a range at a moment. */
+  /** Returns the keys in a range as of a point in time. */
   public HistoryRangeResponse.Builder range(HistoryRangeRequest request) throws LogException {
     KeysWanted wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
     RowForms.Form form = new RowForms.Form(request.getForm(), request.getShowSecrets());
@@ -214,8 +222,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Rejects a response that may lack rows. Accepts a single key's change at exactly this revision,
-   * however old: that row is the key's whole state.
+   * Rejects a response that may be missing rows. A single key's change at exactly this revision is
+   * accepted regardless of its age, because that row is the key's entire state.
    */
   private void requireRetained(
       long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view) throws LogException {
@@ -257,7 +265,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Sets the rows' times. Returns those times, followed by the times of the {@code more} revisions.
+   * Sets the rows' timestamps. Returns those timestamps, followed by the timestamps of the
+   * revisions in {@code more}.
    */
   private long[] times(List<HistoryRow.Builder> rows, long... more) throws LogException {
     long[] revisions = new long[rows.size() + more.length];
@@ -272,15 +281,15 @@ public final class HistoryStore {
     return times;
   }
 
-  /** The changes of a range, for a caller that may read all keys. */
+  /** Returns the changes in a range, for a caller that may read all keys. */
   public HistoryChangesResponse.Builder changes(HistoryChangesRequest request) throws LogException {
     return changes(request, _ -> true);
   }
 
   /**
-   * The changes of a range between two moments, newest first.
+   * Returns the changes in a range between two points in time, newest first.
    *
-   * @param readable whether the caller may read a key outside of the request's range
+   * @param readable tests whether the caller may read a key outside the request's range
    */
   public HistoryChangesResponse.Builder changes(
       HistoryChangesRequest request, Predicate<ByteString> readable) throws LogException {
@@ -319,7 +328,10 @@ public final class HistoryStore {
     });
   }
 
-  /** The revision after which the requested changes begin; 0 for all known changes. */
+  /**
+   * Returns the revision after which the requested changes start, or 0 if all known changes are
+   * requested.
+   */
   private long since(Moment since, KeyIndexView view) throws LogException {
     return since.equals(NOW) ? 0 : moments.since(since, view);
   }
@@ -332,8 +344,8 @@ public final class HistoryStore {
   }
 
   /**
-   * The exclusive upper bound of the ids: the end of {@code until}, or the end of the previous
-   * page.
+   * Returns the exclusive upper bound of the row IDs, which is the end of revision {@code until} or
+   * the end of the previous page.
    */
   private long before(KeyIndexView view, HistoryChangesRequest request, KeyRange range, long until)
       throws LogException {
@@ -352,15 +364,15 @@ public final class HistoryStore {
     return last > 0 ? last : RowId.last(revision) + 1;
   }
 
-  /** The store's revisions at even steps in time. */
+  /** Returns the store's revisions at regular time intervals. */
   public HistoryActivityResponse.Builder activity(HistoryActivityRequest request)
       throws LogException {
     return attempt(view -> moments.activity(request, view));
   }
 
   /**
-   * The manifests of a range's Kubernetes objects at a moment, or of its deleted objects. The
-   * caller must be allowed to read all keys.
+   * Returns manifests for the Kubernetes objects in a range as of a point in time, or for the
+   * range's deleted objects. The caller must be allowed to read all keys.
    */
   public ManifestFile manifests(HistoryManifestsRequest request) throws LogException {
     HistoryManifests manifests = manifests(request, _ -> true);
@@ -372,26 +384,31 @@ public final class HistoryStore {
   }
 
   /**
-   * Prepares manifests, which the caller reads page by page and closes.
+   * Returns a collector of manifests, which the caller must read page by page and then close.
    *
-   * @param readable whether the caller may read a key outside of the request's range
+   * @param readable tests whether the caller may read a key outside the request's range
    */
   public HistoryManifests manifests(
       HistoryManifestsRequest request, Predicate<ByteString> readable) {
     return new HistoryManifests(this, request, readable, manifestMemory);
   }
 
-  /** Receives a page. The page is repeated if one of its rows was deleted. */
+  /**
+   * Receives a page of rows. The page is read and delivered again if one of its rows was deleted
+   * concurrently.
+   */
   interface PageVisitor {
     /**
-     * Returns the number of rows that it consumed: at least one, unless the page is empty. The next
-     * page repeats the rest.
+     * Consumes rows from the page and returns their number, which is at least one unless the page
+     * is empty. The remaining rows are delivered again in the next page.
      */
     int take(List<HistoryPage.Found> page, KeyIndexView now)
         throws LogException, HistoryRows.GoneException;
   }
 
-  /** Reads a page of keys at a revision. Returns the remaining keys; null after the last page. */
+  /**
+   * Reads a page of keys at a revision. Returns the remaining keys, or null after the last page.
+   */
   @Nullable KeysWanted page(KeysWanted wanted, long revision, PageVisitor visitor)
       throws LogException {
     return attempt(
@@ -405,15 +422,18 @@ public final class HistoryStore {
         .orElse(null);
   }
 
-  /** The revision after which the requested changes begin; 0 for all known changes. */
+  /**
+   * Returns the revision after which the requested changes start, or 0 if all known changes are
+   * requested.
+   */
   long since(Moment since) throws LogException {
     return attempt(view -> since(since, view));
   }
 
   /**
-   * Reads deletions, newest first.
+   * Reads a page of deletions, newest first.
    *
-   * @return the {@code beforeId} of the next page; 0 after the last page
+   * @return the {@code beforeId} of the next page, or 0 after the last page
    */
   long deletions(KeysWanted wanted, long since, long beforeId, PageVisitor visitor)
       throws LogException {
@@ -427,7 +447,7 @@ public final class HistoryStore {
     });
   }
 
-  /** The newest changes of one key before an id. */
+  /** Returns the most recent changes to one key before the given row ID. */
   List<HistoryPage.Found> changesOf(
       ByteString key, long beforeId, boolean deletionsOnly, int rowsMax, KeyIndexView view)
       throws LogException, HistoryRows.GoneException {
@@ -437,7 +457,8 @@ public final class HistoryStore {
   }
 
   /**
-   * The prefixes whose changes since a revision are lost, because the history doesn't keep them.
+   * Returns the prefixes whose changes since the given revision are lost because they are excluded
+   * from the history.
    */
   List<ByteString> lostPrefixes(long since) throws LogException {
     return attempt(view -> moments.lostPrefixes(since, view));

@@ -12,16 +12,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys that a request selects.
  *
- * @param filter selects keys within the range; null selects all
- * @param required bytes in every key that passes the filter; may be empty
+ * @param filter selects keys within the range, or null to select all of them
+ * @param required a byte sequence contained in every key that matches the filter; may be empty
  */
 record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString required) {
-  /** A range without a filter. */
+  /** Selects all keys in a range. */
   static KeysWanted all(KeyRange range) {
     return new KeysWanted(range, null, ByteString.EMPTY);
   }
 
-  /** The keys of a range that pass a filter. */
+  /** Selects the keys in a range that match a filter. */
   static KeysWanted filtered(KeyRange range, KeyFilter filter) {
     KeySelection selection = new KeySelection(filter);
     return filter.equals(KeyFilter.getDefaultInstance())
@@ -29,24 +29,27 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString
         : new KeysWanted(range, selection::passes, selection.required());
   }
 
-  /** The first key. */
+  /** Returns the start of the range, inclusive. */
   ByteString from() {
     return UnsafeByteOperations.unsafeWrap(range.from());
   }
 
-  /** The key after the last one; null for no end. */
+  /** Returns the end of the range, exclusive, or null if the range is open-ended. */
   @Nullable ByteString to() {
     byte[] to = range.to();
     return to == null ? null : UnsafeByteOperations.unsafeWrap(to);
   }
 
-  /** The rest of the range. */
+  /** Returns the same selection, restricted to the keys from the given key onwards. */
   KeysWanted startingAt(ByteString key) {
     ByteString to = to();
     return new KeysWanted(KeyRange.of(key, to == null ? KeyRange.NO_END : to), filter, required);
   }
 
-  /** The keys to read from the history, from a key on. The filter may leave out more. */
+  /**
+   * Returns the keys to read from the history, starting at the given key. The filter may exclude
+   * some of them.
+   */
   History.Keys inHistory(ByteString from) {
     return new History.Keys(from, to(), required);
   }
@@ -56,9 +59,9 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString
   }
 
   /**
-   * The number of rows to read at a time, while {@code missing} rows are still needed.
+   * Returns how many rows to read at a time when {@code missing} rows are still needed.
    *
-   * @param searched the number to read with a filter, because most rows may not pass it
+   * @param searched the number of rows to read if there is a filter, which may reject most of them
    */
   int batch(int missing, int searched) {
     return filter == null ? Math.min(missing + 1, History.ROWS_MAX) : searched;

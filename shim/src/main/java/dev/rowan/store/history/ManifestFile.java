@@ -11,20 +11,23 @@ import java.util.Optional;
 import java.util.function.LongConsumer;
 
 /**
- * A file of manifests that is read in parts. Prints a document only after the caller has read the
- * parts before it. Used by one thread at a time.
+ * A file of manifests that the caller reads in parts. Each document is rendered only after the
+ * caller has read the preceding parts. Used by one thread at a time.
  */
 public final class ManifestFile {
-  /** Characters after which a part takes no further document. */
+  /** The size in characters at which no more documents are added to a part. */
   private static final int PART_CHARS = 256 << 10;
 
   /**
-   * Most characters that are sent as one part. At three bytes each, they fit a client's default
-   * limit.
+   * The maximum number of characters sent as one part. At three bytes per character, such a part
+   * fits within a client's default size limit.
    */
   private static final int WHOLE_CHARS_MAX = 1 << 20;
 
-  /** Most characters of a file. A small object can have a long YAML. */
+  /**
+   * The maximum number of characters in a file. Even a small object can produce a long YAML
+   * document.
+   */
   private static final long CHARS_MAX = 512L << 20;
 
   private static final String SEPARATOR = "---\n";
@@ -33,21 +36,21 @@ public final class ManifestFile {
   private final Decoding decoding;
   private final LongConsumer memory;
 
-  /** Printed text. The caller has read it up to {@link #sent}. */
+  /** The rendered text, which the caller has read up to {@link #sent}. */
   private String waiting = "";
 
   private int sent;
 
-  /** Entries of the printed text. They go with its first part. */
+  /** The entries for the rendered text, which are sent with its first part. */
   private final List<ManifestEntry> entries = new ArrayList<>();
 
   private long chars;
   private boolean ended;
 
   /**
-   * Prepares the file.
+   * Creates the file.
    *
-   * @param memory receives the size of the waiting text in bytes, and may reject the request
+   * @param memory receives the size of the pending text in bytes, and may reject the request
    */
   ManifestFile(Iterator<Manifest> documents, Decoding decoding, LongConsumer memory) {
     this.documents = documents;
@@ -55,12 +58,12 @@ public final class ManifestFile {
     this.memory = memory;
   }
 
-  /** Whether all parts are read. */
+  /** Returns whether all parts have been read. */
   public boolean isComplete() {
     return ended && sent == waiting.length();
   }
 
-  /** The next part, which may be empty. Only a very long document spans several parts. */
+  /** Returns the next part, which may be empty. Only very long documents span several parts. */
   public HistoryManifestsResponse nextPart() {
     if (sent == waiting.length()) {
       print();
@@ -100,15 +103,18 @@ public final class ManifestFile {
     } while (!ended && text.length() + last.length() + entryBytes < PART_CHARS && !time.over());
     if (chars > CHARS_MAX) {
       throw HistoryRejection.tooMuch(
-          "these manifests have more than "
+          "these manifests exceed "
               + (CHARS_MAX >> 20)
-              + " MiB: ask for fewer objects, by their prefix, their namespace or both");
+              + " MiB: request fewer objects by specifying a prefix, a namespace or both");
     }
     memory.accept((long) Character.BYTES * (text.length() + last.length()));
     waiting = text + last;
   }
 
-  /** Ends a part after a line if possible, and never within a character. */
+  /**
+   * Returns the end offset of the next part, which is at a line break if possible, and never inside
+   * a surrogate pair.
+   */
   private int endOfPart() {
     int end = sent + PART_CHARS;
     if (end >= waiting.length() || waiting.length() <= WHOLE_CHARS_MAX) {

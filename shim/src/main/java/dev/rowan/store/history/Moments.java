@@ -20,14 +20,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between times and revisions. Rejects moments before the history begins. Blocks on the
- * database. Any thread.
+ * Converts between timestamps and revisions, and rejects points in time that precede the start of
+ * the history. Blocks on the database. Thread-safe.
  */
 final class Moments {
   /** The revision of an empty store. */
   private static final long FIRST = 1;
 
-  /** Most steps of the activity. Each takes a query. */
+  /** The maximum number of intervals in an activity response. Each interval costs one query. */
   private static final int STEPS_MAX = 60;
 
   private final RevisionLog log;
@@ -36,7 +36,7 @@ final class Moments {
   /**
    * Creates the converter.
    *
-   * @param config null if the history gets no more rows
+   * @param config null if rows aren't being added to the history
    */
   Moments(RevisionLog log, @Nullable HistoryConfig config) {
     this.log = log;
@@ -44,13 +44,13 @@ final class Moments {
   }
 
   /**
-   * Resolves a requested moment to a revision.
+   * Resolves a requested point in time to a revision.
    *
-   * @param view must be current
+   * @param view the current view of the index
    */
   long revision(Moment asked, KeyIndexView view) throws LogException {
     if (asked.getRevision() < 0 || asked.getTimeMs() < 0) {
-      throw HistoryRejection.invalid("a revision or a time is above 0");
+      throw HistoryRejection.invalid("a revision or a time must not be negative");
     }
     boolean behind = config == null && log.mayBeBehind();
     if (asked.getRevision() > view.revision()) {
@@ -66,15 +66,16 @@ final class Moments {
     History history = log.history();
     if (history == null) {
       throw HistoryRejection.outOfRange(
-          "this store has no times of its revisions. Start the server with --history-retention, or"
-              + " name a revision");
+          "this store has no timestamps for its revisions. Start the server with "
+              + "--history-retention, or specify a revision");
     }
     long found = history.revisionAt(Instant.ofEpochMilli(asked.getTimeMs()));
     if (found == 0) {
       return beforeAll(asked.getTimeMs(), view);
     }
     if (found < view.revision() && times(new long[] {found + 1})[0] == 0) {
-      throw unknown(asked.getTimeMs(), found); // later revisions may be just as old
+      // Later revisions have no timestamps, so they may be just as old.
+      throw unknown(asked.getTimeMs(), found);
     }
     if (behind && asked.getTimeMs() > times(new long[] {view.revision()})[0]) {
       throw afterLast(view);
@@ -83,8 +84,8 @@ final class Moments {
   }
 
   /**
-   * The revision after which changes since a moment begin. They may include changes from just
-   * before the moment.
+   * Returns the revision after which the changes since a point in time start. Changes from just
+   * before that time may be included.
    */
   long since(Moment asked, KeyIndexView view) throws LogException {
     long revision = revision(asked, view);
@@ -97,29 +98,32 @@ final class Moments {
     try {
       earlier = revision(asked.toBuilder().setTimeMs(earlierMillis).build(), view);
     } catch (HistoryRejection e) {
-      earlier = firstAfter(earlierMillis, oldest, revision) - 1; // known times begin in between
+      // The first known timestamp lies between the two times.
+      earlier = firstAfter(earlierMillis, oldest, revision) - 1;
     }
     return Math.min(revision, Math.max(earlier, oldest));
   }
 
   private HistoryRejection afterLast(KeyIndexView view) throws LogException {
     return HistoryRejection.invalid(
-        "this file of a quorum's member ends with revision "
+        "this quorum member's file ends at revision "
             + dated(view.revision())
-            + ", and the others may have later ones. Name that revision or an earlier moment");
+            + ", and other members may have later revisions. Specify that revision or an "
+                + "earlier point in time");
   }
 
   private static HistoryRejection unknown(long timeMillis, long revision) {
     return HistoryRejection.outOfRange(
         "the store doesn't know which revision it had at "
             + time(timeMillis)
-            + ": name a revision, such as "
+            + ": specify a revision, such as "
             + revision);
   }
 
   /**
-   * Resolves a time before all known times. Returns the empty store's revision if the time of the
-   * first write is known. That time is unknown if the store is older than its history.
+   * Resolves a time that precedes all known timestamps. Returns the revision of the empty store if
+   * the time of the first write is known. That time is unknown if the store is older than its
+   * history.
    */
   private long beforeAll(long timeMillis, KeyIndexView view) throws LogException {
     long oldest = oldest(view);
@@ -136,7 +140,10 @@ final class Moments {
     return FIRST;
   }
 
-  /** Finds the first revision with a later known time; {@code newest + 1} if there is none. */
+  /**
+   * Returns the first revision whose timestamp is known and later than the given time, or {@code
+   * newest + 1} if there is none.
+   */
   private long firstAfter(long timeMillis, long oldest, long newest) throws LogException {
     long from = oldest;
     long to = newest + 1;
@@ -151,7 +158,10 @@ final class Moments {
     return from;
   }
 
-  /** A rejection that names the first known time. The store is older than that time. */
+  /**
+   * Returns the error for a store that is older than its first known timestamp. The message
+   * includes that timestamp.
+   */
   private HistoryRejection beforeTimes(long timeMillis, long oldest, long newest)
       throws LogException {
     long from = firstAfter(0, oldest, newest);
@@ -160,12 +170,12 @@ final class Moments {
         : HistoryRejection.outOfRange(
             "the store doesn't know which revision it had at "
                 + time(timeMillis)
-                + ": its history has times from revision "
+                + ": its history has timestamps from revision "
                 + dated(from)
                 + " on");
   }
 
-  /** The oldest revision that is complete, except for excluded keys. */
+  /** Returns the oldest revision whose state is complete, apart from excluded keys. */
   long oldest(KeyIndexView view) throws LogException {
     History history = log.history();
     long inLog = Math.max(FIRST, view.compactRevision());
@@ -173,7 +183,7 @@ final class Moments {
   }
 
   /**
-   * Rejects a revision whose rows may have expired. Call it after reading the rows, because rows
+   * Rejects a revision whose rows may have expired. Call this after reading the rows, because rows
    * can expire during the read.
    */
   void requireRetained(long revision, KeyRange range, KeyIndexView view) throws LogException {
@@ -183,8 +193,8 @@ final class Moments {
     History history = log.history();
     if (history != null && HistoryExclusions.of(history).excludes(range)) {
       throw HistoryRejection.outOfRange(
-          "the history of these keys is not kept: they are too long, or --history-exclude has them."
-              + " The oldest revision that can be read is "
+          "the history of these keys is not kept: they are too long, or match "
+              + "--history-exclude. The oldest revision that can be read is "
               + view.compactRevision());
     }
     long oldest = oldest(view);
@@ -196,13 +206,13 @@ final class Moments {
   private HistoryRejection tooEarly(String asked, long oldest) throws LogException {
     return HistoryRejection.outOfRange(
         asked
-            + " is before the history, which is complete from revision "
+            + " is before the start of the history, which is complete from revision "
             + dated(oldest)
             + " on"
             + (config == null ? ". Start the server with --history-retention to keep more" : ""));
   }
 
-  /** A revision, with its time if that is known. */
+  /** Formats a revision, including its timestamp if that is known. */
   private String dated(long revision) throws LogException {
     long millis = times(new long[] {revision})[0];
     return revision + (millis == 0 ? "" : " (" + time(millis) + ")");
@@ -213,9 +223,9 @@ final class Moments {
   }
 
   /**
-   * The times of revisions, in milliseconds since 1970; 0 if unknown. Times in the future count as
-   * unknown: a clock that was ahead after a boot stored them. {@link HistoryExpiry} clears them
-   * once it trusts the clock again.
+   * Returns the timestamps of the given revisions in milliseconds since 1970, with 0 for unknown.
+   * Timestamps in the future are treated as unknown, because they were stored by a clock that was
+   * ahead after a boot. {@link HistoryExpiry} clears them once it trusts the clock again.
    */
   long[] times(long[] revisions) throws LogException {
     History history = log.history();
@@ -226,7 +236,10 @@ final class Moments {
     return Arrays.stream(history.times(revisions)).map(time -> time > future ? 0 : time).toArray();
   }
 
-  /** The excluded prefixes, if a compaction has passed a revision. */
+  /**
+   * Returns the prefixes excluded from the history if the given revision has been compacted, and an
+   * empty list otherwise.
+   */
   List<ByteString> lostPrefixes(long revision, KeyIndexView view) throws LogException {
     History history = log.history();
     return history == null || revision >= view.compactRevision()
@@ -234,7 +247,10 @@ final class Moments {
         : history.state().excluded();
   }
 
-  /** The revisions at even steps in time, from the first known time at the earliest. */
+  /**
+   * Returns the revisions at regular time intervals, starting no earlier than the first known
+   * timestamp.
+   */
   HistoryActivityResponse.Builder activity(HistoryActivityRequest request, KeyIndexView view)
       throws LogException {
     HistoryActivityResponse.Builder response = HistoryActivityResponse.newBuilder();

@@ -15,12 +15,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when the deletion of a Kubernetes namespace began. Kubernetes marks the namespace
- * first, then deletes its objects, and deletes its key last. So just before the key's deletion, the
- * namespace is empty. Blocks on the database. Used by one thread at a time.
+ * Determines when the deletion of a Kubernetes namespace started. Kubernetes first marks the
+ * namespace as terminating, then deletes its objects, and finally deletes the namespace's key, so
+ * the namespace is already empty just before its key is deleted. Blocks on the database. Used by
+ * one thread at a time.
  *
  * <pre>
- * revision 11   delete rolebindings/shop/old    earlier: no part of it
+ * revision 11   delete rolebindings/shop/old    not part of the namespace's deletion
  * revision 20   put namespaces/shop, marked     before = 19
  * revision 21   delete secrets/shop/token
  * revision 25   delete namespaces/shop          end = 25
@@ -29,7 +30,10 @@ import org.jspecify.annotations.Nullable;
 final class NamespaceDeletions {
   private static final String NAMESPACES = "namespaces";
 
-  /** Changes of a namespace's key in one read. A deletion has about three. */
+  /**
+   * The number of changes to a namespace's key to read at a time. A deletion involves about three
+   * changes.
+   */
   private static final int CHANGES = 8;
 
   private final HistoryStore store;
@@ -39,30 +43,32 @@ final class NamespaceDeletions {
   /**
    * The deletion of a namespace.
    *
-   * @param before the last revision before it began
-   * @param end the revision of the key's deletion; {@link Long#MAX_VALUE} if it wasn't deleted yet
+   * @param before the last revision before the deletion started
+   * @param end the revision at which the namespace's key was deleted, or {@link Long#MAX_VALUE} if
+   *     it hasn't been deleted yet
    */
   record Deletion(long before, long end) {}
 
   /**
-   * Prepares the search.
+   * Creates the search.
    *
-   * @param searched selects the keys of namespaces that count
+   * @param searched selects the namespace keys to consider
    */
   NamespaceDeletions(HistoryStore store, Predicate<ByteString> searched) {
     this.store = store;
     this.searched = searched;
   }
 
-  /** Whether a key is that of a namespace, below any prefix. */
+  /** Returns whether a key is a namespace's key, under any prefix. */
   static boolean isNamespace(ByteString key) {
     return namespaceKeys(key).contains(key);
   }
 
   /**
-   * The last deletion of a key's namespace that began up to a revision; null if there is none.
+   * Returns the last deletion of the key's namespace that started at or before the given revision,
+   * or null if there is none.
    *
-   * @param until must not rise from call to call
+   * @param until the revision, which must not increase between calls
    */
   @Nullable Deletion last(ByteString key, long until, KeyIndexView view)
       throws LogException, HistoryRows.GoneException {
@@ -81,8 +87,9 @@ final class NamespaceDeletions {
   }
 
   /**
-   * The keys that an object's namespace may have. One part of the path names the object's resource,
-   * or two do, as in /registry/example.com/widgets/shop/a and /registry/services/specs/shop/a.
+   * Returns the candidate keys for an object's namespace. The object's resource is named by either
+   * one path segment or two, as in /registry/example.com/widgets/shop/a and
+   * /registry/services/specs/shop/a.
    */
   private static List<ByteString> namespaceKeys(ByteString key) {
     List<String> parts = List.of(key.toString(StandardCharsets.ISO_8859_1).split("/", -1));
@@ -122,7 +129,10 @@ final class NamespaceDeletions {
     return began == 0 ? null : new Deletion(began - 1, end.revision());
   }
 
-  /** The first revision of the marked values that directly precede an id; 0 if there are none. */
+  /**
+   * Returns the first revision in the run of values marked as terminating that directly precedes
+   * the given row ID, or 0 if there is no such value.
+   */
   private long firstMarked(ByteString namespace, long beforeId, KeyIndexView view)
       throws LogException, HistoryRows.GoneException {
     long first = 0;

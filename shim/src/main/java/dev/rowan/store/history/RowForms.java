@@ -11,13 +11,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds rows in the requested form. Reads their values only if the form needs them. Blocks on the
- * database. Any thread.
+ * Builds rows in the requested form, reading their values only if the form requires them. Blocks on
+ * the database. Thread-safe.
  */
 final class RowForms {
   /**
-   * Most bytes of a response's rows, unless a single row is larger. Clients accept 4 MiB by
-   * default.
+   * The maximum total size in bytes of a response's rows, unless a single row is larger. Clients
+   * accept 4 MiB by default.
    */
   static final int BYTES_MAX = 2 << 20;
 
@@ -33,9 +33,10 @@ final class RowForms {
   record Form(ValueForm form, boolean showSecrets) {}
 
   /**
-   * Builds the rows of a response, without times.
+   * Builds the rows of a response, without timestamps.
    *
-   * @return at least one row; fewer than were found if they are too large or take too long
+   * @return at least one row, but fewer than were found if they are too large or take too long to
+   *     build
    */
   List<HistoryRow.Builder> of(List<HistoryPage.Found> found, Form form)
       throws LogException, HistoryRows.GoneException {
@@ -65,7 +66,7 @@ final class RowForms {
     return made;
   }
 
-  /** The next rows whose values fit into memory together. */
+  /** Returns the next rows, starting at the given index, whose values fit in memory together. */
   static List<HistoryPage.Found> fitting(List<HistoryPage.Found> found, int from) {
     int to = from;
     long bytes = 0;

@@ -19,21 +19,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the state of a range at a revision, in key order.
  *
- * <p>The key index names every row that isn't pruned, and the history has the others. A row may
- * move during the read. So take the index view before reading the history. A row that the view
- * lacks has then moved already. A row that is in both counts once.
+ * <p>The key index lists every row that hasn't been pruned, and the history contains the rest.
+ * Because a row may move during the read, the index view must be obtained before the history is
+ * read. Any row that is missing from the view has then already moved. A row that appears in both is
+ * returned only once.
  *
  * <pre>
  * at revision 7      index view     history
  * a  put 3, put 9    put 9          put 3, end 9      a as put at 3
  * b  put 5           put 5                            b as put at 5
- * c  put 6, put 8    put 6, put 8   put 6, end 8      c as put at 6: it moved meanwhile
+ * c  put 6, put 8    put 6, put 8   put 6, end 8      c as put at 6: it moved concurrently
  * </pre>
  */
 final class StateReader {
   /**
-   * Rows of the history to read between two checks of the time limit. MariaDB may take 160 ms for
-   * 1,000.
+   * The number of history rows to read between checks of the time limit. MariaDB may take 160 ms to
+   * read 1,000 rows.
    */
   private static final int SEARCHED = 250;
 
@@ -45,16 +46,16 @@ final class StateReader {
     this.rows = rows;
   }
 
-  /** A key's row. Only a row from the history has its columns in {@code row}. */
+  /** A key's row. {@code row} is set only for rows that come from the history. */
   private record KeyRow(ByteString key, long id, @Nullable BareRow row) {}
 
   /**
-   * Reads a page. At a compacted revision, a range omits excluded keys, because some of their rows
-   * are pruned.
+   * Reads one page. At a compacted revision, a range omits the keys that are excluded from the
+   * history, because some of their rows have been pruned.
    *
-   * @param view need not be the newest
-   * @param rowsMax below {@link History#ROWS_MAX}
-   * @param search time limit of a search for rows that pass the filter
+   * @param view a view of the index, which need not be the latest
+   * @param rowsMax the page size, which must be less than {@link History#ROWS_MAX}
+   * @param search the time limit for finding rows that match the filter
    */
   HistoryPage read(
       KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
@@ -76,7 +77,8 @@ final class StateReader {
               ? History.Page.EMPTY
               : history.at(revision, wanted.inHistory(from), batch);
       last = moved.last();
-      // The history's page may end before the range does. Cut the index's rows off there too.
+      // The history's page may end before the range does, so the rows from the index are truncated
+      // at the same key.
       ByteString to = last == null ? wanted.to() : last.nextKey();
       List<KeyRow> merged =
           merge(indexed(view, revision, from, to, filter, missing + 1), moved.rows(), filter);

@@ -8,16 +8,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The system clock, trusted only after it has run for some time without a step. After a boot or a
- * resume, the clock may be years ahead until NTP corrects it. Used by one thread at a time.
+ * A wrapper for the system clock that trusts it only after it has run for a while without jumping.
+ * After a boot or a resume, the clock may be years ahead until NTP corrects it. Used by one thread
+ * at a time.
  */
 final class SteadyClock {
   private static final Logger log = LoggerFactory.getLogger(SteadyClock.class);
 
-  /** Time without a step after which the clock counts as right. */
+  /** How long the clock must run without jumping before it is considered correct. */
   static final Duration STEADY_AFTER = Duration.ofMinutes(10);
 
-  /** A larger change is a step, not one of NTP's small corrections. */
+  /**
+   * A change larger than this is treated as a clock jump rather than one of NTP's small
+   * corrections.
+   */
   private static final Duration STEP = Duration.ofMinutes(1);
 
   private final LongSupplier millis;
@@ -27,8 +31,8 @@ final class SteadyClock {
   private long steadySinceNanos;
 
   /**
-   * @param millis since 1970
-   * @param nanoTime never goes back
+   * @param millis supplies the milliseconds since 1970
+   * @param nanoTime a monotonic clock
    */
   SteadyClock(LongSupplier millis, LongSupplier nanoTime) {
     this.millis = millis;
@@ -38,7 +42,10 @@ final class SteadyClock {
     this.steadySinceNanos = lastNanos;
   }
 
-  /** Returns the time; null if it may be wrong. Call it often, so that it notices each step. */
+  /**
+   * Returns the current time, or null if it may be wrong. Call this frequently, so that every clock
+   * jump is detected.
+   */
   @Nullable Instant now() {
     long nowMillis = millis.getAsLong();
     long nowNanos = nanoTime.getAsLong();
@@ -49,7 +56,7 @@ final class SteadyClock {
       steadySinceNanos = nowNanos;
       log.atWarn()
           .addKeyValue("seconds", step.toSeconds())
-          .log("the system's clock was set; for ten minutes the history keeps what would expire");
+          .log("the system clock jumped; suspending history expiry by age for ten minutes");
     }
     boolean steady = nowNanos - steadySinceNanos >= STEADY_AFTER.toNanos();
     return steady ? Instant.ofEpochMilli(nowMillis) : null;

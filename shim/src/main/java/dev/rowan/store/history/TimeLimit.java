@@ -2,7 +2,7 @@ package dev.rowan.store.history;
 
 import java.time.Duration;
 
-/** The deadline of a search, which then returns its results so far. */
+/** The deadline after which a search returns the results that it has found so far. */
 record TimeLimit(long endNanos) {
   static TimeLimit of(Duration time) {
     return new TimeLimit(System.nanoTime() + time.toNanos());

@@ -11,7 +11,7 @@ import dev.rowan.proto.rowanpb.ValueForm;
 final class ValueText {
   private ValueText() {}
 
-  /** Adds a value to a row, in the requested form. The row must have its key already. */
+  /** Adds a value to a row in the requested form. The row's key must already be set. */
   static void put(ByteString value, RowForms.Form form, HistoryRow.Builder row) {
     ByteString key = row.getKv().getKey();
     KubernetesObject object = KubernetesObject.of(key, value);

@@ -1,4 +1,7 @@
-/** Reads and expires the history: the store's state at an earlier moment, and the changes since. */
+/**
+ * Reads and expires the history, which provides the store's state at an earlier point in time and
+ * the changes since then.
+ */
 @NullMarked
 package dev.rowan.store.history;
 

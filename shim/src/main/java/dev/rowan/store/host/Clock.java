@@ -3,22 +3,22 @@ package dev.rowan.store.host;
 import java.time.Duration;
 
 /**
- * The monotonic clock that decides whether a timeout has passed or a lease has expired. A seeded
- * test moves it by itself. Pauses between polls take real time, because they decide nothing. Any
- * thread.
+ * The monotonic clock that determines whether a timeout has elapsed or a lease has expired. Seeded
+ * tests advance it manually. Pauses between polls use real time instead, because no decision
+ * depends on them. Thread-safe.
  */
 public interface Clock {
   Clock SYSTEM = System::nanoTime;
 
-  /** The time in nanoseconds since an arbitrary origin. */
+  /** Returns the time in nanoseconds since an arbitrary origin. */
   long nanoTime();
 
-  /** The moment at which a duration will have passed. */
+  /** Returns the deadline that is the given duration from now. */
   default Deadline after(Duration time) {
     return new Deadline(this, nanoTime() + time.toNanos());
   }
 
-  /** The time that has passed since an earlier {@link #nanoTime}. */
+  /** Returns the time elapsed since an earlier reading of {@link #nanoTime}. */
   default Duration since(long nanos) {
     return Duration.ofNanos(nanoTime() - nanos);
   }

@@ -2,13 +2,13 @@ package dev.rowan.store.host;
 
 import java.time.Duration;
 
-/** A moment on a {@link Clock}. */
+/** A point in time on a {@link Clock}. */
 public record Deadline(Clock clock, long nanos) {
   public boolean hasPassed() {
     return clock.nanoTime() - nanos >= 0;
   }
 
-  /** The remaining time, which is negative once the deadline has passed. */
+  /** Returns the remaining time, which is negative once the deadline has passed. */
   public Duration remaining() {
     return clock.since(nanos).negated();
   }

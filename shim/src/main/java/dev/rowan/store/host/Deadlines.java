@@ -5,27 +5,30 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * Rejects the calls of a store that have timed out. It checks once a second, and more often while a
- * call is about to time out. Runs on the timer thread.
+ * Rejects a store's calls when they time out. It checks once per second, and more often when a call
+ * is about to time out. Runs on the timer thread.
  */
 public final class Deadlines {
-  /** {@link WaitingCalls#rejectLate} returns it if no call waits. */
+  /** The value that {@link WaitingCalls#rejectLate} returns if no call is pending. */
   public static final long NONE = Long.MAX_VALUE;
 
-  /** Shortest time between two checks. A call is rejected at most so much too late. */
+  /**
+   * The minimum interval between checks, and therefore the longest that the rejection of a
+   * timed-out call can be delayed.
+   */
   public static final Duration PRECISION = Duration.ofMillis(100);
 
-  /** Longest time between two checks: less than any request's timeout. */
+  /** The maximum interval between checks, which is shorter than any request's timeout. */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
   private final List<WaitingCalls> all = new CopyOnWriteArrayList<>();
 
-  /** Calls that wait somewhere. */
+  /** A collection of pending calls that can time out. */
   public interface WaitingCalls {
     /**
      * Rejects the calls whose deadline has passed.
      *
-     * @return nanoseconds until the next deadline, or {@link #NONE}
+     * @return the nanoseconds until the next deadline, or {@link #NONE}
      */
     long rejectLate(long nowNanos);
   }
@@ -34,7 +37,10 @@ public final class Deadlines {
     all.add(calls);
   }
 
-  /** Rejects the calls that are late at a time. Returns the pause until the next check. */
+  /**
+   * Rejects the calls that have timed out by the given time. Returns the delay until the next
+   * check.
+   */
   public Duration check(long nowNanos) {
     long next = NONE;
     for (WaitingCalls calls : all) {

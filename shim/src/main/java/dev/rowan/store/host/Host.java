@@ -8,13 +8,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What a store needs from the program that runs it.
+ * The resources that a store needs from the application that runs it.
  *
- * @param threads makes the store's threads. The store names, starts and ends them
- * @param metrics of this store alone
- * @param loop the executor on which a waiting call of the current thread continues
- * @param failed receives the error after which the store cannot continue, on one of the store's
- *     threads. The host must then close the store from another thread, or end the process
+ * @param threads creates the store's threads. The store names, starts and stops them
+ * @param metrics the metrics of this store, which are not shared with other stores
+ * @param loop supplies the executor on which a call from the current thread resumes after waiting
+ * @param failed receives a fatal error, on one of the store's threads. The host must then close the
+ *     store from another thread, or terminate the process
  */
 public record Host(
     ThreadFactory threads,
@@ -24,7 +24,7 @@ public record Host(
     Supplier<Executor> loop,
     Consumer<Throwable> failed) {
 
-  /** A host without event loops, whose metrics nobody else has. */
+  /** Returns a host that has no event loops and has its own private metrics. */
   public static Host of(MemoryBudget memory, Consumer<Throwable> failed) {
     return new Host(
         Thread::new,
@@ -39,7 +39,7 @@ public record Host(
     return new Host(threads, other, memory, metrics, loop, failed);
   }
 
-  /** Makes a thread that is not started yet. */
+  /** Creates a named thread without starting it. */
   public Thread named(String name, Runnable task) {
     Thread thread = threads.newThread(task);
     thread.setName(name);

@@ -6,7 +6,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs tasks in their order on a limited number of another executor's threads. Any thread. */
+/**
+ * Runs tasks in submission order on a limited number of another executor's threads. Thread-safe.
+ */
 final class LimitedExecutor implements Executor {
   private final Executor threads;
   private final int runningMax;
@@ -29,7 +31,7 @@ final class LimitedExecutor implements Executor {
     } else if (waiting.size() < waitingMax) {
       waiting.add(task);
     } else {
-      throw new RejectedExecutionException("too many tasks wait");
+      throw new RejectedExecutionException("too many tasks are queued");
     }
   }
 
@@ -43,7 +45,7 @@ final class LimitedExecutor implements Executor {
       try {
         task.run();
       } catch (RuntimeException | Error e) {
-        // Otherwise the waiting tasks would lose this thread.
+        // The exception isn't rethrown, because this thread must go on to run the queued tasks.
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
       }

@@ -1,40 +1,42 @@
 package dev.rowan.store.host;
 
 /**
- * The bytes of heap that one store may use, besides its key index.
+ * The amounts of heap, in bytes, that one store may use in addition to its key index.
  *
- * @param cacheBytes values in memory. A quarter of them lies outside the heap
- * @param queueBytes writes that wait for a commit. As many bytes of events may wait for watchers
- * @param responseBytes all responses that are being made
- * @param manifestBytes the objects of all manifests that clients are reading
+ * @param cacheBytes the limit for cached values, a quarter of which is off-heap
+ * @param queueBytes the limit for writes waiting to be committed. The same limit applies to events
+ *     queued for watchers
+ * @param responseBytes the limit for all responses under construction
+ * @param manifestBytes the limit for the objects of all manifests that clients are reading
  */
 public record MemoryBudget(
     long cacheBytes, long queueBytes, long responseBytes, long manifestBytes) {
   /**
-   * Enough for the working set of a cluster of some hundred nodes. A value that isn't in memory
-   * costs a read of some microseconds.
+   * Large enough for the working set of a cluster with a few hundred nodes. A cache miss costs a
+   * read of a few microseconds.
    */
   private static final long CACHE_BYTES_MAX = 128L << 20;
 
-  /** 40 requests of the greatest size that a client may send by default. */
+  /** Large enough for 40 requests of the default maximum request size. */
   private static final long QUEUE_BYTES_MAX = 64L << 20;
 
   private static final long MANIFEST_BYTES_MAX = 128L << 20;
 
-  /** Bytes of the cache in the small profile, which may also have a large heap. */
+  /** The maximum cache size in the small profile, which applies even if the heap is large. */
   private static final long SMALL_CACHE_BYTES_MAX = 16L << 20;
 
-  /** Heap that a small store needs besides its responses. */
+  /** The heap that a small store needs in addition to its responses. */
   private static final long RESERVED_BYTES = 18L << 20;
 
-  /** Whether the launcher has chosen the small profile. */
+  /** Returns whether the launcher has chosen the small profile. */
   public static boolean isSmallProfile() {
     return "small".equals(System.getProperty("rowan.profile"));
   }
 
   /**
-   * The budget of a store that has the JVM's heap to itself. Responses get at most half of it, up
-   * to gRPC's largest message: the port would cut a connection that holds more.
+   * Returns the budget for a store that has the JVM's heap to itself. Responses get at most half of
+   * the heap, capped at gRPC's maximum message size, because the client port would close a
+   * connection that buffers more.
    */
   public static MemoryBudget ofHeap() {
     long heap = Runtime.getRuntime().maxMemory();
@@ -47,14 +49,16 @@ public record MemoryBudget(
   }
 
   /**
-   * Bytes of the batches that an instance keeps for a database's failover: at most 32 MiB. Most of
-   * their values are in the cache too.
+   * Returns the memory for the batches that an instance retains for replay after a database
+   * failover, which is at most 32 MiB. Most of their values are also in the cache.
    */
   public long replayBytes() {
     return cacheBytes / 4;
   }
 
-  /** The equal share of one among so many stores. */
+  /**
+   * Returns one store's share when this budget is divided equally among the given number of stores.
+   */
   public MemoryBudget dividedBy(int stores) {
     return new MemoryBudget(
         cacheBytes / stores, queueBytes / stores, responseBytes / stores, manifestBytes / stores);

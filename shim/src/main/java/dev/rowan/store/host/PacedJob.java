@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Background work in short steps with pauses between them. One run is under way at a time. Any
- * thread may start it; the steps run one after the other on threads that may block.
+ * A background job that runs in short steps with pauses in between. Only one run is in progress at
+ * a time. Any thread may start a run, and its steps execute sequentially on threads that are
+ * allowed to block.
  */
 public final class PacedJob {
   private final Step step;
@@ -20,7 +21,9 @@ public final class PacedJob {
 
   /** One step of the work. */
   public interface Step {
-    /** Returns the pause before the next step; null if the run has ended. */
+    /**
+     * Runs the step, and returns the pause before the next one, or null if the run has finished.
+     */
     @Nullable Duration run();
   }
 
@@ -30,7 +33,7 @@ public final class PacedJob {
     this.timer = timer;
   }
 
-  /** Starts a run unless one is under way. Never waits. */
+  /** Starts a run unless one is already in progress. Never blocks. */
   public void start() {
     if (running.compareAndSet(false, true)) {
       continueAfter(Duration.ZERO);
@@ -42,7 +45,7 @@ public final class PacedJob {
     try {
       pause = step.run();
     } catch (RuntimeException e) {
-      // A store that stops closes its log under the step.
+      // During shutdown, the store may close its log while a step is running.
       if (!timer.isShutdown()) {
         throw e;
       }
@@ -63,7 +66,7 @@ public final class PacedJob {
                 () -> continueAfter(Duration.ZERO), pause.toNanos(), TimeUnit.NANOSECONDS);
       }
     } catch (RejectedExecutionException e) {
-      // The threads are busy or closed. The next start continues the work.
+      // The executor is saturated or shut down. The next call to start() resumes the work.
       running.set(false);
     }
   }

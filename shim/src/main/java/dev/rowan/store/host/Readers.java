@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs reads that may ask the database, on the readers' threads. A database that doesn't answer
- * holds a thread for as long as its driver waits. The client doesn't wait for that: it is rejected
- * when the request's time is over without progress. Any thread.
+ * Runs reads that may query the database on the reader threads. An unresponsive database blocks a
+ * thread until the driver gives up, but the client doesn't wait that long: its call is rejected
+ * once the request timeout elapses without progress. Thread-safe.
  */
 public final class Readers {
   private static final Logger log = LoggerFactory.getLogger(Readers.class);
@@ -29,9 +29,9 @@ public final class Readers {
   private final Set<TimedReply<?>> waiting = ConcurrentHashMap.newKeySet();
 
   /**
-   * Runs reads on the given threads.
+   * Creates an instance that runs reads on the given executor.
    *
-   * @param executor rejects what it has no room for
+   * @param executor an executor that rejects tasks when it is saturated
    */
   public Readers(Executor executor, Clock clock, Duration requestTimeout) {
     this.clock = clock;
@@ -39,26 +39,26 @@ public final class Readers {
     this.timeoutNanos = requestTimeout.toNanos();
   }
 
-  /** A read, which answers the call. */
+  /** A read that sends the response to a call. */
   public interface Task<R> {
     void run(Reply<R> reply) throws LogException;
   }
 
-  /** A read that sends a piece of a stream. */
+  /** A read that sends one part of a streamed response. */
   public interface Piece {
     void run() throws LogException;
   }
 
-  /** Takes the answer of a read. */
+  /** Receives the result of a read. */
   public interface Reply<R> extends StreamObserver<R> {
-    /** Notes that the database has answered a part of the read. */
+    /** Records that the database has returned part of the result. */
     default void progress() {}
   }
 
   /**
-   * Runs a read and answers its failures.
+   * Runs a read, and reports any failure to the client.
    *
-   * @throws EtcdException if too many reads wait already
+   * @throws EtcdException if too many reads are already queued
    */
   public <R> void run(Task<R> task, StreamObserver<R> reply) {
     CallTrace trace = CallTrace.current();
@@ -72,16 +72,16 @@ public final class Readers {
     }
   }
 
-  /** Rejects expired reads, as {@link Deadlines.WaitingCalls}. */
+  /** Rejects reads that have exceeded their deadline. See {@link Deadlines.WaitingCalls}. */
   public long rejectLate(long nowNanos) {
     return TimedCall.failLate(waiting, nowNanos);
   }
 
   /**
-   * Runs a read for a piece of a stream and answers its failures. It has no time limit: the client
-   * decides how long a stream may take.
+   * Runs a read for one part of a stream, and reports any failure to the given handler. There is no
+   * timeout, because the client decides how long a stream may take.
    *
-   * @throws EtcdException if too many reads wait already
+   * @throws EtcdException if too many reads are already queued
    */
   public void runPiece(Piece piece, Consumer<Throwable> failed) {
     try {
@@ -107,11 +107,14 @@ public final class Readers {
     }
   }
 
-  /** The reply to a unary call whose response a reader's thread makes. Ends the call by itself. */
+  /**
+   * The reply to a unary call whose response is built on a reader thread. It completes the call
+   * automatically.
+   */
   private final class TimedReply<R> extends TimedCall implements Reply<R> {
     private final StreamObserver<R> reply;
 
-    /** Makes a reply that is in {@code waiting} until it is given. */
+    /** Creates a reply that stays in {@code waiting} until it is sent. */
     TimedReply(StreamObserver<R> reply, CallTrace trace) {
       super(clock.nanoTime() + timeoutNanos, trace);
       this.reply = reply;
@@ -124,7 +127,8 @@ public final class Readers {
     }
 
     /**
-     * Gives the call back to its caller, who answers it. Returns false if it is answered already.
+     * Claims the call so that the caller of this method can respond to it. Returns false if the
+     * call already has a response.
      */
     boolean withdraw() {
       waiting.remove(this);
@@ -152,7 +156,7 @@ public final class Readers {
       reply.onError(error);
     }
 
-    /** Does nothing: the response has ended the call. */
+    /** Does nothing, because sending the response has already completed the call. */
     @Override
     public void onCompleted() {}
   }

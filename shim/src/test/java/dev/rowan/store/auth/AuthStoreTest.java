@@ -30,7 +30,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The store as batches change it, and as another instance applies the changes. */
+/** Tests how batches change the auth store, and how another instance applies those changes. */
 class AuthStoreTest {
   private static final ByteString HASH = ByteString.copyFromUtf8("hash");
 
@@ -97,7 +97,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void namesThatNoDatabaseCouldIndexAreRejected() {
+  void namesTooLongToIndexAreRejected() {
     String longest = "\u00e9".repeat(AuthAdmin.NAME_BYTES_MAX / 2);
     addUser(longest);
     addRole(longest);
@@ -114,7 +114,7 @@ class AuthStoreTest {
     return KeyRange.of(ByteString.copyFromUtf8(key), ByteString.EMPTY);
   }
 
-  /** Enables auth, with root, and with alice, who may write a to c and read b. */
+  /** Enables auth with two users: root, and alice, who may write the keys a to c and read b. */
   @BeforeEach
   void enable() {
     addUser("root");
@@ -129,7 +129,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void eachEffectiveChangeCounts() {
+  void onlyEffectiveChangesIncrementAuthRevision() {
     assertThat(book.current().revision()).isEqualTo(8);
 
     grantRole("alice", "part");
@@ -138,7 +138,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void aChangeShowsWhenItIsCommitted() {
+  void changeBecomesVisibleOnCommit() {
     run(new AuthCommand.RoleDelete(AuthRoleDeleteRequest.newBuilder().setRole("part").build()));
 
     assertThat(book.current().roleNames()).containsExactly("part");
@@ -150,7 +150,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void whatIsRolledBackWasNeverThere() {
+  void rollbackDiscardsUncommittedChanges() {
     book.current().requireWrite(alice(), key("a"));
     String token = login("alice");
     run(new AuthCommand.UserDelete(AuthUserDeleteRequest.newBuilder().setName("alice").build()));
@@ -165,7 +165,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void permissionsAreThoseOfTheKindAskedFor() {
+  void readAndWritePermissionsAreCheckedSeparately() {
     AuthState state = book.current();
 
     state.requireWrite(alice(), key("c"));
@@ -183,7 +183,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void rootRulesTellWhoIsMissingWhat() {
+  void requireRootReportsWhyCallerIsRejected() {
     AuthState state = book.current();
 
     state.requireRoot(named("root", 1));
@@ -196,7 +196,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void usersMustBeThere() {
+  void requireUserRejectsAnonymousAndUnknownUsers() {
     AuthState state = book.current();
 
     state.requireUser(alice());
@@ -208,7 +208,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void aSignedTokenIsGoodForItsOwnRevisionAlone() {
+  void signedTokenIsRejectedAfterAuthRevisionChanges() {
     Caller.Named root = new Caller.Named("root", 8, Caller.Proof.SIGNED);
     book.requireProof(root);
 
@@ -226,7 +226,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void aSimpleTokenThatDiedBeforeItsTurnProvesNothing() {
+  void simpleTokenRevokedEarlierInSameBatchIsRejected() {
     Caller root =
         new Caller.Named("root", 8, new Caller.Proof.Token(SimpleTokens.digest(login("root"))));
     Caller alice =
@@ -241,7 +241,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void aPermissionOfTheSameRangeIsReplaced() {
+  void grantReplacesPermissionOnSameRange() {
     grant("part", Permission.Type.READ, "a", "");
     grant("part", Permission.Type.READWRITE, "a", "d");
 
@@ -256,7 +256,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void aTokenDiesWithItsUsersPassword() {
+  void passwordChangeRevokesOnlyThatUsersTokens() {
     ByteString token = SimpleTokens.digest(login("alice"));
     ByteString roots = SimpleTokens.digest(login("root"));
 
@@ -272,7 +272,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void aLoginWhosePasswordWasChangedMeanwhileIsCheckedAgain() {
+  void loginIsRecheckedIfPasswordChangedConcurrently() {
     var login = new AuthCommand.Login("alice", ByteString.copyFromUtf8("old"), "letters");
 
     AuthCommand.LoggedIn outcome = (AuthCommand.LoggedIn) run(login);
@@ -283,7 +283,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void disablingEndsEveryToken() {
+  void disablingAuthRevokesAllTokens() {
     login("alice");
     login("root");
 
@@ -294,7 +294,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void anotherInstanceHasTheSameFromTheRows() {
+  void anotherInstanceRebuildsSameStateFromMetaRows() {
     String token = login("alice");
     AuthStore other = book();
 
@@ -310,7 +310,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void anotherInstanceLearnsOfRemovals() {
+  void anotherInstanceAppliesUserAndRoleDeletions() {
     AuthStore other = book();
     rows.values().forEach(other::apply);
     other.commit();
@@ -330,7 +330,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void namesAreListedByTheirBytes() {
+  void namesAreListedInByteOrder() {
     addUser("\uffee");
     addUser("\ud83d\ude00");
     addUser("Z");

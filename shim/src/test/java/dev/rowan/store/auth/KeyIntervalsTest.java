@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** a permission must cover a single key; together they must cover a range. */
+/**
+ * Tests A-13: a single key must be covered by a permission, and a range by the union of the
+ * permissions.
+ */
 @Suite.Seeds
 class KeyIntervalsTest {
   private static final String OPEN = "\0";
@@ -29,13 +32,13 @@ class KeyIntervalsTest {
   }
 
   @Test
-  void nothingCoversNothing() {
+  void emptyUnionCoversNoKey() {
     assertThat(union().covers(key("a"))).isFalse();
     assertThat(union().covers(range("a", OPEN))).isFalse();
   }
 
   @Test
-  void aKeyCoversItselfAlone() {
+  void singleKeyGrantCoversOnlyThatKey() {
     KeyIntervals b = union(key("b"));
 
     assertThat(b.covers(key("b"))).isTrue();
@@ -47,7 +50,7 @@ class KeyIntervalsTest {
   }
 
   @Test
-  void aRangeEndsBeforeItsEnd() {
+  void rangeEndIsExclusive() {
     KeyIntervals b = union(range("b", "d"));
 
     assertThat(b.covers(key("b"))).isTrue();
@@ -59,7 +62,7 @@ class KeyIntervalsTest {
   }
 
   @Test
-  void grantsThatTouchOrOverlapAddUp() {
+  void adjacentAndOverlappingGrantsAreMerged() {
     KeyIntervals merged = union(range("e", "g"), range("a", "c"), range("b", "e"), key("x"));
 
     assertThat(merged.covers(range("a", "g"))).isTrue();
@@ -70,14 +73,14 @@ class KeyIntervalsTest {
   }
 
   @Test
-  void aKeyAndTheRangeAfterItAddUp() {
+  void singleKeyIsMergedWithAdjacentRange() {
     KeyIntervals merged = union(range("a\0", "b"), key("a"));
 
     assertThat(merged.covers(range("a", "b"))).isTrue();
   }
 
   @Test
-  void aGapIsNotCovered() {
+  void gapBetweenGrantsIsNotCovered() {
     KeyIntervals apart = union(range("a", "b"), range("b\0", "c"));
 
     assertThat(apart.covers(range("a", "c"))).isFalse();
@@ -85,7 +88,7 @@ class KeyIntervalsTest {
   }
 
   @Test
-  void onlyAnOpenGrantCoversAnOpenRequest() {
+  void onlyOpenEndedGrantCoversOpenEndedRange() {
     assertThat(union(range("a", "\u007f")).covers(range("a", OPEN))).isFalse();
     assertThat(union(range("a", OPEN)).covers(range("a", OPEN))).isTrue();
     assertThat(union(range("a", OPEN)).covers(range("c", "d"))).isTrue();
@@ -95,13 +98,13 @@ class KeyIntervalsTest {
   }
 
   @Test
-  void aRangeThatEndsBeforeItBeginsIsCoveredWhereItBegins() {
+  void invertedRangeIsCoveredIfItsStartKeyIsCovered() {
     assertThat(union(range("b", "c")).covers(range("b", "a"))).isTrue();
     assertThat(union(range("b", "c")).covers(range("c", "b"))).isFalse();
   }
 
   @Test
-  void theUnionIsThatOfTheKeys() {
+  void coverageOfRandomRangesMatchesKeyByKeyCheck() {
     long seed = Seed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 2_000; round++) {
@@ -122,7 +125,7 @@ class KeyIntervalsTest {
     }
   }
 
-  /** A random range within the letters a to j, which is never empty. */
+  /** Returns a random, non-empty range within the letters a to j. */
   private static KeyRange anyRange(Random random) {
     char from = (char) ('a' + random.nextInt(9));
     char to = (char) (from + 1 + random.nextInt('k' - from));

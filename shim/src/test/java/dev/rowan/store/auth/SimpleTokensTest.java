@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** simple tokens. */
+/** Tests simple tokens. */
 class SimpleTokensTest {
   private static final ByteString TOKEN = SimpleTokens.digest("abcdefghijklmnop.7");
 
@@ -24,7 +24,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void aTokenIsSixteenLettersADotAndAPosition() {
+  void tokenConsistsOfSixteenLettersDotAndLogPosition() {
     assertThat(SimpleTokens.letters()).matches("[a-zA-Z]{16}").isNotEqualTo(SimpleTokens.letters());
     assertThat(SimpleTokens.position("abcdefghijklmnop.7")).isEqualTo(7);
     assertThat(SimpleTokens.position(".0")).isZero();
@@ -35,7 +35,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void aTokenLastsFromItsLastUse() {
+  void tokenExpiresOneTtlAfterLastUse() {
     tokens.add(TOKEN, "alice");
     for (int i = 0; i < 5; i++) {
       pass(9);
@@ -49,12 +49,12 @@ class SimpleTokensTest {
   }
 
   @Test
-  void anUnknownTokenIsNobodys() {
+  void unknownTokenIsInvalid() {
     assertThat(tokens.use(TOKEN)).isNull();
   }
 
   @Test
-  void whatIsRolledBackWasNeverThere() {
+  void rollbackDiscardsUncommittedTokenChanges() {
     tokens.add(TOKEN, "alice");
     tokens.commit();
     ByteString other = SimpleTokens.digest("other.1");
@@ -69,7 +69,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void tokensOfAUserAreFound() {
+  void tokensCanBeLookedUpByUser() {
     tokens.add(TOKEN, "alice");
     tokens.add(SimpleTokens.digest("other.1"), "bob");
 
@@ -78,7 +78,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void aSharedTokenLastsHalfAsLongAgain() {
+  void sharedTokenIsValidForOneAndAHalfTtls() {
     shared.add(TOKEN, "alice");
 
     pass(14.9);
@@ -91,7 +91,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void useDoesNotShortenASharedToken() {
+  void usingSharedTokenDoesNotShortenItsLifetime() {
     shared.add(TOKEN, "alice");
     assertThat(shared.use(TOKEN)).isEqualTo("alice");
 
@@ -100,9 +100,12 @@ class SimpleTokensTest {
     assertThat(shared.use(TOKEN)).isEqualTo("alice");
   }
 
-  /** Each token is used at the latest time at which its row isn't written again. */
+  /**
+   * Each use happens just before the token's row would be due for rewriting, which is the worst
+   * case.
+   */
   @Test
-  void noInstanceEndsATokenThatIsUsedOnAnotherAlone() {
+  void tokenUsedOnlyOnAnotherInstanceDoesNotExpire() {
     SimpleTokens other = tokens(true);
     shared.add(TOKEN, "alice");
     other.add(TOKEN, "alice");
@@ -123,7 +126,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void aRenewalThatFailedIsTriedAgainWithTheNextUse() {
+  void failedRenewalIsRetriedOnNextUse() {
     shared.add(TOKEN, "alice");
     pass(6);
     assertThat(shared.claimRenewal(TOKEN)).isTrue();
@@ -135,7 +138,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void aTokenInUseIsWrittenAgainOnceInHalfItsTime() {
+  void activeTokenIsRenewedOncePerHalfTtl() {
     shared.add(TOKEN, "alice");
     pass(5);
     assertThat(shared.claimRenewal(TOKEN)).isFalse();
@@ -148,7 +151,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void aTokenOfOneInstanceAloneIsNotWritten() {
+  void unsharedTokenRowIsNeverRenewed() {
     tokens.add(TOKEN, "alice");
     pass(9);
 

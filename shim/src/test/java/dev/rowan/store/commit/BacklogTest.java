@@ -16,7 +16,7 @@ final class BacklogTest {
   private final Backlog backlog = new Backlog(1 << 20, false);
 
   @Test
-  void whoQueuedDuringAnAppendWaitsForThoseWhomItAnswered() {
+  void nextBatchWaitsForClientsOfPreviousBatch() {
     queue(32);
 
     backlog.committed(32, MILLISECOND);
@@ -25,14 +25,14 @@ final class BacklogTest {
   }
 
   @Test
-  void nobodyIsWaitedForIfNobodyQueued() {
+  void batchIsNotDelayedIfNothingWasQueuedDuringAppend() {
     backlog.committed(1, MILLISECOND);
 
     assertThat(backlog.wanted()).isZero();
   }
 
   @Test
-  void twoClientsAreNotMadeToWaitForEachOther() {
+  void twoClientsDoNotDelayEachOther() {
     queue(1);
 
     backlog.committed(1, MILLISECOND);
@@ -41,7 +41,7 @@ final class BacklogTest {
   }
 
   @Test
-  void theWaitEndsOnceTheyAreBack() throws InterruptedException {
+  void delayEndsOnceExpectedCommandsHaveArrived() throws InterruptedException {
     queue(10);
     backlog.committed(10, Duration.ofDays(1).toNanos());
     assertThat(backlog.poll(Duration.ZERO)).isNotNull();
@@ -54,7 +54,7 @@ final class BacklogTest {
   }
 
   @Test
-  void afterAWaitInVainBatchesAreAppendedAtOnceForAWhile() {
+  void delayThatGainedNothingTemporarilyDisablesDelays() {
     queue(1);
     backlog.committed(32, MILLISECOND);
 

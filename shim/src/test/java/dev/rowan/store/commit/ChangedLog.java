@@ -8,21 +8,29 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
-/** Makes logs that do some things differently from a real one. */
+/** Creates proxy logs that override some of the behavior of a real log. */
 public final class ChangedLog {
   private ChangedLog() {}
 
-  /** Carries out each call to a log, for most of them with {@link Method#invoke} on a real one. */
+  /**
+   * Handles each call to the log, usually by delegating to a real log with {@link Method#invoke}.
+   */
   public interface Handler {
     @Nullable Object call(Method method, Object[] arguments) throws Throwable;
   }
 
-  /** A log that passes its calls on, and throws what a real log throws. */
+  /**
+   * Returns a log that passes its calls to the handler, and rethrows the real log's exceptions
+   * unwrapped.
+   */
   public static RevisionLog of(Handler calls) {
     return proxy(RevisionLog.class, calls);
   }
 
-  /** The same as a shared log, without turns and without a list of instances. */
+  /**
+   * Returns a shared log that passes its calls to the handler. It has no write lock and no list of
+   * instances.
+   */
   public static RevisionLog shared(Handler calls) {
     return proxy(SharedLog.class, calls);
   }

@@ -20,14 +20,14 @@ class CommitClockTest {
   }
 
   @Test
-  void timesAreUnknownWithoutAHistory() {
+  void batchTimeIsUnknownWhenHistoryIsDisabled() {
     assertThat(commitAfter(Duration.ofSeconds(9))).isEqualTo(Batch.UNKNOWN_TIME);
     assertThat(commitAfter(Duration.ofMillis(999))).isZero();
     assertThat(commitAfter(Duration.ofMillis(1))).isEqualTo(Batch.UNKNOWN_TIME);
   }
 
   @Test
-  void oneBatchASecondHasItsTime() {
+  void onlyOneBatchPerSecondGetsTimestamp() {
     clock.switchOn();
 
     assertThat(commitAfter(Duration.ZERO)).isEqualTo(5_000);
@@ -36,7 +36,7 @@ class CommitClockTest {
   }
 
   @Test
-  void aBatchThatFailedLeavesTheTimeToTheNextOne() {
+  void nextBatchGetsTimestampIfPreviousBatchFailed() {
     clock.switchOn();
 
     assertThat(clock.next()).isEqualTo(5_000);

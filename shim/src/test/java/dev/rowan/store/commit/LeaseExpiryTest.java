@@ -10,13 +10,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** L-3 and L-8: who ends leases, and when all have their time again. */
+/**
+ * Tests which instance revokes expired leases, and when all leases are reset to their full TTL
+ * (L-3, L-8).
+ */
 final class LeaseExpiryTest {
   private final List<Command<?>> carriedOut = new ArrayList<>();
   private boolean leads = true;
   private long term = 1;
 
-  /** A member's standing as the test has it. */
+  /** A leadership state that the test controls. */
   private final class Standing implements Leadership {
     @Override
     public Place place() {
@@ -47,7 +50,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void theLeaderOfAQuorumRenewsAllOnceATerm() {
+  void quorumLeaderRenewsAllLeasesOncePerTerm() {
     LeaseExpiry expiry = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
 
     assertThat(looked(expiry).newLeader()).isTrue();
@@ -58,7 +61,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void whoDoesNotLeadAQuorumEndsNone() {
+  void quorumFollowerRevokesNoLeases() {
     leads = false;
 
     new LeaseExpiry(new Standing(), () -> term, carriedOut::add).expire(true);
@@ -67,7 +70,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void overADatabaseOthersEndThemLaterThanWhoLeads() {
+  void nonLeaderOnSharedDatabaseRevokesLeasesLaterThanLeader() {
     LeaseExpiry expiry = new LeaseExpiry(new Standing(), null, carriedOut::add);
 
     Command.ExpireLeases leaders = looked(expiry);
@@ -81,7 +84,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void storeWithoutLeasesGetsNoCommandExceptThatOfANewLeader() {
+  void withoutLeasesOnlyNewLeaderSubmitsExpiryCommand() {
     LeaseExpiry elected = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
 
     new LeaseExpiry(new Standing(), null, carriedOut::add).expire(false);

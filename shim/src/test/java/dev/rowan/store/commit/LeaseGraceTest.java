@@ -7,7 +7,10 @@ import dev.rowan.store.lease.Lessor.Lease;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** L-8: nobody could renew a lease in a stall, so that no holder is to blame. */
+/**
+ * Tests that lease holders aren't penalized for a stall, during which no lease can be renewed
+ * (L-8).
+ */
 final class LeaseGraceTest {
   private static final long TTL_SECONDS = 1;
 
@@ -25,7 +28,7 @@ final class LeaseGraceTest {
   }
 
   @Test
-  void workThatHungAndThenFailedIsExcusedFromItsBeginning() {
+  void leasesAreExtendedFromStartOfWorkThatHungAndFailed() {
     Lease lease = lease();
     grace.workBegins();
     passMoreThanItsTime();
@@ -41,7 +44,7 @@ final class LeaseGraceTest {
   }
 
   @Test
-  void workThatHungInAReadIsExcusedToo() {
+  void leasesAreExtendedAfterWorkHangsInRead() {
     Lease lease = lease();
     grace.workBegins();
     passMoreThanItsTime();
@@ -55,7 +58,7 @@ final class LeaseGraceTest {
   }
 
   @Test
-  void silenceIsExcusedUntilSomethingIsHeard() {
+  void leasesAreExtendedUntilUnresponsiveLogResponds() {
     Lease lease = lease();
     grace.headRequested();
     passMoreThanItsTime();
@@ -73,7 +76,7 @@ final class LeaseGraceTest {
   }
 
   @Test
-  void timeWithoutWorkIsNoStall() {
+  void idleTimeDoesNotExtendLeases() {
     Lease lease = lease();
     grace.workBegins();
     grace.workEnds();
@@ -86,9 +89,12 @@ final class LeaseGraceTest {
     assertThat(grace.inOutage()).isFalse();
   }
 
-  /** A quorum's leader that is replaced sees no append, and may lead again days later. */
+  /**
+   * A quorum leader that has been replaced never sees a successful append, and may become the
+   * leader again days later.
+   */
   @Test
-  void anInstanceThatDoesNotAppendKnowsOfNoOutage() {
+  void outageIsDiscardedWhenInstanceStopsAppending() {
     Lease lease = lease();
     grace.workBegins();
     passMoreThanItsTime();

@@ -7,12 +7,12 @@ import org.junit.jupiter.api.Test;
 
 final class LogPollerTest {
   @Test
-  void pauseIsATwentiethOfTheTimeSinceAnAppendWasFound() {
+  void pollIntervalIsOneTwentiethOfTimeSinceLastAppend() {
     assertThat(pauseAfter(Duration.ofSeconds(3))).isEqualTo(Duration.ofMillis(150));
   }
 
   @Test
-  void pauseIsBounded() {
+  void pollIntervalStaysWithinMinimumAndMaximum() {
     assertThat(pauseAfter(Duration.ZERO)).isEqualTo(Duration.ofMillis(10));
     assertThat(pauseAfter(Duration.ofDays(300))).isEqualTo(LogPoller.PAUSE_MAX);
   }

@@ -29,7 +29,7 @@ class ProgressWatchTest {
   }
 
   @Test
-  void sequencerIsStalledFromTheLimitUntilItFinishesARound() {
+  void stallIsReportedAfterTimeoutAndClearedByCompletedRound() {
     pass(LIMIT_SECONDS - 1, () -> {});
     assertThat(watch.isStalled()).isFalse();
 
@@ -50,7 +50,7 @@ class ProgressWatchTest {
   }
 
   @Test
-  void longComputationIsProgress() {
+  void longComputationIsNotReportedAsStall() {
     pass(2 * LIMIT_SECONDS, () -> cpuNanos += Duration.ofMillis(200).toNanos());
 
     assertThat(watch.isStalled()).isFalse();

@@ -25,7 +25,10 @@ class PruningRepairTest {
   private final AtomicInteger serverChanges = new AtomicInteger();
   private final AtomicBoolean losesPruning = new AtomicBoolean(true);
 
-  /** The revisions 2 to 6: a twice, b, the deletion of b, and c. */
+  /**
+   * Returns a store whose pruning was lost. Revisions 2 to 6 are two puts of a, a put of b, the
+   * deletion of b, and a put of c.
+   */
   private SmallStore storeWithLostPruning() throws LogException {
     RevisionLog file = Endpoint.parse("", folder).open(true);
     var store =
@@ -45,7 +48,7 @@ class PruningRepairTest {
     return store;
   }
 
-  /** A repair whose steps wait until they are released. */
+  /** Returns a repair whose steps block until they are released. */
   private PruningRepair repair(SmallStore store, CompletableFuture<Boolean> released) {
     Host host = SmallStore.host();
     return new PruningRepair(
@@ -76,7 +79,7 @@ class PruningRepairTest {
   }
 
   @Test
-  void forgottenRowsEndAtTheNextChangeOfTheirKey() throws LogException {
+  void endRevisionOfForgottenRowIsNextChangeOfItsKey() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       var rows = new ForgottenRows(store.view(), _ -> true);
 
@@ -89,7 +92,7 @@ class PruningRepairTest {
   }
 
   @Test
-  void historyReadRepeatsALostPruningAfterAChangeOfTheServer() throws LogException {
+  void historyReadRepeatsLostPruningAfterFailover() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       PruningRepair repair = repair(store, CompletableFuture.completedFuture(true));
       serverChanges.incrementAndGet();

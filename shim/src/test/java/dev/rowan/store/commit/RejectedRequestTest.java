@@ -33,7 +33,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A database that can't hold what one request contains: the others in its batch are written. */
+/**
+ * Tests that when the database can't store one request, the other requests in its batch are still
+ * written.
+ */
 final class RejectedRequestTest {
   private static final ByteString REFUSED = ByteString.copyFromUtf8("refused");
 
@@ -89,9 +92,9 @@ final class RejectedRequestTest {
     }
   }
 
-  /** Over a shared log, a renewal is a write. */
+  /** With a shared log, a lease renewal is a write. */
   @Test
-  void aFullDatabaseRejectsRenewalsButNoReads() throws Exception {
+  void fullDatabaseRejectsLeaseRenewalsButNotReads() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(fullAfterOneAppend(log))) {
       LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(100).build();
@@ -109,7 +112,7 @@ final class RejectedRequestTest {
     }
   }
 
-  /** A defect while the log is read makes the applier fail. */
+  /** An unexpected exception while reading the log causes the applier to fail. */
   @Test
   void onlyTheRequestThatCannotBeEvaluatedFails() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
@@ -209,7 +212,10 @@ final class RejectedRequestTest {
     void of(Batch batch) throws LogException;
   }
 
-  /** Takes no batch before all requests wait, so that they come as one. */
+  /**
+   * Returns a log that blocks appends until all requests are queued, so that they form a single
+   * batch.
+   */
   private RevisionLog gated(RevisionLog log, boolean shared, Check check) {
     ChangedLog.Handler gate =
         (method, arguments) -> {

@@ -16,15 +16,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup takes the place of a shared database while an instance runs. */
+/** Tests replacing a shared database with a backup while an instance is running. */
 final class RestoredDatabaseTest {
   private static final Duration END_MAX = Duration.ofSeconds(30);
 
   @TempDir Path folder;
 
-  /** When the backup was made, the row that is pruned was the newest of its key. */
+  /** The row to be pruned was still the latest row of its key when the backup was taken. */
   @Test
-  void nothingIsPrunedInABackup() throws Exception {
+  void storeStopsInsteadOfPruningRestoredDatabase() throws Exception {
     Endpoint.Sqlite served = (Endpoint.Sqlite) Endpoint.parse("", folder);
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");

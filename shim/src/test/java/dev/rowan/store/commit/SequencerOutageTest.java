@@ -33,18 +33,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A database that does the one thing and not the other: what is told of each. */
+/**
+ * Tests a database on which only reads or only writes fail, and how each kind of outage is
+ * reported.
+ */
 final class SequencerOutageTest {
   private static final Duration TTL_AND_MORE = Duration.ofMillis(1500);
 
   @TempDir Path folder;
   private final AtomicInteger failures = new AtomicInteger();
 
-  /** What the next appends throw instead of appending. */
+  /** The exceptions that the next appends throw instead of appending. */
   private final Queue<LogException> thrown = new ConcurrentLinkedQueue<>();
 
   @Test
-  void writesThatSucceedDoNotEndAnOutageOfReads() throws Exception {
+  void successfulWriteDoesNotClearReadOutage() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(log)) {
       sequencer.reads().failed(unavailable());
@@ -56,7 +59,7 @@ final class SequencerOutageTest {
   }
 
   @Test
-  void writesThatFailAreNoOutageOfReads() throws Exception {
+  void failedWritesDoNotStartReadOutage() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(log)) {
       failures.set(3);
@@ -68,9 +71,9 @@ final class SequencerOutageTest {
     }
   }
 
-  /** L-8: nobody could renew it, so that no holder is to blame. */
+  /** The lease can't be renewed during the outage, so its holder must not be penalized (L-8). */
   @Test
-  void leaseDoesNotEndForATimeInWhichNothingCouldBeCommitted() throws Exception {
+  void leaseDoesNotExpireDuringWriteOutage() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(log, Duration.ofMillis(100))) {
       LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
@@ -97,9 +100,12 @@ final class SequencerOutageTest {
     }
   }
 
-  /** Nobody writes any more: what ends leases finds out by itself that the log takes appends. */
+  /**
+   * No client writes after the outage, so the lease expiry command itself must discover that
+   * appends succeed again.
+   */
   @Test
-  void leaseEndsAfterAnOutageWithoutAWrite() throws Exception {
+  void leaseExpiresAfterOutageEvenIfNoClientWrites() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(log, Duration.ofMillis(100))) {
       LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
@@ -118,11 +124,12 @@ final class SequencerOutageTest {
   }
 
   /**
-   * Another instance has written, and whether the batch is in the log can't be told. What the other
-   * one wrote may be read before the next batch, which must not expect to find it then.
+   * Another instance has written, so it is impossible to tell whether the batch is in the log. That
+   * instance's changes may be read before the next batch, so the next batch must not expect to find
+   * unread changes.
    */
   @Test
-  void writesContinueAfterAnOutcomeThatNobodyKnows() throws Exception {
+  void writesContinueAfterCommitWithUnknownOutcome() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(log)) {
       thrown.add(new LogException.UnknownOutcome("expected by the test", new IOException()));
@@ -139,7 +146,7 @@ final class SequencerOutageTest {
   }
 
   @Test
-  void aFullDiskKeepsNobodyFromReading() throws Exception {
+  void readsAndRenewalsSucceedWhileDiskIsFull() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(log)) {
       LeaseGrantRequest granted = LeaseGrantRequest.newBuilder().setID(7).setTTL(100).build();
@@ -191,7 +198,7 @@ final class SequencerOutageTest {
     return sequencer;
   }
 
-  /** The same log, of which as many appends fail as the test wants. */
+  /** Wraps the log so that its appends fail as configured by the test. */
   private RevisionLog failing(RevisionLog log) {
     return ChangedLog.of((method, arguments) -> {
       if (method.getName().equals("append")) {

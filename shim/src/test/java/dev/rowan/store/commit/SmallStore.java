@@ -35,7 +35,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assertions;
 
-/** A store over a SQLite file that is written, compacted and pruned step by step. */
+/** A SQLite-backed store that a test can write to, compact and prune step by step. */
 public final class SmallStore implements AutoCloseable {
   public static final long MEMBER = 9;
   private static final Duration CALL_MAX = Duration.ofSeconds(30);
@@ -50,20 +50,20 @@ public final class SmallStore implements AutoCloseable {
     this(Endpoint.parse("", folder).open(true));
   }
 
-  /** Takes a log over. */
+  /** Creates a store on the given log, and closes the log when the store is closed. */
   public SmallStore(RevisionLog log) throws LogException {
     this(log, null, Assertions::fail);
   }
 
-  /** A store that keeps the pruned rows of all keys. */
+  /** Returns a store whose history retains the pruned rows of all keys. */
   public static SmallStore keeping(Path folder) throws LogException {
     return keeping(folder, List.of());
   }
 
   /**
-   * A store with a history.
+   * Returns a store with history enabled.
    *
-   * @param excluded prefixes of keys whose pruned rows the test doesn't keep
+   * @param excluded the prefixes of keys whose pruned rows the test doesn't retain
    */
   public static SmallStore keeping(Path folder, List<ByteString> excluded) throws LogException {
     RevisionLog log = Endpoint.parse("", folder).open(true);
@@ -71,9 +71,9 @@ public final class SmallStore implements AutoCloseable {
   }
 
   /**
-   * Takes a log over.
+   * Creates a store on the given log, and closes the log when the store is closed.
    *
-   * @param fatal gets an error that would end the process
+   * @param fatal receives any error that would terminate the process
    */
   SmallStore(RevisionLog log, Consumer<Throwable> fatal) throws LogException {
     this(log, null, fatal);
@@ -106,24 +106,24 @@ public final class SmallStore implements AutoCloseable {
     sequencer.start();
   }
 
-  /** A host that fails the test if its store fails. */
+  /** Returns a host that fails the test if its store fails. */
   public static Host host() {
     return Host.of(MemoryBudget.ofHeap(), Assertions::fail);
   }
 
-  /** Runs a step of pruning. */
+  /** Runs one pruning step. */
   public Sequencer.Pruned prune(Garbage garbage, int from, int to, long compactRevision) {
     return await(sequencer.prune(garbage, from, to, compactRevision, sequencer.reloads()));
   }
 
-  /** Deletes rows of the history between two batches, and returns their number. */
+  /** Deletes history rows between two batches, and returns how many were deleted. */
   public int expire(long throughEnd, int rowsMax) {
     return await(
         sequencer.runBetweenBatches(
             () -> Objects.requireNonNull(log.history()).expire(throughEnd, rowsMax)));
   }
 
-  /** Sets who receives later commits. */
+  /** Sets the listener for subsequent commits. */
   public void listen(BiConsumer<KeyIndexView, List<Change>> newListener) {
     listener = newListener;
   }
@@ -132,7 +132,7 @@ public final class SmallStore implements AutoCloseable {
     return state.index().view();
   }
 
-  /** The newest row of each key. */
+  /** Returns the ID of the latest row of each live key. */
   public long[] visible() {
     List<Long> ids = new ArrayList<>();
     view()
@@ -146,7 +146,7 @@ public final class SmallStore implements AutoCloseable {
     return ids.stream().mapToLong(Long::longValue).toArray();
   }
 
-  /** Carries out a command; a rejection is thrown. */
+  /** Runs a command, and throws an exception if it is rejected. */
   public <R> R run(Command<R> command) {
     return await(sequencer.submit(command));
   }
@@ -194,13 +194,13 @@ public final class SmallStore implements AutoCloseable {
     await(submit(revision));
   }
 
-  /** Has a compaction wait for its turn. */
+  /** Queues a compaction without waiting for it. */
   public CompletableFuture<CompactionResponse> submit(long revision) {
     CompactionRequest request = CompactionRequest.newBuilder().setRevision(revision).build();
     return sequencer.submit(new Command.Compact(request));
   }
 
-  /** Prunes what the last compaction made garbage, or about so many rows of it. */
+  /** Prunes the garbage left by the last compaction, up to roughly {@code rowsMax} rows. */
   public void prune(int rowsMax) {
     long compactRevision = view().compactRevision();
     Garbage garbage = garbage(rowsMax);
@@ -209,7 +209,7 @@ public final class SmallStore implements AutoCloseable {
     }
   }
 
-  /** What the last compaction made garbage, or about so many rows of it. */
+  /** Returns the garbage left by the last compaction, up to roughly {@code rowsMax} rows. */
   public Garbage garbage(int rowsMax) {
     return view().garbage(view().compactRevision(), null, rowsMax, keeps ? key -> true : null);
   }

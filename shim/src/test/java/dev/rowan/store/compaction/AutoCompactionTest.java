@@ -14,7 +14,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** CFG-3, with a manual clock. */
+/** Tests automatic compaction (CFG-3) with a manual clock. */
 class AutoCompactionTest {
   private final List<Long> compacted = new ArrayList<>();
   private @Nullable EtcdError rejection;
@@ -25,7 +25,7 @@ class AutoCompactionTest {
   private long nanos = 5_000_000_000L;
 
   @Test
-  void everythingIsKeptUnlessToldOtherwise() {
+  void unlimitedRetentionDisablesAutoCompaction() {
     assertThat(
             AutoCompaction.of(
                 new Retention.Everything(), () -> 1, () -> 1, () -> true, this::compact))
@@ -33,16 +33,16 @@ class AutoCompactionTest {
   }
 
   @Test
-  void aStepIsATenthOfThePeriodAndAtMostOfAnHour() {
+  void stepIsOneTenthOfPeriodButAtMostSixMinutes() {
     assertThat(periodic(Duration.ofHours(24)).period()).isEqualTo(Duration.ofMinutes(6));
     assertThat(periodic(Duration.ofHours(1)).period()).isEqualTo(Duration.ofMinutes(6));
     assertThat(periodic(Duration.ofMinutes(59)).period()).isEqualTo(Duration.ofSeconds(354));
     assertThat(periodic(Duration.ofSeconds(5)).period()).isEqualTo(Duration.ofMillis(500));
   }
 
-  /** Step k is at revision k + 1, so a compaction shows how old its revision is. */
+  /** The store is at revision k + 1 in step k, so a compacted revision reveals its own age. */
   @Test
-  void aShortPeriodIsCompactedOnceAPeriodAtWhatIsAPeriodOld() {
+  void shortRetentionCompactsOncePerRetentionPeriod() {
     AutoCompaction auto = periodic(Duration.ofMinutes(10));
 
     assertThat(steps(auto, 9)).isEmpty();
@@ -53,7 +53,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void oneThatDoesNotLeadKeepsTheScheduleAndGoesOnWithItOnceItLeads() {
+  void nonLeaderTracksScheduleAndCompactsOnBecomingLeader() {
     AutoCompaction auto = periodic(Duration.ofMinutes(10));
     leads = false;
     assertThat(steps(auto, 25)).isEmpty();
@@ -63,7 +63,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void aLongPeriodIsCompactedOnceAnHourAfterTheFirstPeriod() {
+  void longRetentionCompactsHourlyAfterFirstPeriod() {
     AutoCompaction auto = periodic(Duration.ofHours(5));
 
     assertThat(steps(auto, 49)).isEmpty();
@@ -74,7 +74,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void whatFailedIsTriedAgainAfterOneStepAtWhatIsAPeriodOldThen() {
+  void failedCompactionIsRetriedAtNextStepWithUpdatedRevision() {
     AutoCompaction auto = periodic(Duration.ofHours(1));
     rejection = EtcdError.TIMED_OUT;
 
@@ -85,9 +85,9 @@ class AutoCompactionTest {
     assertThat(steps(auto, 1)).containsExactly(13L);
   }
 
-  /** Another instance over the same database may have been faster. */
+  /** Another instance that shares the database may have compacted first. */
   @Test
-  void whatIsCompactedAlreadyIsDone() {
+  void alreadyCompactedErrorIsTreatedAsSuccess() {
     AutoCompaction auto = periodic(Duration.ofHours(1));
     rejection = EtcdError.COMPACTED;
 
@@ -96,7 +96,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void aRevisionThatHasNotChangedIsNotCompactedAgain() {
+  void unchangedRevisionIsNotCompactedAgain() {
     AutoCompaction auto = periodic(Duration.ofHours(1));
     assertThat(steps(auto, 10)).containsExactly(1L);
 
@@ -109,7 +109,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void noSecondCompactionBeginsWhileOneIsUnderWay() {
+  void noCompactionStartsWhileAnotherIsInProgress() {
     AutoCompaction auto = periodic(Duration.ofHours(1));
     answers = false;
 
@@ -121,7 +121,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void revisionsAreCountedFromTheNewestEveryFiveMinutes() {
+  void revisionModeRetainsLatestRevisionsAndRunsEveryFiveMinutes() {
     AutoCompaction auto = begin(new Retention.Revisions(100));
 
     assertThat(auto.period()).isEqualTo(Duration.ofMinutes(5));
@@ -161,7 +161,10 @@ class AutoCompactionTest {
     }
   }
 
-  /** Takes steps, each after one more revision. Returns the revisions of the compactions. */
+  /**
+   * Runs the given number of steps, incrementing the revision before each. Returns the revisions at
+   * which compactions were requested.
+   */
   private List<Long> steps(AutoCompaction auto, int steps) {
     int before = compacted.size();
     for (int i = 0; i < steps; i++) {

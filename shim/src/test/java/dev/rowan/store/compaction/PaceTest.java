@@ -19,7 +19,7 @@ class PaceTest {
   private Duration sequencerWait = Duration.ZERO;
   private final Pace pace = new Pace(PAUSE_MIN, () -> lacksSpace, () -> nanos);
 
-  /** Prunes next to writers, and returns the last pause. */
+  /** Simulates pruning concurrently with writes, and returns the last pause. */
   private Duration prune(long rows, int writesPerSecond) {
     Duration pause = Duration.ZERO;
     for (long left = rows; left > 0; left -= STEP_ROWS) {
@@ -43,7 +43,7 @@ class PaceTest {
   }
 
   @Test
-  void pruningIsAQuarterFasterThanTheWriters() {
+  void pruningRateIs25PercentAboveWriteRate() {
     sequencerWait = Duration.ofMillis(4);
 
     assertThat(pauseAt(4_000)).hasMillis(86);
@@ -51,17 +51,17 @@ class PaceTest {
   }
 
   @Test
-  void fewWritesLeavePruningATwentiethOfTheTime() {
+  void pruningUsesFivePercentOfTimeAtLowWriteRate() {
     assertThat(pauseAt(100)).hasMillis(190);
   }
 
   @Test
-  void manyWritesLeaveTheConfiguredPause() {
+  void highWriteRateReducesPauseToConfiguredMinimum() {
     assertThat(pauseAt(100_000)).isEqualTo(PAUSE_MIN);
   }
 
   @Test
-  void clientThatWaitsGetsAQuarterOfTheTime() {
+  void pruningUses25PercentOfTimeWhileClientIsWaiting() {
     awaited = true;
 
     assertThat(pauseAt(100)).hasMillis(30);
@@ -75,13 +75,13 @@ class PaceTest {
   }
 
   @Test
-  void stepThatTheDiskHeldUpDoesNotSuspendPruning() {
+  void pauseAfterSlowStepIsCappedAtOneSecond() {
     step = Duration.ofSeconds(5);
 
     assertThat(pauseAt(5)).hasSeconds(1);
   }
 
-  /** The rows of one interval between compactions are gone before the next one ends. */
+  /** The rows written in one compaction interval are pruned before the next interval is over. */
   @ParameterizedTest
   @CsvSource({"3,0", "50,2", "1000,0", "4000,40", "15000,0", "15000,10"})
   void garbageNeverPilesUp(int writesPerSecond, int waitMillis) {

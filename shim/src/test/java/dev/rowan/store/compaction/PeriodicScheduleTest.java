@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** CFG-3. Each step adds a revision, so a due revision shows how old it is. */
+/**
+ * Tests the periodic schedule (CFG-3). Each step increments the revision, so a due revision reveals
+ * its own age.
+ */
 class PeriodicScheduleTest {
   private long revision = 1;
   private long nanos = -5;
@@ -32,18 +35,18 @@ class PeriodicScheduleTest {
 
   @ParameterizedTest
   @CsvSource({"PT24H,PT6M", "PT1H,PT6M", "PT10M,PT1M", "PT5S,PT0.5S"})
-  void aStepIsATenthOfThePeriodOrOfAnHour(Duration period, Duration step) {
+  void stepIsOneTenthOfPeriodButAtMostSixMinutes(Duration period, Duration step) {
     assertThat(new PeriodicSchedule(period, 1, 0).step()).isEqualTo(step);
   }
 
   @Test
-  void theRevisionAtThePeriodsStartIsDueAtItsEnd() {
+  void initialRevisionIsDueForCompactionAfterOnePeriod() {
     assertThat(due(9)).containsOnly(Schedule.NONE);
     assertThat(due(1)).containsExactly(1L);
   }
 
   @Test
-  void aRevisionStaysDueUntilTheStoreIsCompacted() {
+  void compactionRemainsDueUntilStoreIsCompacted() {
     assertThat(due(11)).endsWith(1L, 1L);
 
     schedule.compacted(1, nanos);
@@ -53,7 +56,7 @@ class PeriodicScheduleTest {
   }
 
   @Test
-  void anUnchangedRevisionIsNotDueAgain() {
+  void unchangedRevisionIsNotCompactedAgain() {
     assertThat(due(10)).endsWith(1L);
     schedule.compacted(1, nanos);
     assertThat(due(10)).endsWith(10L);

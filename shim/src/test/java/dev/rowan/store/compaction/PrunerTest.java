@@ -58,9 +58,9 @@ class PrunerTest {
         kept);
   }
 
-  /** Keys and rows are deleted in different orders, a few at a time, while the store is written. */
+  /** Keys and rows are deleted in different orders, a few at a time, concurrently with a write. */
   @Test
-  void onlyWhatCanBeReadIsLeft() throws Exception {
+  void pruningLeavesOnlyReadableRows() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       for (int i = 0; i < 40; i++) {
@@ -84,7 +84,7 @@ class PrunerTest {
   }
 
   @Test
-  void rowsAreReadAheadOfTheSequencerAndPrunedEvenIfThatFails() throws Exception {
+  void rowsArePrunedEvenIfPrefetchFails() throws Exception {
     RevisionLog file = Endpoint.parse("", folder).open(true);
     List<Long> readAhead = new CopyOnWriteArrayList<>();
     RevisionLog log =
@@ -109,9 +109,9 @@ class PrunerTest {
     }
   }
 
-  /** One transaction moves fewer of them than a step asks for. */
+  /** The rows are so large that one transaction moves fewer of them than a step requests. */
   @Test
-  void largeRowsMoveIntoTheHistoryOneAfterTheOther() throws Exception {
+  void largeRowsAreMovedIntoHistoryInSeveralSteps() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       String large = "x".repeat(3 << 19);
@@ -131,9 +131,12 @@ class PrunerTest {
     }
   }
 
-  /** A second run would go on next to later compactions, and forget rows that are still stored. */
+  /**
+   * A second run would overlap with later compactions, and would drop rows from the index that are
+   * still stored.
+   */
   @Test
-  void clientThatBeginsToWaitDuringTheFirstStepStartsNoSecondRun() throws Exception {
+  void clientArrivingDuringFirstStepDoesNotStartSecondRun() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
@@ -162,7 +165,7 @@ class PrunerTest {
   }
 
   @Test
-  void runThatIsScheduledTwiceBeginsOnce() throws Exception {
+  void runScheduledTwiceStartsOnlyOnce() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
@@ -184,7 +187,7 @@ class PrunerTest {
   }
 
   @Test
-  void clientThatWaitsBringsADelayedRunForward() throws Exception {
+  void waitingClientStartsDelayedRunImmediately() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -204,7 +207,7 @@ class PrunerTest {
   }
 
   @Test
-  void replyThatFailsDoesNotHoldUpOthers() throws Exception {
+  void failingReplyDoesNotBlockOtherClients() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
@@ -244,7 +247,7 @@ class PrunerTest {
   }
 
   @Test
-  void holdKeepsWhatLaterCompactionsMakeUnreadable() throws Exception {
+  void holdPreventsPruningOfCompactedRowsUntilReleased() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       Pruner pruner = pruner(store, timer, 100);

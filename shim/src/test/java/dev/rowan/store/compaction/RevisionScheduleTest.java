@@ -6,18 +6,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** CFG-3. */
+/** Tests the revision-based compaction schedule (CFG-3). */
 class RevisionScheduleTest {
   private final RevisionSchedule schedule = new RevisionSchedule(100);
 
   @ParameterizedTest
   @CsvSource({"1,0", "100,0", "101,1", "5000,4900"})
-  void allButTheNewestRevisionsAreDue(long newest, long due) {
+  void dueRevisionIsCurrentRevisionMinusRetention(long newest, long due) {
     assertThat(schedule.dueRevision(newest, 0)).isEqualTo(due);
   }
 
   @Test
-  void aRevisionIsDueUntilTheStoreIsCompacted() {
+  void compactionRemainsDueUntilStoreIsCompacted() {
     assertThat(schedule.dueRevision(300, 0)).isEqualTo(200);
     assertThat(schedule.dueRevision(300, 1)).isEqualTo(200);
 

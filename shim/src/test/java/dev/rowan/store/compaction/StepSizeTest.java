@@ -14,16 +14,16 @@ class StepSizeTest {
   }
 
   @Test
-  void stepsGrowUntilTheyTakeTheirTime() {
+  void stepSizeGrowsUntilTargetDurationIsReached() {
     assertThat(size.rows()).isEqualTo(50);
     assertThat(rowsAfter(50, 2)).isEqualTo(250);
     assertThat(rowsAfter(250, 10)).isEqualTo(250);
     assertThat(rowsAfter(250, 1)).isEqualTo(1_000);
   }
 
-  /** Otherwise a slow disk would leave a row or two for each commit. */
+  /** Without a minimum size, a slow disk would reduce each commit to one or two rows. */
   @Test
-  void slowCommitsDoNotMakeStepsSmall() {
+  void slowCommitsDoNotShrinkStepsBelowMinimum() {
     assertThat(rowsAfter(50, 1)).isEqualTo(500);
     for (int i = 0; i < 20; i++) {
       assertThat(rowsAfter(size.rows(), 30)).isGreaterThanOrEqualTo(50);
@@ -31,15 +31,15 @@ class StepSizeTest {
   }
 
   @Test
-  void largeValuesMakeStepsSmall() {
+  void largeValuesShrinkStepsBelowMinimum() {
     assertThat(rowsAfter(50, 1)).isEqualTo(500);
 
     assertThat(rowsAfter(50, 5_000)).isEqualTo(5);
   }
 
-  /** Such a step only forgets keys, and takes no time. */
+  /** A step without rows only drops keys from the index, and takes almost no time. */
   @Test
-  void stepsWithoutRowsSayNothing() {
+  void stepWithoutRowsDoesNotChangeStepSize() {
     assertThat(rowsAfter(50, 20)).isEqualTo(100);
 
     size.took(0, Duration.ZERO);
@@ -49,7 +49,7 @@ class StepSizeTest {
   }
 
   @Test
-  void failuresLeadToOneRow() {
+  void repeatedFailuresReduceStepSizeToOneRow() {
     for (int i = 0; i < 3; i++) {
       size.failed();
     }

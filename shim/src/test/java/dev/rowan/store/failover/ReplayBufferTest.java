@@ -18,7 +18,7 @@ class ReplayBufferTest {
   private final ReplayBuffer buffer = new ReplayBuffer(4_000, AGE_MAX);
   private final Batches batches = new Batches(FIRST);
 
-  /** Adds a batch with one row, and returns the head before it. */
+  /** Adds a batch with one row, and returns the preceding head. */
   private Head add(int valueBytes, Duration time) {
     Head before = batches.head();
     Batch batch = batches.next(batches.put("key", "x".repeat(valueBytes)));
@@ -32,7 +32,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void stepHasTheBatchesOfOneSecondAfterAnAncestor() {
+  void replayStepContainsOneSecondOfBatchesAfterGivenHead() {
     add(1, Duration.ZERO);
     Head second = add(1, Duration.ofMillis(100));
     add(1, Duration.ofMillis(900));
@@ -44,7 +44,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void headWithAnotherTokenIsNoAncestor() {
+  void nothingIsReplayedAfterHeadWithDifferentToken() {
     add(1, Duration.ZERO);
     Head second = add(1, Duration.ZERO);
 
@@ -52,7 +52,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void oldestBatchesAreDroppedAtTheLimitsOfBytesAndAge() {
+  void oldestBatchesAreEvictedAtSizeAndAgeLimits() {
     add(2_000, Duration.ZERO);
     Head second = add(2_000, Duration.ZERO);
     assertThat(positionsAfter(FIRST)).isEmpty();
@@ -63,7 +63,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void readThatWasLargerThanTheBufferIsNeverReplayedInPart() {
+  void readLargerThanBufferIsNeverPartiallyReplayed() {
     Batch large = batches.next(batches.put("a", "x".repeat(5_000)));
     Head middle = batches.head();
     Batch small = batches.next(batches.put("b", ""));

@@ -23,7 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Manifests and explanations of a namespace that Kubernetes has deleted, after a compaction. */
+/**
+ * Tests manifests and explanations for a namespace that Kubernetes has deleted, after the store has
+ * been compacted.
+ */
 class DeletedNamespaceTest {
   private static final String NAMESPACE = "/registry/namespaces/shop";
   private static final String REVOKED = "/registry/rolebindings/shop/revoked";
@@ -105,7 +108,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void objectsComeBackAsTheyWereWhenTheDeletionBegan() throws Exception {
+  void objectsAreRestoredAsOfStartOfNamespaceDeletion() throws Exception {
     assertThat(file(request()))
         .containsSubsequence("kind: Namespace", "kind: Secret", "kind: Widget", "type: running")
         .doesNotContain("kind: RoleBinding", "torn down", "empty", "ownerReferences")
@@ -113,7 +116,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void anEarlierDeletionComesBackOnRequest() throws Exception {
+  void objectDeletedBeforeNamespaceIsRestoredOnRequest() throws Exception {
     assertThat(file(request().setAt(revision(before))))
         .contains("kind: RoleBinding")
         .doesNotContain("Secret");
@@ -122,13 +125,13 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void aMomentWithinTheDeletionLosesNoObject() throws Exception {
+  void startingMidwayThroughNamespaceDeletionRestoresAllObjects() throws Exception {
     assertThat(file(request().setDeletedSince(revision(before + 5))))
         .contains("kind: Secret", "type: running");
   }
 
   @Test
-  void excludedKeysAreNamed() throws Exception {
+  void excludedPrefixesAreReportedInManifests() throws Exception {
     assertThat(history.manifests(request().build()).nextPart().getEntriesList())
         .filteredOn(entry -> entry.getReason().contains("--history-exclude"))
         .extracting(entry -> entry.getKey().toStringUtf8())
@@ -136,14 +139,14 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void objectsCanBeLeftOut() throws Exception {
+  void objectsCanBeOmittedByKey() throws Exception {
     assertThat(file(request().addWithoutKeys(ByteString.copyFromUtf8(SECRET))))
         .doesNotContain("kind: Secret")
         .contains("you left it out: Secret shop/a");
   }
 
   @Test
-  void aSecondRunAddsTheOwnersNewUidToTheObjectAsItIsNow() throws Exception {
+  void secondRunAddsNewOwnerUidToCurrentObject() throws Exception {
     put(NAMESPACE, "v1", "Namespace", "", "");
     put(WIDGET, "example.com/v1", "Widget", ",\"uid\":\"new\"", "running");
     put(SECRET, "v1", "Secret", "", "edited since");
@@ -156,7 +159,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void anObjectThatExistsAgainIsNamedOnlyIfItDiffers() throws Exception {
+  void recreatedObjectIsReportedOnlyIfItDiffers() throws Exception {
     put(WIDGET, "example.com/v1", "Widget", ",\"uid\":\"new\"", "running");
     put(SECRET, "v1", "Secret", "", "another");
 
@@ -166,7 +169,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void ownershipReturnsTheFieldsOfKubectlToTheirManagerOnce() throws Exception {
+  void ownershipRequestRestoresOriginalFieldManagerOnce() throws Exception {
     put(SECRET, "v1", "Secret", managedBy("kubectl"), "");
     assertThat(file(request().setOwnership(true)))
         .contains("manager: helm", "resourceVersion: \"" + store.view().revision() + "\"")
@@ -177,7 +180,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void deletionsSayWhetherTheyBelongToThatOfTheNamespace() throws Exception {
+  void explanationShowsIfDeletionWasPartOfNamespaceDeletion() throws Exception {
     put(SECRET, "v1", "Secret", "", "");
     HistoryChangesRequest deletions =
         HistoryChangesRequest.newBuilder()
@@ -197,7 +200,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void aChangeIsComparedWithItsPredecessorInTheHistory() throws Exception {
+  void explanationComparesChangeWithPreviousValueFromHistory() throws Exception {
     HistoryChangesRequest changes =
         HistoryChangesRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(WIDGET))
@@ -209,7 +212,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void theActivityLeadsFromTheFirstWriteToTheLast() throws Exception {
+  void activitySpansFirstToLastWrite() throws Exception {
     HistoryActivityResponse.Builder activity =
         history.activity(HistoryActivityRequest.getDefaultInstance());
 

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 class HistoryExpiryTest {
   @TempDir Path folder;
 
-  /** Fills a history with a key's values of a minute ago, from revision 2 on. */
+  /**
+   * Fills the history with values of one key that were written a minute ago, starting at revision
+   * 2.
+   */
   private void fill(int values) throws LogException {
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       History history = log.keepHistory(List.of());
@@ -53,7 +56,10 @@ class HistoryExpiryTest {
     }
   }
 
-  /** Fills a history with a row for each of the last hours. The last put is of {@code newest}. */
+  /**
+   * Fills the history with one row for each of the last {@code hours} hours. The final put has the
+   * timestamp {@code newest}.
+   */
   private void fillHours(int hours, Instant newest) throws LogException {
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       History history = log.keepHistory(List.of());
@@ -72,7 +78,7 @@ class HistoryExpiryTest {
     }
   }
 
-  /** A clock that has run for long enough to be trusted. */
+  /** Returns a clock that has run long enough to be trusted. */
   private static SteadyClock steadyClock() {
     AtomicLong earlierMillis = new AtomicLong(SteadyClock.STEADY_AFTER.toMillis());
     SteadyClock clock =
@@ -101,7 +107,7 @@ class HistoryExpiryTest {
   }
 
   @Test
-  void rowsLeaveAfterTheRetention() throws Exception {
+  void rowsAreDeletedAfterRetentionPeriod() throws Exception {
     fill(600);
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
@@ -118,7 +124,7 @@ class HistoryExpiryTest {
   }
 
   @Test
-  void theOldestRowsLeaveWhileTheHistoryIsTooLarge() throws Exception {
+  void oldestRowsAreDeletedWhileHistoryExceedsQuota() throws Exception {
     fill(3_000);
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
@@ -138,9 +144,11 @@ class HistoryExpiryTest {
     }
   }
 
-  /** Otherwise a store that is always written to could fill it faster. */
+  /**
+   * With pauses, a store under constant write load could grow the history faster than it shrinks.
+   */
   @Test
-  void aHistoryThatIsTooLargeShrinksWithoutPauses() throws Exception {
+  void historyOverQuotaShrinksWithoutPauses() throws Exception {
     fill(3_000);
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor reader = new ScheduledThreadPoolExecutor(1);
@@ -155,7 +163,7 @@ class HistoryExpiryTest {
   }
 
   @Test
-  void theOldestRowsLeaveWhenWritesFindNoSpace() throws Exception {
+  void oldestRowsAreDeletedWhenWritesRunOutOfSpace() throws Exception {
     fill(3_000);
     RevisionLog log = Endpoint.parse("", folder).open(true);
     RevisionLog full =
@@ -178,9 +186,9 @@ class HistoryExpiryTest {
     }
   }
 
-  /** In a store that is older than the retention, something is always due. */
+  /** In a store that is older than the retention period, some rows are always due to expire. */
   @Test
-  void quotaHoldsWhileOtherRowsAreDue() throws Exception {
+  void quotaIsEnforcedWhileRowsAreAlsoExpiringByAge() throws Exception {
     fillHours(600, Instant.now());
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
@@ -196,7 +204,7 @@ class HistoryExpiryTest {
   }
 
   @Test
-  void rowsThatGetNoMoreCompanyLeaveAfterADay() throws Exception {
+  void rowsExpireAfterOneDayWhenHistoryIsDisabled() throws Exception {
     fillHours(30, Instant.now());
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
@@ -207,9 +215,9 @@ class HistoryExpiryTest {
     }
   }
 
-  /** It may be years ahead after a boot. */
+  /** The clock may be years ahead after a boot. */
   @Test
-  void nothingExpiresByAClockThatHasJustStarted() throws Exception {
+  void nothingExpiresUntilClockIsTrusted() throws Exception {
     fillHours(30, Instant.now());
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
@@ -219,13 +227,13 @@ class HistoryExpiryTest {
 
       expiry(store, config, Runnable::run, timer, clock).check();
 
-      store.expire(0, 1); // runs after whatever the check submitted
+      store.expire(0, 1); // This runs after any task that the check submitted.
       assertThat(history(store).state()).isEqualTo(before);
     }
   }
 
   @Test
-  void timesOfAClockThatWasAheadBecomeUnknown() throws Exception {
+  void timestampsInTheFutureAreCleared() throws Exception {
     fillHours(2, Instant.now().plus(Duration.ofDays(3_650)));
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {

@@ -16,14 +16,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Copies of a moment while a server goes on. */
+/** Tests reading an image of an earlier revision while a server continues to write and prune. */
 class HistoryImageTest {
   private static final HistoryExclusions KEPT =
       new HistoryExclusions(List.of(ByteString.copyFromUtf8("/events/")));
 
   @TempDir Path folder;
 
-  /** Begins a copy of revision 3, and then replaces, compacts and prunes its rows. */
+  /** Opens an image of revision 3, and then overwrites, compacts and prunes its rows. */
   private static HistoryImage begin(SmallStore store) throws Exception {
     store.put("/events/a", "1");
     store.put("/pods/a", "1");
@@ -53,14 +53,14 @@ class HistoryImageTest {
   }
 
   @Test
-  void keysThatAreNotKeptAreMissing() throws Exception {
+  void imageOmitsPrunedKeysExcludedFromHistory() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
       assertThat(rows(begin(store))).containsExactly("/pods/a=1");
     }
   }
 
   @Test
-  void aMomentThatExpiresMeanwhileIsRejected() throws Exception {
+  void scanFailsIfRevisionExpiresAfterImageIsOpened() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
       HistoryImage image = begin(store);
       var _ = store.expire(5, 10);

@@ -49,7 +49,7 @@ class HistoryManifestsTest {
     return object("ConfigMap", "\"name\":\"a\",\"namespace\":\"shop\",\"uid\":\"u1\"", value);
   }
 
-  /** Those of the key that were deleted at any time. */
+  /** Returns a request for the objects deleted from the test key at any time. */
   private static HistoryManifestsRequest deleted() {
     return HistoryManifestsRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(KEY))
@@ -57,7 +57,7 @@ class HistoryManifestsTest {
         .build();
   }
 
-  /** The documents and comments of a file. */
+  /** Splits a manifest file into its documents and comments. */
   static List<String> documents(ManifestFile file) {
     StringBuilder yaml = new StringBuilder();
     while (!file.isComplete()) {
@@ -75,7 +75,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void withoutAMomentAllDeletionsCount() throws Exception {
+  void requestWithoutStartTimeRestoresLastDeletedState() throws Exception {
     store.put(KEY, configMap("first"));
     store.delete(KEY);
     store.put(KEY, configMap("last"));
@@ -87,7 +87,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void anObjectInYamlComesBackWithItsSecretHidden() throws Exception {
+  void secretStoredAsYamlIsRestoredWithDataHidden() throws Exception {
     store.put(
         KEY, "apiVersion: v1\ndata:\n  a: c3Vy\nkind: Secret\nmetadata:\n  name: a\n  uid: u\n");
     store.delete(KEY);
@@ -98,9 +98,12 @@ class HistoryManifestsTest {
         .endsWith("data:\n  a: (hidden)\nkind: Secret\nmetadata:\n  name: a\n");
   }
 
-  /** Its line has no place to cut, and each character has two halves. */
+  /**
+   * The document has a long line with no break to split at, and every character in it is a
+   * surrogate pair.
+   */
   @Test
-  void theTextOfALongDocumentTakesMemoryAndComesInParts() throws Exception {
+  void longDocumentReservesMemoryAndIsSentInParts() throws Exception {
     store.put(KEY, configMap("😀".repeat(600_000)));
     store.delete(KEY);
     Semaphore memory = new Semaphore(1 << 17);
@@ -124,7 +127,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void aCommentNamesObjectsInCbor() throws Exception {
+  void cborObjectIsOmittedAndReportedInComment() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("cbor")).open(true)) {
       Batches batches = new Batches(log.head());
       log.append(
@@ -140,7 +143,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void whatExistsAgainIsLeftOut() throws Exception {
+  void recreatedObjectIsOmitted() throws Exception {
     store.put(KEY, configMap("first"));
     store.delete(KEY);
     store.put(KEY, configMap("first"));
@@ -149,7 +152,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void whatWasDeletedAfterTheMomentIsLeftOut() throws Exception {
+  void deletionAfterRequestedRevisionIsIgnored() throws Exception {
     store.put(KEY, configMap("first"));
     store.delete(KEY);
     long deletion = store.view().revision();
@@ -167,9 +170,9 @@ class HistoryManifestsTest {
     return Moment.newBuilder().setRevision(revision).build();
   }
 
-  /** Somebody has created the Deployment again, which makes its pods by itself. */
+  /** The Deployment has been recreated, and will create its own pods. */
   @Test
-  void whatANewControllerOfTheSameNameMakesIsLeftOut() throws Exception {
+  void dependentsOfRecreatedControllerAreOmitted() throws Exception {
     String deployment = "/registry/deployments/shop/web";
     String replicaSet = "/registry/replicasets/shop/web-1";
     String pod = "/registry/pods/shop/web-1-a";
@@ -203,7 +206,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void anOwnerCountsWhereverTheCallerMayRead() throws Exception {
+  void ownerReferenceIsKeptOnlyIfCallerMayReadOwner() throws Exception {
     String owner = "{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"name\":\"o\",\"uid\":\"u2\"}";
     String owned =
         "\"name\":\"a\",\"namespace\":\"shop\",\"ownerReferences\":[%s]".formatted(owner);
@@ -222,7 +225,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void anObjectOfAMomentKeepsAnOwnerThatExists() throws Exception {
+  void pointInTimeManifestKeepsReferenceToExistingOwner() throws Exception {
     String pod = "/registry/pods/shop/web-1-a";
     String metadata = controlled(named("web-1-a", "p1"), "ReplicaSet", named("web-1", "r1"));
     store.put("/registry/replicasets/shop/web-1", object("ReplicaSet", named("web-1", "r1"), ""));
@@ -236,7 +239,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void whatIsLeftOutTakesNoMemory() throws Exception {
+  void valuesOfOmittedObjectsUseNoMemory() throws Exception {
     String value = "x".repeat(8 << 10);
     String pods = "/registry/pods/shop/";
     store.put(pods, object("ReplicaSet", named("web-1", "r1"), ""));
@@ -257,7 +260,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void anObjectWhoseControllerIsGoneComesBack() throws Exception {
+  void objectIsRestoredIfItsControllerIsMissing() throws Exception {
     String pod = controlled(named("a", "p1"), "ReplicaSet", named("web-1", "r1"));
     store.put(KEY, object("Pod", pod, "kept"));
     store.delete(KEY);
@@ -268,7 +271,7 @@ class HistoryManifestsTest {
   }
 
   @Test
-  void allCollectionsTogetherHaveALimit() throws Exception {
+  void concurrentRequestsShareOneMemoryLimit() throws Exception {
     store.put(KEY, configMap("x".repeat(2 << 10)));
     store.delete(KEY);
     Semaphore memory = new Semaphore(7);

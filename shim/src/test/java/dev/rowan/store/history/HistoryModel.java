@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers every change of a store, and says what the store's past should be. */
+/** A reference model that records every change to a store and computes the expected history. */
 final class HistoryModel {
   private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 
-  /** A deletion has no value. */
+  /** A change to a key. The value is null for a deletion. */
   record Change(long revision, String key, @Nullable String value) {}
 
   private final SmallStore store;
@@ -43,7 +43,7 @@ final class HistoryModel {
     }
   }
 
-  /** Each key with its value at a revision, as in a=1. */
+  /** Returns each key with its value at a revision, formatted as "a=1". */
   synchronized List<String> at(long revision) {
     TreeMap<String, String> state = new TreeMap<>();
     for (Change change : changes) {
@@ -58,7 +58,10 @@ final class HistoryModel {
     return state.entrySet().stream().map(each -> each.getKey() + "=" + each.getValue()).toList();
   }
 
-  /** The changes after a revision, newest first, as in 7 a=1, or 8 -a=1 for its deletion. */
+  /**
+   * Returns the changes after a revision, newest first, formatted as "7 a=1" for a put and "8 -a=1"
+   * for a deletion.
+   */
   synchronized List<String> since(long revision) {
     TreeMap<String, String> state = new TreeMap<>();
     List<String> since = new ArrayList<>();
@@ -83,8 +86,8 @@ final class HistoryModel {
   }
 
   /**
-   * Moves the last compaction's garbage into the history, or deletes it if that doesn't keep it.
-   * The index still names all of it.
+   * Moves the last compaction's garbage into the history, or deletes it if its key is excluded. The
+   * index still lists all these rows afterwards.
    */
   static void prune(SmallStore store, HistoryExclusions kept) {
     long compacted = store.view().compactRevision();
@@ -92,7 +95,7 @@ final class HistoryModel {
     var _ = store.prune(garbage, 0, garbage.ids().length, compacted);
   }
 
-  /** Reads a state page by page, as {@link #at} gives it. */
+  /** Reads the state at a revision page by page, in the format of {@link #at}. */
   static List<String> read(HistoryStore past, long revision, int pageRows) throws Exception {
     List<String> rows = new ArrayList<>();
     HistoryRangeRequest.Builder request =
@@ -111,7 +114,7 @@ final class HistoryModel {
     return rows;
   }
 
-  /** Reads changes page by page, as {@link #since} gives them. */
+  /** Reads changes page by page, in the format of {@link #since}. */
   static List<String> readSince(HistoryStore past, long revision, int pageRows) throws Exception {
     List<String> rows = new ArrayList<>();
     HistoryChangesRequest.Builder request =

@@ -60,7 +60,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void aKeyThatWasDeletedAndCreatedAgainHasAllItsLives() throws Exception {
+  void historyRetainsAllVersionsOfDeletedAndRecreatedKey() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder)) {
       HistoryModel model = new HistoryModel(store);
       model.put("a", "1");
@@ -80,9 +80,12 @@ class HistoryStoreTest {
     }
   }
 
-  /** Pages of all sizes, at all revisions, while rows move a few at a time. */
+  /**
+   * Reads at random revisions with random page sizes, while rows move into the history a few at a
+   * time.
+   */
   @Test
-  void thePastIsTheSameWhileRowsMove() throws Exception {
+  void readsStayCorrectWhileRowsMoveIntoHistory() throws Exception {
     long seed = Seed.get();
     Random random = new Random(seed);
     try (SmallStore store = SmallStore.keeping(folder)) {
@@ -90,7 +93,7 @@ class HistoryStoreTest {
       for (int i = 0; i < 600; i++) {
         change(model, random);
       }
-      long newest = store.view().revision(); // a deletion of a missing key has no revision
+      long newest = store.view().revision(); // Deleting a missing key doesn't create a revision.
       HistoryStore past = past(store, ALL);
       AtomicBoolean ended = new AtomicBoolean();
       CompletableFuture<Void> moving =
@@ -121,7 +124,9 @@ class HistoryStoreTest {
     }
   }
 
-  /** Compacts step by step, and moves each compaction's garbage in small parts. */
+  /**
+   * Compacts in steps, and moves each compaction's garbage into the history a few rows at a time.
+   */
   private static void moveAll(SmallStore store, Random random) {
     long newest = store.view().revision();
     for (long revision = 20; revision < newest; revision += 20) {
@@ -137,7 +142,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void whatIsBeforeTheHistoryIsRejectedWithItsBeginning() throws Exception {
+  void readBeforeStartOfHistoryFailsAndReportsOldestRevision() throws Exception {
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");
       store.put("a", "2");
@@ -160,7 +165,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void keysThatAreNotKeptAreLeftOutOfCompactedRevisions() throws Exception {
+  void excludedKeysAreOmittedAtCompactedRevisions() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder, WITHOUT_EVENTS.excluded())) {
       store.put("/events/a", "1");
       store.put("/pods/a", "1");
@@ -176,7 +181,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void changesThatAreNotKeptAreLeftOutAsSoonAsTheirRowsAreGone() throws Exception {
+  void changesToExcludedKeysAreOmittedOncePruned() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder, WITHOUT_EVENTS.excluded())) {
       store.put("/events/a", "1");
       store.put("/events/a", "2");
@@ -197,9 +202,9 @@ class HistoryStoreTest {
     }
   }
 
-  /** Another instance prunes sooner than this one, whose index still names the rows. */
+  /** Simulates another instance pruning rows that this instance's index still lists. */
   @Test
-  void withoutAHistoryChangesAreLeftOutAsSoonAsTheirRowsAreGone() throws Exception {
+  void prunedChangesAreOmittedWhenHistoryIsDisabled() throws Exception {
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");
       store.put("a", "2");
@@ -220,9 +225,12 @@ class HistoryStoreTest {
     }
   }
 
-  /** Also by somebody who doesn't know the options with which the history was kept. */
+  /**
+   * This also applies to a reader that doesn't know the options with which the history was
+   * recorded.
+   */
   @Test
-  void aKeyThatIsNotKeptIsRejectedAtCompactedRevisions() throws Exception {
+  void readOfExcludedKeyAtCompactedRevisionIsRejected() throws Exception {
     String tooLong = "k".repeat(History.KEY_BYTES_MAX + 1);
     try (SmallStore store = SmallStore.keeping(folder, WITHOUT_EVENTS.excluded())) {
       store.put("/events/a", "1");
@@ -242,7 +250,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void aKeyIsShownAtItsOwnRevisionHoweverOldThatIs() throws Exception {
+  void keyIsReadableAtItsModRevisionEvenAfterCompaction() throws Exception {
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");
       store.put("b", "1");
@@ -262,7 +270,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void changesContinueOnlyWithinTheirRange() throws Exception {
+  void continuationKeyOutsideRangeIsRejected() throws Exception {
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");
       store.put("b", "1");
@@ -280,7 +288,7 @@ class HistoryStoreTest {
   }
 
   @Test
-  void aFilterChoosesANamespace() throws Exception {
+  void namespaceFilterSelectsOnlyKeysOfThatNamespace() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder)) {
       store.put("/registry/pods/shop/a", "1");
       store.put("/registry/pods/other/a", "1");

@@ -27,7 +27,7 @@ class MomentsTest {
   @TempDir Path folder;
 
   @Test
-  void timesLeadToRevisions() throws Exception {
+  void timestampsResolveToRevisions() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder)) {
       long begun = System.currentTimeMillis();
       store.put("a", "1");
@@ -45,9 +45,12 @@ class MomentsTest {
     }
   }
 
-  /** Only the first change of a second has its time. The others may be later than the moment. */
+  /**
+   * Only the first change in each second has a timestamp, so the other changes in that second may
+   * be later than the requested time.
+   */
   @Test
-  void changesSinceATimeIncludeThoseOfItsSecond() throws Exception {
+  void changesSinceTimeIncludeChangesInSameSecond() throws Exception {
     Instant second = Instant.now().minusSeconds(100);
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       log.keepHistory(List.of());
@@ -66,7 +69,7 @@ class MomentsTest {
   }
 
   @Test
-  void changesSinceATimeIncludeThoseOfTheFirstSecondThatHasTimes() throws Exception {
+  void changesSinceTimeIncludeFirstTimestampedSecond() throws Exception {
     Instant second = Instant.now().minusSeconds(100);
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       Batches batches = new Batches(log.head());
@@ -88,9 +91,12 @@ class MomentsTest {
         .toList();
   }
 
-  /** After a boot with a clock that was ahead. All later changes have got such times too. */
+  /**
+   * This happens after a boot with a clock that was ahead. All later changes have future timestamps
+   * too.
+   */
   @Test
-  void aTimeIsRejectedIfTheNextOneIsInTheFuture() throws Exception {
+  void timeIsRejectedIfNextRevisionHasFutureTimestamp() throws Exception {
     Instant now = Instant.now();
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       log.keepHistory(List.of());
@@ -110,7 +116,7 @@ class MomentsTest {
   }
 
   @Test
-  void aTimeBeforeTheHistoryIsRejected() throws Exception {
+  void timeBeforeStartOfHistoryIsRejected() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder)) {
       store.put("a", "1");
       store.put("a", "2");
@@ -127,7 +133,7 @@ class MomentsTest {
   }
 
   @Test
-  void aTimeIsRejectedIfTheStoreIsOlderThanItsHistory() throws Exception {
+  void earlyTimeIsRejectedIfStorePredatesItsHistory() throws Exception {
     try (SmallStore store = new SmallStore(folder)) {
       store.put("a", "1");
     }

@@ -26,7 +26,7 @@ class RowFormsTest {
   }
 
   @Test
-  void answersEndAfterSomeRowsOrBytes() throws Exception {
+  void responsesAreLimitedByRowCountAndSize() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder)) {
       String large = "x".repeat(RowForms.BYTES_MAX / 4 - 100);
       for (int i = 0; i < 9; i++) {
@@ -48,9 +48,12 @@ class RowFormsTest {
     }
   }
 
-  /** Bytes that aren't text take twice their length, and keys count too. */
+  /**
+   * Binary values double in size when formatted as hex, and keys also count towards the response
+   * size.
+   */
   @Test
-  void answersFitIntoTheMessagesThatClientsTake() throws Exception {
+  void responsesFitWithinClientMessageSizeLimit() throws Exception {
     int clientBytesMax = 4 << 20;
     try (SmallStore store = SmallStore.keeping(folder)) {
       store.put("a", "x".repeat(RowForms.BYTES_MAX - 100));

@@ -24,13 +24,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Searches for a few keys among more rows than one query of the history looks at. */
+/** Tests searches for a few keys among more rows than a single history query scans. */
 class SearchTest {
   private static final int KEYS = 2 * History.SEARCHED_MAX + 500;
   private static final KeysWanted SHOP =
       KeysWanted.filtered(KeyRange.all(), KeyFilter.newBuilder().setNamespace("shop").build());
 
-  /** Each key is created, and most are updated. Of the shop's, every second one stays as it is. */
+  /**
+   * Every key is created, and most are then updated. Every second key in the namespace "shop" is
+   * left unchanged.
+   */
   private static final List<LogRow> rows = new ArrayList<>();
 
   @TempDir static Path folder;
@@ -56,7 +59,7 @@ class SearchTest {
     pastRows = new HistoryRows(store.log, store.state.values());
   }
 
-  /** The database finds a longer name too, which the filter leaves out. */
+  /** The database query also matches the longer name "shopping", which the filter then excludes. */
   private static String key(int number) {
     String namespace = number % 3_000 == 0 ? "shop" : number % 100 == 1 ? "shopping" : "other";
     return "/registry/kind%05d/%s/web".formatted(number, namespace);
@@ -76,7 +79,7 @@ class SearchTest {
 
   @ParameterizedTest
   @CsvSource({"4,-1", "4,60", "100,-1", "100,60"})
-  void pagesHaveEachChangeOnce(int rowsMax, int seconds) throws Exception {
+  void paginationReturnsEachChangeExactlyOnce(int rowsMax, int seconds) throws Exception {
     ChangeReader reader = new ChangeReader(store.log, pastRows);
     List<Long> found = new ArrayList<>();
 
@@ -90,9 +93,9 @@ class SearchTest {
     assertThat(found).isEqualTo(ofShop(rows).reversed()).hasSize(21);
   }
 
-  /** A search that runs out of time names a revision and no key. */
+  /** A search that runs out of time returns a continuation revision without a key. */
   @Test
-  void requestWithoutAKeyContinuesBeforeItsRevision() throws Exception {
+  void continuationWithoutKeyResumesBeforeGivenRevision() throws Exception {
     HistoryChangesRequest request =
         HistoryChangesRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("/"))
@@ -107,7 +110,7 @@ class SearchTest {
 
   @ParameterizedTest
   @CsvSource({"4,-1", "4,60", "100,-1", "100,60"})
-  void pagesHaveEachKeyOnce(int rowsMax, int seconds) throws Exception {
+  void paginationReturnsEachKeyExactlyOnce(int rowsMax, int seconds) throws Exception {
     StateReader reader = new StateReader(store.log, pastRows);
     long created = rows.get(KEYS - 1).revision();
     List<Long> found = new ArrayList<>();

@@ -28,9 +28,9 @@ class SteadyClockTest {
     assertThat(clock.now()).isEqualTo(Instant.ofEpochMilli(605_000));
   }
 
-  /** A machine that was suspended wakes up with a wrong time, which is then corrected. */
+  /** A suspended machine resumes with the wrong time, which is later corrected. */
   @Test
-  void timeIsUnknownAfterEachStep() {
+  void timeIsUnknownAfterEachClockJump() {
     pass(SteadyClock.STEADY_AFTER);
     assertThat(clock.now()).isNotNull();
 
@@ -47,7 +47,7 @@ class SteadyClockTest {
   }
 
   @Test
-  void smallCorrectionsAreNoSteps() {
+  void smallCorrectionsAreNotTreatedAsClockJumps() {
     pass(SteadyClock.STEADY_AFTER);
     for (int i = 0; i < 100; i++) {
       millis += 1_000;

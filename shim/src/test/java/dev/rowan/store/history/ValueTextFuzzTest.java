@@ -18,7 +18,10 @@ import dev.rowan.proto.rowanpb.ValueForm;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Any value has a text and a manifest. No manifest has control characters. */
+/**
+ * Checks that any value can be formatted as text and as a manifest, and that no manifest contains
+ * control characters.
+ */
 class ValueTextFuzzTest extends FuzzContract {
   @Override
   protected List<byte[]> samples() {

@@ -74,12 +74,12 @@ class ValueTextTest {
 
   @ParameterizedTest
   @MethodSource("secrets")
-  void aSecretIsHiddenUnderAnyKey(ByteString value) {
+  void secretIsHiddenRegardlessOfKey(ByteString value) {
     assertHidden("/anywhere", value);
   }
 
   @Test
-  void aDamagedSecretIsRecognisedByItsKey() {
+  void damagedSecretIsRecognizedByItsKey() {
     assertHidden("/registry/secrets/shop/s", utf8(PLAIN));
     assertHidden("/tenant/secrets/shop/s", protobuf("v1", "Sacred", MESSAGE));
     assertHidden("/tenant/secrets/shop/s", utf8(YAML.substring(0, YAML.indexOf("kind"))));
@@ -108,7 +108,7 @@ class ValueTextTest {
         "a password of another program",
         "# a comment\r\napiVersion: example.com/v1\r\nkind: Secret\r\ndata: {a: b}\r\n"
       })
-  void otherTextStaysAsItIs(String text) {
+  void textThatIsNotAKubernetesSecretIsUnchanged(String text) {
     HistoryRow row = row("/app/secrets/db/password", utf8(text), ValueForm.TEXT, false);
 
     assertThat(row.getText()).isEqualTo(text);
@@ -116,14 +116,14 @@ class ValueTextTest {
   }
 
   @Test
-  void aReferenceToASecretIsNone() {
+  void referenceToSecretIsNotHidden() {
     ByteString value = utf8("{\"ref\":" + JSON.formatted("\"name\":\"a\"") + "}");
 
     assertThat(row("/app/settings", value, ValueForm.TEXT, false).getHidden()).isFalse();
   }
 
   @Test
-  void copiesAreFoundAmongManyValuesAndAnnotations() {
+  void secretValuesCopiedIntoAnnotationsAreHiddenInLargeSecret() {
     String data = joined(50_000, i -> "\"k" + i + "\":\"v-" + i + ".\"");
     String annotations = joined(20_000, i -> "\"a" + i + "\":\"is v-" + i * 10 + ".\"");
     ByteString value =
