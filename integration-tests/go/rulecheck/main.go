@@ -1,7 +1,10 @@
-// Command rulecheck has Prometheus' own parser read PromQL expressions from its input, one a line, and prints what is
-// wrong with each that it refuses, or that is no vector. It exits 1 if there is any, or no expression at all.
+// Command rulecheck parses PromQL expressions from standard input, one per line, with Prometheus'
+// own parser. It prints an error for each expression that is invalid or doesn't return an instant
+// vector. It exits with status 1 if there is any such error, or if the input contains no
+// expressions.
 //
-// With two arguments, files of rules and of scenarios, it evaluates the rules instead: see evaluate.
+// Given two arguments, a rules file and a scenarios file, it evaluates the rules instead; see
+// evaluate.
 package main
 
 import (

@@ -17,7 +17,8 @@ import (
 	"gopkg.in/yaml.v3"
 )
 
-// A scenarios file has the form of promtool's unit tests, of which it has these parts.
+// scenarios is the content of a scenarios file, which uses this subset of promtool's unit test
+// format.
 type scenarios struct {
 	EvaluationInterval model.Duration `yaml:"evaluation_interval"`
 	Tests              []scenario     `yaml:"tests"`
@@ -39,8 +40,8 @@ type scenario struct {
 	} `yaml:"alert_rule_test"`
 }
 
-// evaluate has Prometheus' engine evaluate rules over the series of scenarios, and says which alerts fire otherwise than
-// expected, and which rules no scenario makes fire.
+// evaluate runs the rules against each scenario's series, using Prometheus' engine. It reports
+// alerts that don't fire as expected, and rules that no scenario triggers.
 func evaluate(rulesPath, scenariosPath string) error {
 	groups, errs := rulefmt.ParseFile(rulesPath, false)
 	if len(errs) > 0 {
@@ -100,8 +101,8 @@ func evaluate(rulesPath, scenariosPath string) error {
 	return nil
 }
 
-// alerts gives the labels of those that fire at a time: whose expression has been true at each evaluation for as long as the
-// rule asks for.
+// alerts returns the labels of the alerts that are firing at the given time. An alert fires once
+// its expression has been true at every evaluation for the duration that the rule requires.
 func alerts(rule rulefmt.Rule, test scenario, at, every time.Duration) ([]string, error) {
 	var load strings.Builder
 	fmt.Fprintf(&load, "load %s\n", test.Interval)
@@ -148,7 +149,7 @@ func alerts(rule rulefmt.Rule, test scenario, at, every time.Duration) ([]string
 	return firing, nil
 }
 
-// failing ends the program where a test would fail.
+// failing stands in for testing.T, and exits the process where a test would fail.
 type failing struct{}
 
 func (failing) Helper() {}

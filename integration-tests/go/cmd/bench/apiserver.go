@@ -9,17 +9,19 @@ import (
 	"time"
 )
 
-// readyGap is the time between two probes of a starting kube-apiserver. Each probe reads from the store.
+// readyGap is the interval between readiness probes of a starting kube-apiserver. Each probe reads
+// from the store.
 const readyGap = 500 * time.Millisecond
 
-// apiserver is a kube-apiserver without any other part of Kubernetes.
+// apiserver is a kube-apiserver that runs without any other Kubernetes component.
 type apiserver struct {
 	*process
 	address string
-	own     *authority // of its certificate, with or without -tls
+	own     *authority // the CA that issued its certificate, whether or not -tls is set
 }
 
-// startApiserver returns once kube-apiserver is ready. The flags are those of the tests, which cmd/kubecheck explains.
+// startApiserver starts a kube-apiserver and waits until it is ready. It uses the same flags as the
+// tests; see cmd/kubecheck for an explanation.
 func startApiserver(store *instance, own *authority) (*apiserver, error) {
 	address, err := freeAddress()
 	if err != nil {
@@ -29,7 +31,7 @@ func startApiserver(store *instance, own *authority) (*apiserver, error) {
 	key := own.file("server/key.pem")
 	command := []string{filepath.Join(*bin, "kube-apiserver"), "--etcd-servers=http://" + store.address,
 		"--bind-address=" + host, "--secure-port=" + port,
-		"--advertise-address=192.0.2.1", // only written into the store
+		"--advertise-address=192.0.2.1", // only recorded in the store, never dialed
 		"--tls-cert-file=" + own.file("server/cert.pem"), "--tls-private-key-file=" + key,
 		"--service-account-issuer=https://kubernetes.default.svc",
 		"--service-account-key-file=" + key, "--service-account-signing-key-file=" + key,
@@ -56,7 +58,8 @@ func startApiserver(store *instance, own *authority) (*apiserver, error) {
 	return a, nil
 }
 
-// ready is an error unless kube-apiserver passes its checks, which include its store.
+// ready returns an error unless kube-apiserver passes its readiness checks, which include a check
+// of the store.
 func (a *apiserver) ready() error {
 	client := http.Client{Timeout: stopMax, Transport: &http.Transport{TLSClientConfig: a.own.trust, DisableKeepAlives: true}}
 	answer, err := client.Get("https://" + a.address + "/readyz")

@@ -13,10 +13,12 @@ import (
 
 var backingUp = flag.Bool("backup", false, "measure what a continuous backup into a directory costs, and its restore, instead")
 
-// backupInterval is Rowan's default. Each run of load lasts two of them.
+// backupInterval is Rowan's default backup interval. Each run of the load generator lasts two
+// intervals.
 const backupInterval = 10 * time.Second
 
-// createsMax is more than a server makes in a run. The load generator reserves memory for each.
+// createsMax exceeds the number of keys that any server can create in one run. The load generator
+// preallocates memory for this many.
 const createsMax = 2_000_000
 
 func archiveOf(data string) string { return "file://" + filepath.Join(filepath.Dir(data), "archive") }
@@ -25,7 +27,7 @@ var backedUp = system{"with a backup", false, func(data, address, database strin
 	return rowanWith("", "--backup-url="+archiveOf(data)).command(data, address, database)
 }}
 
-// measureBackup compares a server without a backup with one that has it.
+// measureBackup compares servers with and without continuous backup.
 func measureBackup(size sizes) error {
 	selected := []system{rowanWith("without"), backedUp}
 	results := results{}
@@ -51,7 +53,7 @@ func measureBackedUpWrites(selected []system, r results) error {
 		defer i.close()
 		servers = append(servers, i)
 	}
-	// The first round warms up.
+	// The first round is a warm-up.
 	for round := range *rounds + 1 {
 		for _, i := range servers {
 			prefix := fmt.Sprintf("/registry/load/%d/", round)
@@ -68,7 +70,7 @@ func measureBackedUpWrites(selected []system, r results) error {
 				r.add("memory", i.system.name, sample{value: memory})
 			}
 			if i.system.name == backedUp.name {
-				time.Sleep(backupInterval) // otherwise the other server pays for the last upload
+				time.Sleep(backupInterval) // otherwise the last upload would slow down the other server
 			}
 		}
 		slices.Reverse(servers)
@@ -76,7 +78,7 @@ func measureBackedUpWrites(selected []system, r results) error {
 	return nil
 }
 
-// measureRestores restores one store from its archive, and from its snapshot.
+// measureRestores times restoring the same store from its archive and from a snapshot.
 func measureRestores(selected []system, size sizes, r results) error {
 	i, _, err := open(backedUp)
 	if err != nil {

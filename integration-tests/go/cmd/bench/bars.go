@@ -15,7 +15,7 @@ var barsOf = flag.String("bars", "", "Markdown file with the main table: only dr
 // barRows are the rows of the main table that the chart shows.
 var barRows = []string{"create, 64 clients", "get, 64 clients", "list, pages of 500", "create, 1 client"}
 
-// The chart's measures in pixels.
+// The chart's dimensions, in pixels.
 const (
 	barLeft   = 104
 	barMax    = 210
@@ -35,7 +35,7 @@ func barsFile(table, svg string) error {
 	return os.WriteFile(svg, []byte(chart), 0o644)
 }
 
-// cellsOf returns the cells after the title of the first row that has it.
+// cellsOf finds the first row with the given title and returns its remaining cells.
 func cellsOf(table, title string) []string {
 	for line := range strings.Lines(table) {
 		cells := strings.Split(strings.TrimSpace(line), "|")
@@ -49,7 +49,8 @@ func cellsOf(table, title string) []string {
 	return nil
 }
 
-// bars draws a panel for each of barRows, two side by side. Each panel has its own scale from 0.
+// bars draws one panel for each of barRows, in two columns. Each panel has its own scale, starting
+// at 0.
 func bars(table string) (string, error) {
 	systems := cellsOf(table, "")
 	panel := barsTitle + len(systems)*barStep

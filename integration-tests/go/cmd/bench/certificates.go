@@ -17,19 +17,20 @@ import (
 	"time"
 )
 
-// keyBits is the size of the RSA keys that kubeadm makes.
+// keyBits is the size of the RSA keys that kubeadm generates.
 const keyBits = 2048
 
-// authority issues three certificates, each in a directory of its name: server, peer and client.
+// authority is a CA that issues three certificates: server, peer and client. Each is stored in a
+// directory of the same name.
 type authority struct {
 	folder string
 	own    *x509.Certificate
 	key    *rsa.PrivateKey
-	trust  *tls.Config // of clients, with their certificate
+	trust  *tls.Config // the TLS configuration for clients, including the client certificate
 	serial int64
 }
 
-// issuer is there with -tls.
+// issuer is the CA for mutual TLS. It is nil unless -tls is set.
 var issuer *authority
 
 func newAuthority() (*authority, error) {
@@ -72,7 +73,8 @@ func (a *authority) sign(template *x509.Certificate, key *rsa.PrivateKey) ([]byt
 // renew replaces the servers' certificate.
 func (a *authority) renew() error { return a.issue("server") }
 
-// issue writes a certificate and its key at once, as a volume of Kubernetes does: by a link to their directory.
+// issue writes a certificate and its key atomically, in the same way as a Kubernetes volume: by
+// replacing a symbolic link to their directory.
 func (a *authority) issue(name string) error {
 	key, err := rsa.GenerateKey(rand.Reader, keyBits)
 	if err != nil {
@@ -80,7 +82,7 @@ func (a *authority) issue(name string) error {
 	}
 	certificate, err := a.sign(&x509.Certificate{Subject: pkix.Name{CommonName: name},
 		IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageKeyEncipherment,
-		// etcd's gateway is a client of its own server, with the same certificate.
+		// etcd's gateway connects to its own server as a client, using the server's certificate.
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}}, key)
 	if err != nil {
 		return err
@@ -101,7 +103,7 @@ func block(kind string, content []byte) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: content})
 }
 
-// serve is a server's command with mutual TLS for its clients.
+// serve returns a server's command line with mutual TLS enabled for clients.
 func (a *authority) serve(s system, command []string, address string) []string {
 	certificate, key := a.file("server/cert.pem"), a.file("server/key.pem")
 	command = append(withHTTPS(command, address), "--trusted-ca-file="+a.file("ca.pem"))
@@ -111,7 +113,7 @@ func (a *authority) serve(s system, command []string, address string) []string {
 	return append(command, "--cert-file="+certificate, "--key-file="+key, "--client-cert-auth")
 }
 
-// join is a member's command with mutual TLS for its peers.
+// join returns a member's command line with mutual TLS enabled for peers.
 func (a *authority) join(command, peers []string) []string {
 	for _, peer := range peers {
 		command = withHTTPS(command, peer)
@@ -128,12 +130,12 @@ func withHTTPS(command []string, address string) []string {
 	return secured
 }
 
-// clientFlags are the same for load and etcdctl.
+// clientFlags returns the TLS flags, which are the same for the load generator and etcdctl.
 func (a *authority) clientFlags() []string {
 	return []string{"--cacert=" + a.file("ca.pem"), "--cert=" + a.file("client/cert.pem"), "--key=" + a.file("client/key.pem")}
 }
 
-// shownAt is whether new connections to a server get the newest certificate.
+// shownAt reports whether the server presents the latest certificate on new connections.
 func (a *authority) shownAt(address string) (bool, error) {
 	connection, err := tls.Dial("tcp", address, a.trust)
 	if err != nil {

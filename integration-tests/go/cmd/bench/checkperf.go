@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// checkMax ends a check whose server no longer answers. etcdctl writes for a minute, and cleans up for at most 30 s.
+// checkMax is the timeout for a check, in case the server stops responding. etcdctl writes for a
+// minute, and then cleans up for at most 30 s.
 const checkMax = 2 * time.Minute
 
 var (
@@ -21,13 +22,14 @@ var (
 	throughputLine = regexp.MustCompile(`Throughput (?:is|too low:) ([0-9]+) writes/s`)
 )
 
-// check is the result of etcdctl check perf. Only a finished one has figures.
+// check is the result of etcdctl check perf. Its measurements are set only if the check finished.
 type check struct {
 	finished, passed           bool
 	slowestMs, writesPerSecond float64
 }
 
-// checkPerf returns etcdctl's output without its progress bar. A check that fails is a result, not an error.
+// checkPerf runs etcdctl check perf and returns its output without the progress bar. A failed check
+// is returned as a result, not as an error.
 func checkPerf(endpoints string) (string, error) {
 	arguments := []string{"check", "perf", "--load=m", "--endpoints=" + endpoints, "--dial-timeout=30s"}
 	if issuer != nil {
@@ -37,7 +39,7 @@ func checkPerf(endpoints string) (string, error) {
 	defer cancel()
 	command := exec.CommandContext(ctx, filepath.Join(*bin, "etcdctl"), arguments...)
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	// An interrupted etcdctl still prints its figures.
+	// On timeout, etcdctl is interrupted instead of killed, so that it still prints its results.
 	command.Cancel, command.WaitDelay = func() error { return command.Process.Signal(os.Interrupt) }, 10*time.Second
 	output, err := command.Output()
 	var failed *exec.ExitError

@@ -18,14 +18,15 @@ import (
 
 var console = flag.Bool("console", false, "measure the console's requests with 1,000,000 keys instead")
 
-// The keys are in so many namespaces, and each view is shown so often.
+// The number of namespaces that the keys are spread over, and the number of times that each view is
+// requested.
 const namespaces, repeats = 20, 15
 
 type object = map[string]any
 
 func podsOf(namespace int) string { return fmt.Sprintf("/registry/pods/team-%02d/", namespace) }
 
-// measureConsole prints how long the server takes until each view has its first rows.
+// measureConsole prints how long the server takes to return the first rows of each console view.
 func measureConsole(size sizes) error {
 	i, _, err := open(rowanWith("rowan-sqlite", "--history-retention=24h"))
 	if err != nil {
@@ -38,7 +39,7 @@ func measureConsole(size sizes) error {
 	}
 	at, deleted, changed := object{"revision": past}, object{"namespace": "team-20"}, object{"namespace": "team-10"}
 	quiet := object{"namespace": "team-05"}
-	// Changes and Deleted hide these keys.
+	// The console's Changes and Deleted views hide these keys.
 	var noise [][]byte
 	for _, resource := range []string{"events", "leases", "masterleases", "peerserverleases"} {
 		noise = append(noise, []byte("/registry/"+resource+"/"))
@@ -80,15 +81,16 @@ func measureConsole(size sizes) error {
 	return report(text.String())
 }
 
-// page is a request for the first page of all keys, with more fields.
+// page returns a request for the first page of all keys, with the given fields added.
 func page(fields object) object {
 	request := object{"key": []byte{0}, "range_end": []byte{0}, "limit": 100}
 	maps.Copy(request, fields)
 	return request
 }
 
-// fillWithPast fills the namespaces and one more. Then it updates the middle one, deletes the last one and compacts. It
-// returns the revision before these changes, and a key of the updated namespace.
+// fillWithPast populates the namespaces, plus an extra one. It then updates the middle namespace,
+// deletes the extra one, and compacts. It returns the revision before these changes, and a key in
+// the updated namespace.
 func (i *instance) fillWithPast(keysEach int) (past int64, key []byte, err error) {
 	for namespace := range namespaces + 1 {
 		if _, err = i.load("fill", podsOf(namespace), 256, 0, keysEach, 512); err != nil {
@@ -113,7 +115,7 @@ func (i *instance) fillWithPast(keysEach int) (past int64, key []byte, err error
 	return first.Header.Revision, first.Kvs[0].Key, compact(client, clientv3.WithCompactPhysical())
 }
 
-// timesOf shows a view again and again, and returns the milliseconds of each time.
+// timesOf requests a view repeatedly, and returns the duration of each request in milliseconds.
 func timesOf(url string, request object) ([]float64, error) {
 	var took []float64
 	for range repeats {
@@ -126,8 +128,9 @@ func timesOf(url string, request object) ([]float64, error) {
 	return took, nil
 }
 
-// search continues as the console does, until an answer has rows or is the last one. If a later page has the rows, the
-// console goes to that page's address and requests it again.
+// search pages through the results as the console does, until a response contains rows or is the
+// last page. If the rows are not on the first page, the console navigates to their page and
+// requests it again, so search does too.
 func search(url string, request object) error {
 	for first := true; ; first = false {
 		answer, err := post(url, request)

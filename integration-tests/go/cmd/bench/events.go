@@ -13,18 +13,19 @@ import (
 )
 
 const (
-	// compactedSeconds is how old the revision is to which the large compaction goes: younger ones are being listed.
+	// compactedSeconds is the age of the revision that the large compaction compacts to. More
+	// recent revisions are still in use by list requests.
 	compactedSeconds = 10
 
-	// aftermath is how long after an event an answer may still be late because of it.
+	// aftermath is how long after an event a slow response is still attributed to that event.
 	aftermath = 5 * time.Second
 
-	// before is the time before an event that tells what is usual.
+	// before is the period preceding an event that serves as the baseline.
 	before = 30 * time.Second
 )
 
-// events are what an operator does to a running system, each at a time of its own. Of the answers around an event the
-// longest counts.
+// events are the operations that an operator performs on a running system, one at a time. The
+// result for an event is the slowest response around it.
 var events = []struct {
 	name string
 	do   func(ctx context.Context, c *cluster) error
@@ -35,13 +36,13 @@ var events = []struct {
 	{"new certificate", replaceCertificate},
 }
 
-// mark is when an event took place.
+// mark records when an event started and finished.
 type mark struct {
 	name       string
 	begin, end time.Time
 }
 
-// cause lets the events take place, evenly over the time of the load.
+// cause triggers the events at even intervals while the load is running.
 func (h *history) cause(ctx context.Context, c *cluster) error {
 	for n, event := range events {
 		if issuer == nil && event.name == "new certificate" {
@@ -63,7 +64,7 @@ func (h *history) cause(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// longest is the longest answer between two times.
+// longest returns the highest response latency between from and to.
 func (h *history) longest(from, to time.Time, of func(moment) answers) float64 {
 	most := 0.0
 	for _, m := range h.moments {
@@ -76,7 +77,8 @@ func (h *history) longest(from, to time.Time, of func(moment) answers) float64 {
 	return most
 }
 
-// saveSnapshot reads a snapshot whole and checks the checksum at its end. It isn't written: the servers' disk is busy.
+// saveSnapshot reads a complete snapshot and verifies its trailing checksum. It doesn't write the
+// snapshot to a file, because the servers are using the disk.
 func saveSnapshot(ctx context.Context, c *cluster) error {
 	client, err := c.members[0].dial()
 	if err != nil {
@@ -108,7 +110,8 @@ func saveSnapshot(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// compactAll compacts all but the updates of the last seconds, and ends when the history is gone from the database.
+// compactAll compacts everything except the last few seconds of updates, and returns once the
+// compacted revisions have been deleted from the database.
 func compactAll(ctx context.Context, c *cluster) error {
 	client, err := c.members[0].dial()
 	if err != nil {
@@ -123,7 +126,7 @@ func compactAll(ctx context.Context, c *cluster) error {
 	return err
 }
 
-// defragment defragments one member after the other, as etcdctl defrag --cluster does.
+// defragment defragments the members one at a time, as etcdctl defrag --cluster does.
 func defragment(ctx context.Context, c *cluster) error {
 	for _, member := range c.members {
 		client, err := member.dial()
@@ -139,7 +142,8 @@ func defragment(ctx context.Context, c *cluster) error {
 	return nil
 }
 
-// replaceCertificate ends when every server shows the new one.
+// replaceCertificate renews the server certificate, and returns once every server presents the new
+// one.
 func replaceCertificate(ctx context.Context, c *cluster) error {
 	if err := issuer.renew(); err != nil {
 		return err

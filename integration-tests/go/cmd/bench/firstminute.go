@@ -12,10 +12,12 @@ import (
 
 var firstMinute = flag.Bool("first-minute", false, "measure etcdctl check perf right after the start, and a quorum's start, instead")
 
-// starts is how often a round starts each quorum with and without TLS. The first election takes a random time.
+// starts is the number of times per round that each quorum is started, both with and without TLS.
+// Several starts are needed because the first election takes a random time.
 const starts = 3
 
-// measureFirstMinute shows how well each system serves right after its start. An error of one system doesn't stop the others.
+// measureFirstMinute measures the performance of each system immediately after startup. If one
+// system fails, the others are still measured.
 func measureFirstMinute() error {
 	selected, err := choose(subjects(systems()))
 	if err != nil {
@@ -68,7 +70,8 @@ func measureCheck(s subject, r results) error {
 	return nil
 }
 
-// measureStart starts a quorum with certificates of an authority, or without TLS for nil. It ignores -tls.
+// measureStart times the startup of a quorum with certificates from the given CA, or without TLS if
+// the CA is nil. It ignores -tls.
 func measureStart(s subject, a *authority, id string, r results) error {
 	defer func(usual *authority) { issuer = usual }(issuer)
 	issuer = a

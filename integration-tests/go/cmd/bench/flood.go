@@ -23,7 +23,7 @@ const (
 	floodPrefix                          = "/registry/example.com/reports/"
 )
 
-// flood is the keys that a runaway controller writes.
+// flood describes the keys that a runaway controller writes.
 type flood struct {
 	name string
 	key  func(n int64) string
@@ -35,7 +35,8 @@ var floods = []flood{
 	{"many namespaces", func(n int64) string { return fmt.Sprintf("%steam-%d/report-%d", floodPrefix, n%1000, n) }},
 }
 
-// floodTimes are a warm-up, the time in which the flood offers ten times the quota, and the time for the recovery.
+// floodTimes contains the durations of the warm-up, of the flood (which tries to write ten times
+// the quota) and of the recovery, and the compaction interval.
 type floodTimes struct{ warm, flood, recovery, compact time.Duration }
 
 func floodFlags(s system) []string {
@@ -67,7 +68,8 @@ func measureFloods() error {
 	return report(b.String())
 }
 
-// openForFlood starts a subject. PostgreSQL gets two instances.
+// openForFlood starts the system under test. A system that runs on PostgreSQL is started with two
+// instances.
 func openForFlood(s subject) (*cluster, func(), error) {
 	for _, each := range systems() {
 		if each.name == s.name && each.database {
@@ -112,7 +114,7 @@ func (f flood) measure(s subject) (string, error) {
 	}
 	defer func() { _, _ = command.Process.Kill(), command.Wait() }()
 	lines := readPeriods(output)
-	<-lines // the end of the warm-up
+	<-lines // wait for the warm-up to finish
 	ctx, cancel := context.WithTimeout(context.Background(), times.flood+times.recovery)
 	defer cancel()
 	peak := make(chan int64, 1)
@@ -129,7 +131,8 @@ func (f flood) measure(s subject) (string, error) {
 	return "", errors.New("load ended without a result")
 }
 
-// offer sends ten times the quota at a steady rate, or as fast as the server answers. It returns the bytes.
+// offer sends ten times the quota at a steady rate, or as fast as the server responds if that is
+// slower. It returns the number of bytes sent.
 func (f flood) offer(ctx context.Context, clients []*clientv3.Client, within time.Duration) int64 {
 	value := make([]byte, floodValue)
 	rand.Read(value)
@@ -149,7 +152,8 @@ func (f flood) offer(ctx context.Context, clients []*clientv3.Client, within tim
 	return sent.Load()
 }
 
-// recover deletes the flood's keys, and times how long its owner then can't write. Nobody disarms an alarm.
+// recover deletes the flood's keys, and measures how long it takes until the flooding client can
+// write again. It doesn't disarm any alarm.
 func (f flood) recover(ctx context.Context, client *clientv3.Client) string {
 	began := time.Now()
 	_, err := client.Delete(ctx, floodPrefix, clientv3.WithPrefix())
@@ -161,7 +165,8 @@ func (f flood) recover(ctx context.Context, client *clientv3.Client) string {
 	return "none"
 }
 
-// peakSize is the largest size in use that a server reports until the context ends.
+// peakSize polls a server until the context is done, and returns the largest database size in use
+// that it reported.
 func peakSize(ctx context.Context, client *clientv3.Client) (peak int64) {
 	for ; ctx.Err() == nil; time.Sleep(250 * time.Millisecond) {
 		if status, err := client.Status(ctx, client.Endpoints()[0]); err == nil {

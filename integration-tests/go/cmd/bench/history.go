@@ -16,16 +16,18 @@ import (
 
 var keeping = flag.Bool("history", false, "measure what a history costs instead")
 
-// collected is how long the server takes to collect what its last writes left in memory.
+// collected is how long the server needs to reclaim the memory that its last writes used.
 const collected = time.Minute
 
-// leftRevisions is how many revisions each compaction leaves: pruning goes on while the server is measured.
+// leftRevisions is the number of revisions that each compaction retains. It is small so that
+// pruning continues during the measurement.
 const leftRevisions = 2_000
 
-// turns is how often a round repeats each workload. One pair of runs can differ by a fifth where both servers do the same.
+// turns is the number of times that a round repeats each workload. A single pair of runs can differ
+// by 20% even if both servers do the same work.
 const turns = 2
 
-// loneTurns is how many short runs of a lone client each turn has.
+// loneTurns is the number of short single-client runs in each repetition.
 const loneTurns = 10
 
 func rowanWith(name string, flags ...string) system {
@@ -34,7 +36,7 @@ func rowanWith(name string, flags ...string) system {
 	}}
 }
 
-// measureHistory compares a server that deletes what it prunes with one that keeps it.
+// measureHistory compares a server that deletes pruned rows with one that retains them as history.
 func measureHistory(size sizes) error {
 	selected := []system{rowanWith("without"), rowanWith("with a history", "--history-retention=24h", "--history-quota-bytes=34359738368")}
 	results := results{}
@@ -51,15 +53,16 @@ func measureHistory(size sizes) error {
 	return report(text.String())
 }
 
-// writes are one run of load. Those without an id prepare the next ones, and aren't shown.
+// writes describes one run of the load generator. Runs without an id only prepare for later runs,
+// and aren't reported.
 type writes struct {
 	id, workloads, prefix string
 	clients, n, keys      int
-	compacted             bool // each second, so that the rows move while the writes are measured
+	compacted             bool // compact every second, so that pruning runs during the writes
 }
 
-// measureInTurns gives each workload to one server right after the other. A machine's speed changes within minutes by more
-// than a history costs.
+// measureInTurns runs each workload on the servers back to back, because the machine's speed varies
+// within minutes by more than the cost of retaining history.
 func measureInTurns(selected []system, size sizes, r results) error {
 	var servers []*instance
 	for _, s := range selected {
@@ -82,7 +85,7 @@ func measureInTurns(selected []system, size sizes, r results) error {
 			writes{"delete-64", "delete", "/registry/load/", 64, size.ops, 0, false},
 			writes{"compacted-delete-64", "delete", "/registry/load/", 64, 2 * size.ops, 0, true},
 			writes{"compacted-update-1", "update", "/registry/kept/", 1, 2 * size.lone, 0, true})
-		// A lone client waits for the disk, whose speed changes within seconds.
+		// A single client is limited by the disk, whose speed varies from second to second.
 		for range loneTurns {
 			workloads = append(workloads, writes{"create-1", "create", "/registry/lone/", 1, size.lone / 5, 0, false})
 		}
@@ -93,7 +96,8 @@ func measureInTurns(selected []system, size sizes, r results) error {
 				return fmt.Errorf("%s: %w", i.system.name, err)
 			}
 		}
-		slices.Reverse(servers) // the second one finds the disk busy
+		// The order alternates because the disk is still busy when the second server runs.
+		slices.Reverse(servers)
 	}
 	time.Sleep(collected)
 	for _, i := range servers {
@@ -106,8 +110,8 @@ func measureInTurns(selected []system, size sizes, r results) error {
 	return nil
 }
 
-// measureWrites returns once the compacted rows are deleted, or in the history. Otherwise the next workload would pay for
-// them.
+// measureWrites runs one workload, and returns once the compacted rows have been deleted or moved
+// to the history. Otherwise pruning them would slow down the next workload.
 func (i *instance) measureWrites(w writes, r results) error {
 	client, err := i.dial()
 	if err != nil {

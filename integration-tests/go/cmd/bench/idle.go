@@ -13,12 +13,14 @@ import (
 var idle = flag.Bool("idle", false, "measure each server next to one idle kube-apiserver instead")
 
 const (
-	// idleSettle is the time from kube-apiserver's readiness to the measurement, and idleSeconds the default of -seconds.
+	// idleSettle is the delay between kube-apiserver becoming ready and the start of the
+	// measurement. idleSeconds is the default for -seconds.
 	idleSettle  = 90 * time.Second
 	idleSeconds = 60
 )
 
-// measureIdle shows what a small cluster pays for its store. An error of one system doesn't stop the others.
+// measureIdle measures the resources that the store of a small, idle cluster uses. If one system
+// fails, the others are still measured.
 func measureIdle() error {
 	selected, err := choose(systems())
 	if err != nil {
@@ -73,7 +75,7 @@ func measureIdleStore(s system, own *authority, window time.Duration, r results)
 	return nil
 }
 
-// usage is a server's anonymous memory now, and its writes and processor time since its start.
+// usage is a server's current anonymous memory, and its disk writes and CPU time since startup.
 type usage struct {
 	anonymous, written float64 // MiB
 	processor          time.Duration

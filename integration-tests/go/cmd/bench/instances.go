@@ -20,30 +20,35 @@ import (
 var clients = flag.Int("clients", 63, "with -instances: clients that share the instances")
 
 const (
-	// equals is how many instances share the database.
+	// equals is the number of instances that share the database.
 	equals = 3
 
-	// idleFor is how long an instance without clients is looked at, after idleAfter.
+	// idleFor is how long an instance without clients is observed, after a delay of idleAfter.
 	idleFor   = 30 * time.Second
 	idleAfter = 30 * time.Second
 
-	// eventGap is the time between two writes whose events are waited for at another instance.
+	// eventGap is the pause between writes when measuring how quickly their events reach another
+	// instance.
 	eventGap = 20 * time.Millisecond
 )
 
-// share is what the instances are measured over: a PostgreSQL server of its own, or the database that -url names.
+// share is a group of instances and the database that they share, which is either a dedicated
+// PostgreSQL server or the database given by -url.
 type share struct {
 	instance
 	servers []*instance
-	relay   net.Listener // with -delay; dbAddress and url then lead to it
+	relay   net.Listener // set only with -delay, in which case dbAddress and url point to it
 }
 
-// measureInstances prints what several instances over one database do: how fast together against one alone, how evenly,
-// how soon one's events are at another, and what an idle one costs the database. An error of one system doesn't stop the others.
+// measureInstances measures several instances that share one database. It prints their combined
+// throughput compared with a single instance, how evenly it is divided, how quickly one instance's
+// events reach another, and the load that an idle instance puts on the database. If one system
+// fails, the others are still measured.
 func measureInstances(size sizes) error {
 	var defaults []string
 	if *url != "" {
-		defaults = []string{"rowan-postgres"} // the systems would share the database
+		// Only one system runs by default, because all of them would use the same database.
+		defaults = []string{"rowan-postgres"}
 	}
 	selected, err := choose(slices.DeleteFunc(systems(), func(s system) bool { return !s.database }), defaults...)
 	if err != nil {
@@ -61,7 +66,7 @@ func measureInstances(size sizes) error {
 	return errors.Join(append(failures, report(instancesTable(namesOf(selected), cells)))...)
 }
 
-// shareCells are a system's cells in the table, by row.
+// shareCells contains one system's table cells, keyed by row.
 type shareCells map[string]string
 
 func instancesTable(names []string, cells map[string]shareCells) string {
@@ -103,7 +108,8 @@ func (c shareCells) measure(s system, size sizes) error {
 		c["trip"] = fmt.Sprintf("%.2f / %.2f / %.2f ms", one.idleTripMs, one.busyTripMs, all.busyTripMs)
 	}
 	if isKine(s) {
-		return nil // its instances don't list each other, and poll for events once a second
+		// kine instances don't list each other as members, and poll for events only once a second.
+		return nil
 	}
 	if c["event"], err = eventLatency(s, size); err != nil || *url != "" {
 		return err
@@ -163,13 +169,15 @@ func (s *share) close() {
 	s.instance.close()
 }
 
-// creates is what each instance creates a second, and the round trip to PostgreSQL before and during that load.
+// creates contains each instance's creates per second, and the round-trip time to PostgreSQL before
+// and during the load.
 type creates struct {
 	rates                  []float64
 	idleTripMs, busyTripMs float64
 }
 
-// measureCreates loads so many instances at once, with the clients spread evenly over them.
+// measureCreates runs a create workload on count instances concurrently, with the clients spread
+// evenly across them.
 func measureCreates(of system, size sizes, count int) (c creates, err error) {
 	s, err := openShare(of, count)
 	if err != nil {
@@ -183,14 +191,16 @@ func measureCreates(of system, size sizes, count int) (c creates, err error) {
 		return c, err
 	}
 	c.busyTripMs, err = s.roundTripDuring(func() (err error) {
-		// The time is what ends it, so that each instance has the others beside it all the time.
+		// The run is limited by time instead of by operation count, so that all instances are under
+		// load throughout.
 		c.rates, err = s.createAtOnce(fmt.Sprintf("/registry/load%d/", time.Now().UnixNano()), size.ops*100, unlessQuick(rateSeconds, 1))
 		return err
 	})
 	return c, err
 }
 
-// roundTripDuring runs a task and measures the round trip meanwhile, except with -url.
+// roundTripDuring runs a task, and measures the round-trip time to the database while it runs. With
+// -url, it only runs the task.
 func (s *share) roundTripDuring(task func() error) (float64, error) {
 	if s.db == nil {
 		return 0, task()
@@ -205,10 +215,11 @@ func (s *share) roundTripDuring(task func() error) (float64, error) {
 	return took, errors.Join(<-failed, err)
 }
 
-// shareWarmSeconds ends the warm-up of several instances: each compiles for itself, on the same processors.
+// shareWarmSeconds limits the warm-up of several instances, which is slow because each JIT-compiles
+// its own code on the same CPUs.
 const shareWarmSeconds = 60
 
-// rateSeconds is how long rates of several instances are compared.
+// rateSeconds is the period over which the instances' throughput is compared.
 const rateSeconds = 15
 
 func (s *share) createAtOnce(prefix string, n, seconds int) ([]float64, error) {
@@ -231,7 +242,8 @@ func (s *share) createAtOnce(prefix string, n, seconds int) ([]float64, error) {
 	return rates, errors.Join(failures...)
 }
 
-// eventLatency is the time from one instance's answer to the event at a watcher of another.
+// eventLatency measures the time from a write's response on one instance until a watcher on another
+// instance receives the event.
 func eventLatency(of system, size sizes) (string, error) {
 	s, err := openShare(of, 2)
 	if err != nil {
@@ -264,7 +276,7 @@ func eventLatency(of system, size sizes) (string, error) {
 		if response, ok := <-watch; !ok || response.Err() != nil || len(response.Events) != 1 {
 			return "", fmt.Errorf("not one event: %v, %w", response.Events, response.Err())
 		}
-		if n >= size.lone/4 { // the first warm up
+		if n >= size.lone/4 { // the first quarter of the writes is a warm-up
 			took = append(took, time.Since(answered))
 		}
 		time.Sleep(eventGap)
@@ -285,7 +297,8 @@ func awaitMembers(ctx context.Context, c *clientv3.Client, count int) error {
 	}
 }
 
-// idleCost counts the statements that the database logs for an instance without clients, and its connections.
+// idleCost counts the statements that the database logs for an instance without clients, and the
+// connections that the instance keeps open.
 func idleCost(of system) (string, error) {
 	s, err := openShare(of, 2, "-c", "log_statement=all")
 	if err != nil {
@@ -316,7 +329,8 @@ func (s *share) statements() (int, error) {
 	return strings.Count(string(text), "LOG:  execute ") + strings.Count(string(text), "LOG:  statement: "), err
 }
 
-// connections counts the server's processes that serve one, by their titles.
+// connections counts the PostgreSQL processes that serve a client connection, identifying them by
+// their process titles.
 func (s *share) connections() (int, error) {
 	titles, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
@@ -336,7 +350,7 @@ func (s *share) connections() (int, error) {
 func parentOf(process string) int {
 	text, err := os.ReadFile(filepath.Join(process, "stat"))
 	if err != nil {
-		return 0 // it has ended
+		return 0 // the process has exited
 	}
 	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:]))
 	parent, _ := strconv.Atoi(fields[1])

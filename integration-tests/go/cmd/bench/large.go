@@ -17,16 +17,16 @@ import (
 var large = flag.Int("large", 0, "measure a store of so many GiB of large objects instead")
 
 const (
-	// Bytes of an object, as pods have today.
+	// The range of object sizes in bytes, which matches the size of current pods.
 	objectMin, objectMax = 10_000, 70_000
 
-	// objects are how many make up a GiB, all below a prefix of their own.
+	// objects is the number of objects that make up one GiB. Each GiB has its own key prefix.
 	objects = 1 << 30 / ((objectMin + objectMax) / 2)
 
 	writers = 32
 )
 
-// largeMeasures are the rows of the table; of all less is better.
+// largeMeasures are the rows of the table. Lower is better for all of them.
 var largeMeasures = []row{
 	{"fill", "write a GiB", "ms"},
 	{"disk", "disk", "MiB"},
@@ -102,7 +102,7 @@ func measureLargeStore(s system, r results) error {
 	}
 	note("started", memory)
 
-	newest, err := i.listGroup(1) // also opens files and connections
+	newest, err := i.listGroup(1) // also opens files and connections before the measurement
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
 
 func groupPrefix(group int) string { return fmt.Sprintf("/registry/pods/%03d/", group) }
 
-// writeGroup puts a GiB of objects.
+// writeGroup writes one GiB of objects.
 func (i *instance) writeGroup(group int) error {
 	client, err := i.dial()
 	if err != nil {
@@ -178,7 +178,8 @@ func (i *instance) writeGroup(group int) error {
 	return <-failures
 }
 
-// listGroup reads objects of the first group in one answer, and returns the newest revision.
+// listGroup reads objects from the first group in a single response, and returns the current
+// revision.
 func (i *instance) listGroup(limit int) (int64, error) {
 	client, err := i.dial()
 	if err != nil {
@@ -205,7 +206,7 @@ func (i *instance) compact(revision int64) error {
 	return err
 }
 
-// peak begins to measure the most memory that the server takes.
+// peak resets the server's peak memory usage, and returns a function that reads the new peak.
 func (i *instance) peak() (func() (float64, error), error) {
 	reset := fmt.Sprintf("/proc/%d/clear_refs", i.server.command.Process.Pid)
 	return func() (float64, error) { return i.status("VmHWM:") }, os.WriteFile(reset, []byte("5"), 0)

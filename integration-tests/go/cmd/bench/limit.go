@@ -9,20 +9,20 @@ import (
 	"strings"
 )
 
-// memoryGroup is a control group that limits a server's memory as a container does: its page cache counts too, and
-// it has no swap.
+// memoryGroup is a cgroup that limits a server's memory in the same way as a container: the page
+// cache counts towards the limit, and there is no swap.
 type memoryGroup struct {
 	folder string
-	events string // the file that counts the kills
+	events string // the file that counts OOM kills
 }
 
-// groupFiles are those of Linux's two kinds of control groups.
+// groupFiles contains the file names for cgroup v1 (false) and cgroup v2 (true).
 var groupFiles = map[bool]struct{ limit, swap, events string }{
 	false: {"memory.limit_in_bytes", "memory.memsw.limit_in_bytes", "memory.oom_control"},
 	true:  {"memory.max", "memory.swap.max", "memory.events"},
 }
 
-// newMemoryGroup makes a group below this process's own, so that its limits go on to hold.
+// newMemoryGroup creates a child of this process's cgroup, so that the parent's limits still apply.
 func newMemoryGroup(name string, mib int) (*memoryGroup, error) {
 	parent, second, err := memoryParent()
 	if err != nil {
@@ -50,7 +50,7 @@ func newMemoryGroup(name string, mib int) (*memoryGroup, error) {
 	return g, nil
 }
 
-// memoryParent is this process's own group, and whether it is of the second kind.
+// memoryParent returns the directory of this process's cgroup, and whether it uses cgroup v2.
 func memoryParent() (folder string, second bool, err error) {
 	text, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {
@@ -68,12 +68,13 @@ func memoryParent() (folder string, second bool, err error) {
 	return folder, true, nil
 }
 
-// enter is the command that runs another in the group from its beginning, as a JVM looks for its limits then.
+// enter wraps a command so that it is in the cgroup before it starts, because a JVM reads its
+// limits at startup.
 func (g *memoryGroup) enter(arguments []string) []string {
 	return append([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(g.folder, "cgroup.procs")}, arguments...)
 }
 
-// kills is how often the kernel ended a process of the group for want of memory.
+// kills returns the number of processes in the cgroup that the kernel's OOM killer has terminated.
 func (g *memoryGroup) kills() (int, error) {
 	text, err := os.ReadFile(g.events)
 	if err != nil {

@@ -1,6 +1,7 @@
-// Command bench compares Rowan with etcd and kine on this machine and prints a Markdown table. It starts one server at a
-// time, drives each with the same requests from load, and stops it before the next. A failed operation of Rowan
-// or etcd ends the run with exit status 1. integration-tests/benchmarks/run builds what it needs and starts it.
+// Command bench compares Rowan with etcd and kine on this machine, and prints a Markdown table. It
+// runs one server at a time, and drives each with the same requests from the load command. If an
+// operation fails on Rowan or etcd, bench exits with status 1. Run it with
+// integration-tests/benchmarks/run, which first builds its dependencies.
 package main
 
 import (
@@ -34,7 +35,7 @@ var (
 	redraw   = flag.String("plot", "", "comma separated CSV files of soaks: only draw them in one plot, into -out")
 )
 
-// sizes are how much of everything a run does.
+// sizes contains the operation and key counts for a run.
 type sizes struct{ warm, ops, lone, memoryKeys, keys, reads, watched, million int }
 
 var (
@@ -42,7 +43,7 @@ var (
 	small = sizes{warm: 500, ops: 500, lone: 100, memoryKeys: 1_000, keys: 2_000, reads: 100, watched: 50, million: 5_000}
 )
 
-// unlessQuick is the usual value, or the short one with -quick.
+// unlessQuick returns the usual value, or the short one if -quick is set.
 func unlessQuick[T any](usual, short T) T {
 	if *quick {
 		return short
@@ -83,13 +84,14 @@ func main() {
 	}
 }
 
-// modes are the flags that each choose what is measured.
+// modes are the mutually exclusive flags that select what is measured.
 var modes = []string{"soak", "cluster", "first-minute", "idle", "large", "quorum", "newcomers", "console", "history", "backup", "instances", "streams", "flood", "small", "restart"}
 
-// positive are the flags whose number must be at least 1. For most, 0 is the default and means that the flag isn't set.
+// positive lists the flags whose value must be at least 1 if it is given. Most of them default to
+// 0, which means unset.
 var positive = []string{"rounds", "seconds", "soak", "large", "memory", "streams", "pod"}
 
-// checkFlags finds wrong flags before builds and a measurement that may take an hour.
+// checkFlags validates the flags up front, because the builds and the measurement may take an hour.
 func checkFlags() error {
 	var chosen []string
 	var notPositive error
@@ -216,7 +218,8 @@ func run() error {
 					return fmt.Errorf("%s: %w", s.name, err)
 				}
 				if err != nil {
-					// kine rejects writes when it is overloaded. That is a result, and the others' figures stay.
+					// kine rejects writes when it is overloaded. This is reported as a result, so
+					// that the other systems' results aren't lost.
 					fmt.Fprintf(os.Stderr, "bench: %s: %v\n", s.name, err)
 					failures += fmt.Sprintf("\n%s failed in round %d, so some of its figures are missing.\n", s.name, round+1)
 				}

@@ -21,7 +21,7 @@ import (
 // sample is one measurement: a rate with latencies, or a single number.
 type sample struct{ value, p50, p99 float64 }
 
-// results are the samples of all rounds, by measure and system.
+// results contains the samples of all rounds, keyed by metric and then by system.
 type results map[string]map[string][]sample
 
 func (r results) add(measure, system string, s sample) {
@@ -31,14 +31,14 @@ func (r results) add(measure, system string, s sample) {
 	r[measure][system] = append(r[measure][system], s)
 }
 
-// settle is how long a server may tidy up before its memory is read.
+// settle is how long a server is given to settle before its memory usage is read.
 const settle = 10 * time.Second
 
-// warmSeconds is the longest that each workload of the warm-up takes: enough for a just-in-time compiler, and an end for
-// a store that is slow.
+// warmSeconds is the time limit for each warm-up workload. It is long enough for JIT compilation,
+// and keeps a slow store from delaying the run.
 const warmSeconds = 12
 
-// loadSeconds is the same for what is measured.
+// loadSeconds is the time limit for each measured workload.
 const loadSeconds = 60
 
 func measureRequests(s system, size sizes, r results) error {
@@ -114,7 +114,7 @@ func measureManyKeys(s system, size sizes, r results) error {
 	return nil
 }
 
-// line is what load prints for a workload.
+// line is the result that the load command prints for one workload.
 type line struct {
 	Workload   string  `json:"workload"`
 	Errors     int     `json:"errors"`
@@ -124,7 +124,8 @@ type line struct {
 	FirstError string  `json:"firstError"`
 }
 
-// load runs workloads for at most loadSeconds each; keys is what fill leaves.
+// load runs the workloads for at most loadSeconds each. keys is the number of keys that the fill
+// workload creates.
 func (i *instance) load(workloads, prefix string, clients, n, keys, value int) ([]line, error) {
 	return i.loadFor(loadSeconds, workloads, prefix, clients, n, keys, value)
 }
@@ -134,7 +135,8 @@ func (i *instance) loadFor(seconds int, workloads, prefix string, clients, n, ke
 		"-value", strconv.Itoa(value), "-seconds", strconv.Itoa(seconds))
 }
 
-// runLoad returns a line for each of the arguments' -workloads.
+// runLoad runs the load command, and returns one result for each workload named by the -workloads
+// argument.
 func (i *instance) runLoad(arguments ...string) ([]line, error) {
 	workloads := arguments[slices.Index(arguments, "-workloads")+1]
 	command := i.loadCommand(arguments...)
@@ -173,16 +175,16 @@ func (i *instance) loadCommand(arguments ...string) *exec.Cmd {
 	return command
 }
 
-// memory is the resident memory of the server's process in MiB; a database's is not part of it.
+// memory returns the resident memory of the server process in MiB, excluding any database server.
 func (i *instance) memory() (float64, error) { return i.status("VmRSS:") }
 
-// status is an amount of memory in MiB that Linux tells of the server's process.
+// status returns a memory field from the server's /proc/PID/status, in MiB.
 func (i *instance) status(name string) (float64, error) {
 	kib, err := i.procNumber("status", name)
 	return kib / 1024, err
 }
 
-// procNumber is the number after a name in a file of the server's directory in /proc.
+// procNumber returns the value of the named field in a file under the server's /proc/PID directory.
 func (i *instance) procNumber(file, name string) (float64, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", i.server.command.Process.Pid, file))
 	if err != nil {
@@ -196,24 +198,25 @@ func (i *instance) procNumber(file, name string) (float64, error) {
 	return 0, fmt.Errorf("no %s in %s", name, text)
 }
 
-// tick is the unit in which Linux tells the processor time of a process.
+// tick is the unit in which Linux reports the CPU time of a process.
 const tick = 10 * time.Millisecond
 
-// processor is how much time of the processors the server's process has taken.
+// processor returns the CPU time that the server process has used.
 func (i *instance) processor() (time.Duration, error) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", i.server.command.Process.Pid))
 	if err != nil {
 		return 0, err
 	}
-	// Behind the name, which may have spaces: the 12th and 13th are the program's time and the kernel's.
+	// Fields are counted from the end of the process name, which may contain spaces. The 12th and
+	// 13th are the user and system time.
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 	program, err := strconv.Atoi(fields[11])
 	kernel, err2 := strconv.Atoi(fields[12])
 	return time.Duration(program+kernel) * tick, errors.Join(err, err2)
 }
 
-// collecting is for how many seconds garbage collection has stopped the server. G1 and Go also collect while it runs, which
-// neither counts.
+// collecting returns the server's total garbage collection pause time in seconds. G1 and Go also
+// collect concurrently, but neither includes that time.
 func (i *instance) collecting() (float64, error) {
 	client, scheme := http.Client{Timeout: startMax}, "http://"
 	if issuer != nil {
@@ -234,8 +237,9 @@ func (i *instance) collecting() (float64, error) {
 	return 0, fmt.Errorf("%s/metrics tells nothing of garbage: %s", i.address, response.Status)
 }
 
-// wal is how much PostgreSQL has written to its WAL in MiB, in whole segments. Recycled segments are renamed ahead of
-// their use, so the current one is the one that was modified last.
+// wal returns the amount of WAL that PostgreSQL has written, in MiB and in whole segments. Recycled
+// segments are renamed before they are used, so the current segment is the most recently modified
+// one.
 func (i *instance) wal() (float64, error) {
 	const segmentMiB, segmentsPerFile = 16, 256
 	entries, err := os.ReadDir(filepath.Join(i.data(), "pg_wal"))
@@ -251,12 +255,12 @@ func (i *instance) wal() (float64, error) {
 	return segments * segmentMiB, err
 }
 
-// disk is what the store takes on the disk in MiB, logs and free space in files included.
+// disk returns the store's disk usage in MiB, including logs and free space within files.
 func (i *instance) disk() (float64, error) {
 	var blocks int64
 	err := filepath.WalkDir(i.data(), func(path string, entry fs.DirEntry, err error) error {
 		if os.IsNotExist(err) {
-			return nil // a database cleans up
+			return nil // the database deleted the file during the walk
 		}
 		if err != nil || entry.IsDir() {
 			return err

@@ -16,13 +16,15 @@ import (
 
 var newcomers = flag.Bool("newcomers", false, "measure how long new clients and health probes wait for a busy server instead")
 
-// So many clients keep the server busy, and as many connect at once, as three restarted kube-apiservers do.
+// crowd is the number of clients that keep the server busy, and also the number that connect
+// simultaneously, as when three kube-apiservers restart.
 const crowd = 200
 
-// Crowds of new clients that each server gets in a round.
+// crowds is the number of bursts of new clients that each server receives per round.
 const crowds = 5
 
-// waits are in milliseconds: of the last client of each crowd, of the slowest probe meanwhile, and of probes without a crowd.
+// waits contains latencies in milliseconds: of the last client in each burst, of the slowest probe
+// during each burst, and of probes between bursts.
 type waits struct{ last, probeInCrowd, probe []float64 }
 
 func measureNewcomers(size sizes) error {
@@ -92,7 +94,8 @@ func (w *waits) measure(s system, size sizes) error {
 	return nil
 }
 
-// crowd connects new clients at once, each of which writes a key, and probes until all have their answer.
+// crowd connects a burst of new clients that each write a key, and runs health probes until all of
+// them have received a response.
 func (w *waits) crowd(i *instance) error {
 	took, failures := make([]float64, crowd), make([]error, crowd+1)
 	measured := make(chan struct{})
@@ -127,7 +130,7 @@ func (w *waits) crowd(i *instance) error {
 	return errors.Join(failures...)
 }
 
-// probe asks for /livez over a new connection, as the kubelet does.
+// probe requests /livez over a new connection, as the kubelet does.
 func (i *instance) probe() (float64, error) {
 	transport, scheme := &http.Transport{DisableKeepAlives: true}, "http://"
 	if issuer != nil {

@@ -22,15 +22,18 @@ var (
 )
 
 const (
-	// clusterSeconds is the default of -seconds, and clusterInterval the time that a row of a long run covers.
+	// clusterSeconds is the default for -seconds. clusterInterval is the period that each table row
+	// covers in a long run.
 	clusterSeconds  = 30
 	clusterInterval = 5 * time.Minute
 
-	// memoryGap is the time between two readings of anonymous memory. Linux keeps no peak of it.
+	// memoryGap is the sampling interval for anonymous memory. Sampling is necessary because Linux
+	// doesn't record its peak.
 	memoryGap = 100 * time.Millisecond
 )
 
-// period is a line of load's cluster workload, and what the servers took meanwhile.
+// period is one output line of the load command's cluster workload, plus the resources that the
+// servers used during that period.
 type period struct {
 	Workload   string  `json:"workload"`
 	Seconds    float64 `json:"seconds"`
@@ -45,23 +48,24 @@ type period struct {
 	FailedRenewals int     `json:"failedRenewals"`
 	RenewalP99Ms   float64 `json:"renewalP99Ms"`
 
-	peak, anonymous, disk float64 // MiB of all members; peak is that of anonymous memory
+	peak, anonymous, disk float64 // MiB, summed over all members; peak is the peak anonymous memory
 	wal                   float64 // MiB that PostgreSQL has written
 	processor             time.Duration
 }
 
-// trial is one size of a cluster on a fresh server.
+// trial is the measurement of one cluster size on a fresh server.
 type trial struct {
 	name      string
 	nodes     int
 	intervals []period
 	total     period
 
-	start     int64             // the first counted second, since 1970
-	anonymous map[int64]float64 // MiB by second
+	start     int64             // the first measured second, in Unix time
+	anonymous map[int64]float64 // MiB, keyed by second
 }
 
-// measureNodes finds the largest cluster that each system holds. An error of one system doesn't stop the others.
+// measureNodes finds the largest cluster that each system can sustain. If one system fails, the
+// others are still measured.
 func measureNodes() error {
 	counts, err := parseCounts(*nodeCounts)
 	if err != nil {
@@ -90,7 +94,7 @@ func measureNodes() error {
 	return errors.Join(append(failures, report(nodesTable(trials)), plotTrials(trials))...)
 }
 
-// plotTrials draws the trials that took several intervals, if there are any.
+// plotTrials plots the trials that lasted more than one interval, if there are any.
 func plotTrials(trials []trial) error {
 	var histories []*history
 	for _, t := range trials {
@@ -104,7 +108,8 @@ func plotTrials(trials []trial) error {
 	return os.WriteFile(resultFile("cluster", ".svg"), []byte(plot(clusterPanels, histories)), 0o644)
 }
 
-// history has a moment for each second with an answer.
+// history converts the trial to a time series, with a data point for each second that had a
+// response.
 func (t *trial) history() *history {
 	h := &history{name: fmt.Sprintf("%s, %d nodes", t.name, t.nodes)}
 	for _, p := range t.intervals {
@@ -158,7 +163,8 @@ func (t *trial) measure(s subject) error {
 	return t.follow(output, c)
 }
 
-// follow reads load's lines up to the total, and the servers' memory meanwhile.
+// follow reads the load command's output until the line with the totals, and samples the servers'
+// memory while it waits.
 func (t *trial) follow(output io.Reader, c *cluster) error {
 	lines := readPeriods(output)
 	var peak, peakOfAll float64
@@ -208,7 +214,8 @@ func readPeriods(output io.Reader) <-chan period {
 	return lines
 }
 
-// read adds the members' memory, and for a line of load also their processor time, disk and WAL.
+// read sums the members' memory usage. If p is an output line of the load command, it also records
+// their CPU time, disk usage and WAL volume.
 func (p *period) read(c *cluster) error {
 	for _, member := range c.members {
 		anonymous, err := member.status("RssAnon:")

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// nodesTable has a row for each trial.
+// nodesTable returns a table with a row for each trial.
 func nodesTable(trials []trial) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\nA cluster's load for %d s after the warm-up. Latencies p50 / p99 / longest, from when a write was due. "+
@@ -40,7 +40,8 @@ func nodesTable(trials []trial) string {
 	return b.String() + intervalTable(trials)
 }
 
-// intervalTable has a row for each interval of the long trials, or is empty.
+// intervalTable returns a table with a row for each interval of the long trials, or an empty string
+// if there are none.
 func intervalTable(trials []trial) string {
 	var b strings.Builder
 	for _, t := range trials {
@@ -84,7 +85,8 @@ func (p period) walPerMinute() float64 {
 	return p.wal / p.Seconds * 60
 }
 
-// known is a figure as a sample. Zero means that the figure wasn't measured.
+// known wraps a value in a sample. It returns nil for zero, which means that the value wasn't
+// measured.
 func known(value float64) []sample {
 	if value == 0 {
 		return nil

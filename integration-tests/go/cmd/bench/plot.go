@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The plot's measures in pixels.
+// The plot's dimensions, in pixels.
 const (
 	plotWidth   = 760
 	panelTop    = 56
@@ -15,14 +15,14 @@ const (
 	panelGap    = 50
 	plotLeft    = 56
 	plotRight   = 16
-	plotPoints  = 120 // of one line
-	plotLowest  = 0.1 // of a logarithmic axis
+	plotPoints  = 120 // the maximum number of points per line
+	plotLowest  = 0.1 // the lowest value on a logarithmic axis
 )
 
-// lineColors can be told apart by the colour-blind, on light and on dark paper.
+// lineColors are distinguishable by colour-blind readers, on both light and dark backgrounds.
 var lineColors = []string{"#3b82c4", "#e08a00", "#009e73", "#cc79a7", "#d55e00"}
 
-// panel is one diagram of the plot: a number over time.
+// panel is one chart within the plot, showing a single metric over time.
 type panel struct {
 	title     string
 	logarithm bool
@@ -40,7 +40,7 @@ var (
 	}
 )
 
-// beginSVG writes the start of a picture, with colours for light and dark pages.
+// beginSVG writes the header of an SVG image, with colours for light and dark themes.
 func beginSVG(b *strings.Builder, height int) {
 	fmt.Fprintf(b, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">
 <style>
@@ -51,7 +51,7 @@ func beginSVG(b *strings.Builder, height int) {
 `, plotWidth, height)
 }
 
-// plot draws what was measured over time.
+// plot returns an SVG image of the measurements over time.
 func plot(panels []panel, histories []*history) string {
 	var b strings.Builder
 	height := panelTop + len(panels)*(panelHeight+panelGap)
@@ -68,7 +68,7 @@ func plot(panels []panel, histories []*history) string {
 	return b.String()
 }
 
-// plotFiles draws what several runs have written.
+// plotFiles draws the result files of several runs in one plot.
 func plotFiles(paths []string, out string) error {
 	histories, err := readHistories(paths)
 	if err != nil {
@@ -103,7 +103,7 @@ func (p panel) draw(b *strings.Builder, histories []*history, top float64) {
 				map[bool]string{true: " min"}[minute == minutes[1]])
 		}
 	}
-	if len(histories) > 0 { // events are at about the same times for all
+	if len(histories) > 0 { // events occur at roughly the same times for all systems
 		for _, m := range histories[0].marks {
 			at := x(m.begin.Sub(histories[0].start).Minutes())
 			fmt.Fprintf(b, `<path class="grid" stroke-dasharray="4 3" d="M%.1f %.0fv%d"/><text x="%.1f" y="%.0f" font-size="10">%s</text>`+"\n",
@@ -128,7 +128,8 @@ func (p panel) scale(n float64) float64 {
 	return n
 }
 
-// thin is minutes and numbers for at most plotPoints moments: of those in between the largest number counts.
+// thin downsamples the data to at most plotPoints (minute, value) pairs, keeping the largest value
+// in each bucket.
 func (p panel) thin(moments []moment) [][2]float64 {
 	var points [][2]float64
 	step := len(moments)/plotPoints + 1
@@ -142,7 +143,8 @@ func (p panel) thin(moments []moment) [][2]float64 {
 	return points
 }
 
-// even is the marks of an axis from 0 to past high, at most eight marks in steps of 1, 2 or 5 times a power of ten.
+// even returns the tick marks of a linear axis from 0 to at least high. There are at most eight, in
+// steps of 1, 2 or 5 times a power of ten.
 func even(high float64) []float64 {
 	step := math.Pow(10, math.Floor(math.Log10(high))-1)
 	for _, factor := range []float64{2, 5, 10, 20} {
@@ -157,7 +159,7 @@ func even(high float64) []float64 {
 	return marks
 }
 
-// powers is the powers of ten from below low to past high.
+// powers returns the powers of ten that span the range from low to high.
 func powers(low, high float64) []float64 {
 	var marks []float64
 	first := int(math.Floor(math.Log10(max(low, plotLowest))))

@@ -16,17 +16,20 @@ import (
 )
 
 const (
-	// quorumSeconds is the longest that a workload of a quorum takes, and quorumWarmSeconds one of its warm-up: three
-	// just-in-time compilers share the processors with the load.
+	// quorumSeconds is the time limit for a measured workload on a quorum, and quorumWarmSeconds
+	// the limit for a warm-up workload. The warm-up is long because three JIT compilers share the
+	// CPUs with the load generator.
 	quorumSeconds     = 30
 	quorumWarmSeconds = 60
 
-	// losses is how often the leader is killed, and attemptGap the time between two puts that look for the next.
+	// losses is the number of times that the leader is killed. attemptGap is the interval between
+	// the puts that probe for a new leader.
 	losses     = 5
 	attemptGap = 10 * time.Millisecond
 )
 
-// memberFlags are the same for both: an operator of etcd has nothing to learn.
+// memberFlags returns a member's flags, which are the same for etcd and Rowan, so that an etcd
+// operator has nothing new to learn.
 func memberFlags(name, data, client, peer, cluster string) []string {
 	return []string{"--name=" + name, "--data-dir=" + data, "--log-level=warn",
 		"--listen-client-urls=http://" + client, "--advertise-client-urls=http://" + client,
@@ -34,13 +37,14 @@ func memberFlags(name, data, client, peer, cluster string) []string {
 		"--initial-cluster=" + cluster, quota}
 }
 
-// cluster is three running members, all on this machine.
+// cluster is a set of three running members, all on this machine.
 type cluster struct {
 	folder  string
 	members []*instance
 }
 
-// measureQuorum prints what three members of Rowan do beside three of etcd, one cluster after the other.
+// measureQuorum compares a three-member Rowan quorum with a three-member etcd cluster, running one
+// at a time.
 func measureQuorum(size sizes) error {
 	selected, err := choose(quorums())
 	if err != nil {
@@ -113,7 +117,7 @@ func measureCluster(q quorumOf, size sizes, r results) error {
 	return nil
 }
 
-// addLargest adds the largest of the members' figures in /proc/PID/status.
+// addLargest records the largest value of a /proc/PID/status field across the members.
 func (c *cluster) addLargest(r results, measure, name, field string) error {
 	most := 0.0
 	for _, member := range c.members {
@@ -170,7 +174,8 @@ func openCluster(q quorumOf) (*cluster, error) {
 	return c, nil
 }
 
-// all is who stands for the cluster towards load: clients get every member's address, and take turns.
+// all returns a pseudo-instance that represents the whole cluster to the load generator. It has the
+// addresses of all members, which clients use in rotation.
 func (c *cluster) all() *instance {
 	var addresses []string
 	for _, member := range c.members {
@@ -186,7 +191,8 @@ func (c *cluster) close() {
 	os.RemoveAll(c.folder)
 }
 
-// discard is close without waiting for the servers. An overloaded one may take a minute to stop.
+// discard is like close, but kills the servers instead of waiting for them, because an overloaded
+// server may take a minute to stop.
 func (c *cluster) discard() {
 	for _, member := range c.members {
 		_ = member.server.command.Process.Kill()
@@ -194,9 +200,9 @@ func (c *cluster) discard() {
 	c.close()
 }
 
-// loseLeader kills the member that leads, with SIGKILL, and is how long it took from then until a put was acknowledged
-// by one of the others. Puts are begun all the time: one that was under way to the dead leader may be lost. Then the
-// killed member is started again.
+// loseLeader kills the leader with SIGKILL, and returns the time until another member acknowledges
+// a put. It keeps sending new puts, because a put that was in flight to the dead leader may be
+// lost. Finally it restarts the killed member.
 func (c *cluster) loseLeader() (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startMax)
 	defer cancel()
@@ -214,7 +220,8 @@ func (c *cluster) loseLeader() (time.Duration, error) {
 			return 0, err
 		}
 		defer client.Close()
-		if _, err := client.Put(ctx, "/loss/before", "v"); err != nil { // the connection is there
+		// This put establishes the connection before the leader is killed.
+		if _, err := client.Put(ctx, "/loss/before", "v"); err != nil {
 			return 0, err
 		}
 		others = append(others, client)
@@ -249,7 +256,7 @@ func (c *cluster) loseLeader() (time.Duration, error) {
 	}
 }
 
-// leader is the member that says of itself that it leads.
+// leader returns the member that reports itself as the leader.
 func (c *cluster) leader(ctx context.Context) (*instance, error) {
 	client, err := c.members[0].dial()
 	if err != nil {
@@ -268,7 +275,7 @@ func (c *cluster) leader(ctx context.Context) (*instance, error) {
 	return nil, fmt.Errorf("nobody leads: %w", ctx.Err())
 }
 
-// awaitHealth waits until all members have all that was acknowledged.
+// awaitHealth waits until every member has caught up with all acknowledged writes.
 func (c *cluster) awaitHealth(ctx context.Context) error {
 	for _, member := range c.members {
 		if err := member.server.await(member.read); err != nil {

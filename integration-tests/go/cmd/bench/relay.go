@@ -10,11 +10,13 @@ import (
 	"unsafe"
 )
 
-// chunksMax is how many reads may wait in a connection: 32 MiB, far more than a round trip holds.
+// chunksMax is the maximum number of queued reads per connection. That is 32 MiB, far more than is
+// in flight during one round trip.
 const chunksMax = 1024
 
-// startRelay forwards connections to a target until the listener is closed. Answers wait for the whole round trip. A client
-// can't distinguish that from half of it in each direction, and it takes half the timers.
+// startRelay forwards connections to a target until the listener is closed. It delays responses by
+// the full round-trip time. To a client this is the same as half of the delay in each direction,
+// and it needs only half as many timers.
 func startRelay(target string, roundTrip time.Duration) (net.Listener, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -28,7 +30,7 @@ func startRelay(target string, roundTrip time.Duration) (net.Listener, error) {
 	return listener, nil
 }
 
-// relay reports an error by closing the client's connection.
+// relay forwards one connection. On any error, it closes the client's connection.
 func relay(client net.Conn, target string, roundTrip time.Duration) {
 	defer client.Close()
 	server, err := net.Dial("tcp", target)
@@ -43,7 +45,8 @@ func relay(client net.Conn, target string, roundTrip time.Duration) {
 	copyLater(client, server, roundTrip)
 }
 
-// copyLater writes each chunk a delay after it was read. It reads on meanwhile, so the delay doesn't limit the throughput.
+// copyLater writes each chunk a fixed delay after it was read. It keeps reading during the delay,
+// so that the delay doesn't limit throughput.
 func copyLater(to io.Writer, from io.Reader, delay time.Duration) {
 	timer, err := newTimer()
 	if err != nil {
@@ -75,7 +78,8 @@ func copyLater(to io.Writer, from io.Reader, delay time.Duration) {
 	}
 }
 
-// timer is Linux's timerfd. time.Sleep can be a millisecond late, and nanosleep would hold a thread for each connection.
+// timer wraps a Linux timerfd. It is used because time.Sleep can be a millisecond late, and
+// nanosleep would block one thread per connection.
 type timer struct {
 	descriptor uintptr
 	file       *os.File

@@ -15,7 +15,7 @@ import (
 
 var restart = flag.Bool("restart", false, "measure restarts over 1,000,000 keys instead")
 
-// measureRestarts fills each store once, and then restarts the servers in turns.
+// measureRestarts populates each store once, and then restarts the servers in rotation.
 func measureRestarts(size sizes) error {
 	selected, err := choose(systems(), "etcd", "rowan-sqlite", "rowan-postgres")
 	if err != nil {
@@ -53,7 +53,7 @@ func measureRestarts(size sizes) error {
 	return report(b.String())
 }
 
-// fillRandomKeys writes keys in an order that is unrelated to their names, as a cluster does.
+// fillRandomKeys writes keys in random order, as a real cluster does.
 func (i *instance) fillRandomKeys(keys int) error {
 	const writers, perTxn = 5, 100
 	client, err := i.dial()

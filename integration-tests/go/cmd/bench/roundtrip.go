@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// pingGap is the time between two round trips that are measured.
+// pingGap is the interval between round-trip measurements.
 const pingGap = 20 * time.Millisecond
 
-// roundTrip is the median time, in milliseconds, in which PostgreSQL answers a Sync message. It measures until the context ends.
+// roundTrip returns the median time, in milliseconds, that PostgreSQL takes to respond to a Sync
+// message. It measures until the context is done.
 func roundTrip(ctx context.Context, address string) (float64, error) {
 	connection, err := net.Dial("tcp", address)
 	if err != nil {
@@ -35,7 +36,7 @@ func roundTrip(ctx context.Context, address string) (float64, error) {
 	return middle(took), nil
 }
 
-// exchange sends a message, and reads up to ReadyForQuery.
+// exchange sends a message, and reads the response up to and including ReadyForQuery.
 func exchange(connection net.Conn, message []byte) error {
 	_ = connection.SetDeadline(time.Now().Add(stopMax))
 	_, err := connection.Write(message)

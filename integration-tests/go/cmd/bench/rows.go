@@ -10,7 +10,8 @@ import (
 	"sync"
 )
 
-// rows is the CSV file with a row for each moment of each system; it can be read while it grows.
+// rows is a CSV file with one row for each data point of each system. It can be read while it is
+// still being written.
 type rows struct {
 	mutex  sync.Mutex
 	file   *os.File
@@ -47,7 +48,7 @@ func (r *rows) write(system string, m moment) error {
 	return r.writeAll(record)
 }
 
-// readHistories takes from CSV files what the plot shows.
+// readHistories reads the columns that the plot needs from the given CSV files.
 func readHistories(paths []string) ([]*history, error) {
 	var histories []*history
 	for _, path := range paths {

@@ -10,10 +10,12 @@ import (
 
 const scratchPrefix = "run-"
 
-// scratch is the directory of this run's stores and certificates. Its name has the id of the process.
+// scratch is the directory for this run's stores and certificates. Its name contains the process
+// ID.
 var scratch string
 
-// makeScratch also deletes the directories of runs that were interrupted. Their stores may take gigabytes.
+// makeScratch creates the scratch directory. It also deletes the directories of interrupted runs,
+// whose stores may occupy gigabytes.
 func makeScratch(parent string) (string, error) {
 	entries, err := os.ReadDir(parent)
 	if err != nil {

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-func TestOnlyTheFoldersOfEndedRunsAreDeleted(t *testing.T) {
+func TestOnlyDirectoriesOfExitedRunsAreDeleted(t *testing.T) {
 	parent := t.TempDir()
-	// Linux has no process with an id above 2^22.
+	// Linux never assigns a process ID above 2^22.
 	stays := map[string]bool{"run-1": true, "run-notes": true, "9999999": true, "run-9999999": false}
 	for name := range stays {
 		if err := os.MkdirAll(filepath.Join(parent, name, "data"), 0o700); err != nil {

@@ -21,7 +21,7 @@ const (
 	stopMax  = time.Minute
 )
 
-// process is a server, and what ends when it is stopped.
+// process is a server process, with a channel that receives its exit status.
 type process struct {
 	command *exec.Cmd
 	ended   chan error
@@ -34,7 +34,8 @@ func start(name, log string, arguments []string) (*process, error) {
 	}
 	defer file.Close()
 	command := exec.Command(arguments[0], arguments[1:]...)
-	command.Dir = filepath.Dir(log) // Rowan over a database keeps a record in its working directory
+	// When it uses a database server, Rowan writes a state file to its working directory.
+	command.Dir = filepath.Dir(log)
 	command.Stdout, command.Stderr = file, file
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {
@@ -55,19 +56,19 @@ func (p *process) stop(signal os.Signal) {
 	}
 }
 
-// instance is a running system with all that belongs to it.
+// instance is a running system, together with its directory, database and cgroup.
 type instance struct {
 	system    system
 	folder    string
 	address   string
-	url       string // of the database
+	url       string // the database's URL
 	dbAddress string
 	db        *process
 	server    *process
-	group     *memoryGroup // with -memory
+	group     *memoryGroup // set only with -memory
 }
 
-// open makes an empty store and starts the system over it; ready is how long the start took.
+// open creates an empty store and starts the system on it. ready is the startup time.
 func open(s system) (i *instance, ready time.Duration, err error) {
 	folder, err := os.MkdirTemp(scratch, s.name+"-")
 	if err != nil {
@@ -92,12 +93,13 @@ func open(s system) (i *instance, ready time.Duration, err error) {
 
 func (i *instance) data() string { return filepath.Join(i.folder, "data") }
 
-// startPostgres starts a server with the defaults of an installation: every commit waits for the disk.
+// startPostgres starts a PostgreSQL server with the default settings, so every commit is flushed to
+// disk.
 func (i *instance) startPostgres(flags ...string) error {
 	database := i.data()
 	prefix := []string{}
 	if os.Geteuid() == 0 {
-		prefix = append(prefix, "unshare", "--user") // it refuses to run as root
+		prefix = append(prefix, "unshare", "--user") // PostgreSQL refuses to run as root
 	}
 	initdb := append(prefix, filepath.Join(*postgres, "initdb"), "-D", database, "-U", "postgres", "-A", "trust")
 	if output, err := exec.Command(initdb[0], initdb[1:]...).CombinedOutput(); err != nil {
@@ -127,7 +129,7 @@ func postgresURL(address string) string {
 	return "postgres://postgres@" + address + "/postgres?sslmode=disable"
 }
 
-// startServer starts the system over what is there, and waits until it answers a read.
+// startServer starts the system on its existing data, and waits until it responds to a read.
 func (i *instance) startServer() (time.Duration, error) {
 	var err error
 	if i.address, err = freeAddress(); err != nil {
@@ -141,7 +143,8 @@ func (i *instance) startServer() (time.Duration, error) {
 	return time.Since(began), err
 }
 
-// launch starts the server's process; a member of a quorum serves once enough others run.
+// launch starts the server process without waiting for it, because a quorum member only serves once
+// enough other members are running.
 func (i *instance) launch() (err error) {
 	command := i.system.command(i.data(), i.address, i.url)
 	if *flooding {
@@ -162,10 +165,11 @@ func (i *instance) launch() (err error) {
 	return err
 }
 
-// awaitServing waits until the server answers a read.
+// awaitServing waits until the server responds to a read.
 func (i *instance) awaitServing() error {
 	err := i.server.await(func() error {
-		// gRPC waits a second or more after a refused connection, which would count as time of the start.
+		// Probe with plain TCP first, because gRPC backs off for a second or more after a refused
+		// connection, which would inflate the startup time.
 		connection, err := net.DialTimeout("tcp", i.address, time.Second)
 		if err != nil {
 			return err
@@ -218,7 +222,7 @@ func (p *process) await(ready func() error) error {
 	}
 }
 
-// end is an error if the server has ended by itself.
+// end returns an error if the server has exited unexpectedly.
 func (i *instance) end() error {
 	select {
 	case end := <-i.server.ended:
@@ -255,7 +259,7 @@ func freeAddress() (string, error) {
 	return addresses[0], nil
 }
 
-// freeAddresses are different ones.
+// freeAddresses returns count distinct addresses that are not in use.
 func freeAddresses(count int) ([]string, error) {
 	var addresses []string
 	for range count {

@@ -11,7 +11,8 @@ import (
 
 var smallMachine = flag.Bool("small", false, "measure each server under the limit of -memory instead")
 
-// measureSmallMachine shows what fits into little memory. That the kernel kills a server is a result, not an error.
+// measureSmallMachine measures how each server performs under a tight memory limit. An OOM kill is
+// reported as a result, not as an error.
 func measureSmallMachine(size sizes) error {
 	selected, err := choose(systems(), "etcd", "rowan-sqlite")
 	if err != nil {
@@ -99,7 +100,7 @@ func (i *instance) createAndList(size sizes, r results) error {
 	return err
 }
 
-// peakDuring is the server's highest anonymous memory in MiB while a task runs.
+// peakDuring runs a task, and returns the server's peak anonymous memory during it, in MiB.
 func (i *instance) peakDuring(task func() error) (peak float64, err error) {
 	done := make(chan error)
 	go func() { done <- task() }()
@@ -108,7 +109,8 @@ func (i *instance) peakDuring(task func() error) (peak float64, err error) {
 		case err := <-done:
 			return peak, err
 		case <-ticks:
-			anonymous, _ := i.status("RssAnon:") // the task fails if the server has exited
+			// The error is ignored because the task fails anyway if the server has exited.
+			anonymous, _ := i.status("RssAnon:")
 			peak = max(peak, anonymous)
 		}
 	}

@@ -30,16 +30,18 @@ var (
 	eventful = flag.Bool("events", false, "with -soak: a snapshot, a compaction, a Defragment and, with -tls, a new certificate meanwhile")
 )
 
-// answers are what load prints of the latencies of one kind of request, or of events.
+// answers contains the latency statistics that the load command prints for one kind of request, or
+// for watch events.
 type answers struct {
 	Ops     int               `json:"ops"`
 	P50Ms   float64           `json:"p50Ms"`
 	P99Ms   float64           `json:"p99Ms"`
 	MaxMs   float64           `json:"maxMs"`
-	Longest map[int64]float64 `json:"longest"` // by second
+	Longest map[int64]float64 `json:"longest"` // keyed by second
 }
 
-// moment is what load prints of some seconds, and what the servers took at their end.
+// moment is the load command's output for one interval, plus the servers' resource usage at the end
+// of that interval.
 type moment struct {
 	Workload   string  `json:"workload"`
 	Seconds    float64 `json:"seconds"`
@@ -51,23 +53,23 @@ type moment struct {
 	Errors     int     `json:"errors"`
 	FirstError string  `json:"firstError"`
 
-	memory, largest, anonymous, disk float64 // MiB; memory is that of all members
-	collecting                       float64 // seconds in which garbage collection stopped the servers
+	memory, largest, anonymous, disk float64 // MiB; memory is summed over all members
+	collecting                       float64 // total GC pause time, in seconds
 }
 
-// history is all that was measured of one subject.
+// history contains all measurements of one system under test.
 type history struct {
 	name    string
 	members int
-	start   time.Time // of the load
-	kills   int       // for want of memory
+	start   time.Time // when the load started
+	kills   int       // the number of OOM kills
 	marks   []mark
 	moments []moment
 	total   moment
 }
 
 func soak() error {
-	// kine takes less than this load.
+	// kine is excluded because it can't sustain this load.
 	selected, err := choose(subjects(slices.DeleteFunc(systems(), isKine)), "etcd", "rowan-sqlite", "rowan-postgres")
 	if err != nil {
 		return err
@@ -77,7 +79,7 @@ func soak() error {
 		return err
 	}
 	defer rows.file.Close()
-	// A run that is interrupted cleans up and shows what it has.
+	// An interrupted run still cleans up and prints its partial results.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var histories []*history
@@ -108,7 +110,7 @@ func soak() error {
 
 func soakFile(extension string) string { return resultFile("soak", extension) }
 
-// resultFile is a file next to the table.
+// resultFile returns the path of a result file in the same directory as the table.
 func resultFile(mode, extension string) string {
 	if *out == "" {
 		return filepath.Join(*work, mode+extension)
@@ -116,7 +118,8 @@ func resultFile(mode, extension string) string {
 	return strings.TrimSuffix(*out, filepath.Ext(*out)) + extension
 }
 
-// measure puts the subject under load, and takes its figures as load prints its own.
+// measure puts the system under load, and samples its resource usage whenever the load command
+// prints an interval.
 func (h *history) measure(ctx context.Context, s subject, rows *rows) (err error) {
 	fmt.Fprintf(os.Stderr, "bench: %s, %d minutes\n", s.name, *minutes)
 	c, err := s.open()
@@ -151,7 +154,8 @@ func (h *history) measure(ctx context.Context, s subject, rows *rows) (err error
 	return failed
 }
 
-// follow takes what load prints until it ends, and lets events take place meanwhile.
+// follow consumes the load command's output until it exits, and triggers the operator events
+// concurrently.
 func (h *history) follow(ctx context.Context, lines *json.Decoder, c *cluster, rows *rows) (err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var causing sync.WaitGroup
@@ -181,7 +185,7 @@ func (h *history) follow(ctx context.Context, lines *json.Decoder, c *cluster, r
 	return errors.Join(err, failed)
 }
 
-// countKills is an error if the kernel ended a member for want of memory.
+// countKills counts OOM kills, and returns an error if the kernel killed any member.
 func (h *history) countKills(c *cluster) error {
 	for _, member := range c.members {
 		if member.group != nil {

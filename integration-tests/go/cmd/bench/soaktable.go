@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// nothing stands for a figure that a run ended too early for.
+// nothing is the placeholder for a value that is missing because the run stopped early.
 const nothing = "–"
 
-// soakTable has a row for each system.
+// soakTable returns a table with a row for each system.
 func soakTable(histories []*history) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", machine())
@@ -49,7 +49,8 @@ func soakTable(histories []*history) string {
 	return b.String() + eventTable(histories)
 }
 
-// eventTable has a row for each event at each system, or is empty.
+// eventTable returns a table with a row for each event on each system, or an empty string if there
+// were no events.
 func eventTable(histories []*history) string {
 	var b strings.Builder
 	for _, h := range histories {
@@ -74,7 +75,8 @@ func eventTable(histories []*history) string {
 	return b.String()
 }
 
-// reference is the etcd with as many members, if it was measured.
+// reference returns the results of the etcd cluster with the same number of members, or nil if it
+// wasn't measured.
 func reference(h *history, histories []*history) *history {
 	for _, other := range histories {
 		if strings.HasPrefix(other.name, "etcd") && other.members == h.members {
@@ -99,7 +101,7 @@ func memoryCell(h, etcd *history, minute int) string {
 	return text
 }
 
-// at is the moment when so many minutes were over, or nil if the run ended before.
+// at returns the first data point at or after the given minute, or nil if the run stopped earlier.
 func (h *history) at(minute int) *moment {
 	for i, m := range h.moments {
 		if m.minutes() >= minute {
@@ -109,10 +111,11 @@ func (h *history) at(minute int) *moment {
 	return nil
 }
 
-// minutes is how many were over. A moment may come a little early.
+// minutes returns the number of whole minutes elapsed, allowing for a data point that arrives
+// slightly early.
 func (m moment) minutes() int { return int(m.Seconds+1) / 60 }
 
-// warm is the longest that an update took in the first minute.
+// warm returns the highest update latency in the first minute.
 func (h *history) warm() float64 {
 	longest := 0.0
 	for _, m := range h.moments {

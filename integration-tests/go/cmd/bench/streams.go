@@ -20,7 +20,7 @@ var streams = flag.Int("streams", 0, "measure so many watch streams, each on a k
 const (
 	streamsPerConnection = 200
 
-	// watchedPuts go one after the other, each to a watched key.
+	// watchedPuts is the number of sequential puts, each of which writes a watched key.
 	watchedPuts = 2000
 
 	streamsTimeMax = 10 * time.Minute
@@ -110,7 +110,7 @@ func openStreams(ctx context.Context, c *clientv3.Client, firstKey int, watches 
 	return nil
 }
 
-// putWatched returns the sorted times from a put to its event.
+// putWatched writes watched keys, and returns the sorted latencies from each put to its event.
 func putWatched(ctx context.Context, c *clientv3.Client, watches []pb.Watch_WatchClient) ([]time.Duration, error) {
 	took := make([]time.Duration, watchedPuts)
 	for n := range took {

@@ -10,20 +10,21 @@ import (
 
 var earlier = flag.String("before", "", "another checkout of Rowan: adds before-sqlite, before-postgres and before-quorum")
 
-// quota is enough for all that is measured.
+// quota is large enough for every benchmark.
 const quota = "--quota-backend-bytes=34359738368"
 
-// system is one way to serve etcd's API.
+// system is a single-server implementation of etcd's API, with the command that starts it.
 type system struct {
 	name     string
-	database bool // over PostgreSQL
+	database bool // whether it runs on PostgreSQL
 	command  func(data, address, database string) []string
 }
 
-// quorumOf is one way to serve etcd's API with three members, which all take etcd's flags.
+// quorumOf is an implementation of etcd's API that runs as three members, each of which accepts
+// etcd's flags.
 type quorumOf struct{ name, program string }
 
-// subject is one server, or the members of a quorum.
+// subject is a system under test: either a single server or the members of a quorum.
 type subject struct {
 	name string
 	open func() (*cluster, error)
@@ -33,7 +34,7 @@ func (s system) String() string   { return s.name }
 func (q quorumOf) String() string { return q.name }
 func (s subject) String() string  { return s.name }
 
-// checkout is a version of Rowan. Its name begins the names of its systems.
+// checkout is a version of Rowan. Its name is the prefix of its systems' names.
 type checkout struct{ name, program string }
 
 func checkouts() []checkout {
@@ -44,13 +45,13 @@ func checkouts() []checkout {
 	return all
 }
 
-// launcher is the absolute path of the script that starts Rowan.
+// launcher returns the absolute path of the script that starts Rowan.
 func launcher(folder string) string {
 	path, _ := filepath.Abs(filepath.Join(folder, "rowan"))
 	return path
 }
 
-// systems are all single servers, in the order of the tables.
+// systems returns all single-server systems, in the order in which the tables list them.
 func systems() []system {
 	all := []system{{"etcd", false, func(data, address, _ string) []string {
 		return []string{filepath.Join(*bin, "etcd"), "--data-dir=" + data, "--log-level=warn",
@@ -69,7 +70,8 @@ func systems() []system {
 	}
 	return append(all,
 		system{"kine-sqlite", false, func(data, address, _ string) []string {
-			// kine's defaults, but for synchronous: with its NORMAL a commit does not wait for the disk, as all others do.
+			// These are kine's defaults, except for _synchronous. With kine's default of NORMAL, a
+			// commit doesn't wait for the disk, whereas it does in all the other systems.
 			return kineOver("sqlite://"+filepath.Join(data, "state.db")+"?_journal_mode=WAL&_busy_timeout=30000&_synchronous=FULL"+
 				"&_txlock=immediate&_stmt_cache_size=20&cache=shared", address)
 		}},
@@ -90,7 +92,7 @@ func quorums() []quorumOf {
 	return all
 }
 
-// subjects are the single servers, followed by all quorums.
+// subjects returns the given single servers, followed by all quorums.
 func subjects(single []system) []subject {
 	var all []subject
 	for _, s := range single {
@@ -116,7 +118,8 @@ func namesOf[T fmt.Stringer](all []T) []string {
 	return names
 }
 
-// choose returns the systems that -only names. Without -only it returns the defaults, or all if there are none.
+// choose returns the systems selected by -only. Without -only it returns the defaults, or all
+// systems if there are no defaults.
 func choose[T fmt.Stringer](all []T, defaults ...string) ([]T, error) {
 	known, wanted := namesOf(all), defaults
 	if *only != "" {

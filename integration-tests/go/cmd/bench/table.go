@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// row is a measure in a table.
+// row describes one metric in a table.
 type row struct{ id, title, unit string }
 
-// measures in the order of the table; those without latencies have a unit of which less is better.
+// measures lists the metrics in table order. For those without latencies, lower is better.
 var measures = []row{
 	{"create-64", "create, 64 clients", "/s"},
 	{"update-64", "update, 64 clients", "/s"},
@@ -60,7 +60,7 @@ func table(selected []system, size sizes, r results) string {
 	return b.String()
 }
 
-// report prints a table, and writes it to the file of -out.
+// report prints a table, and also writes it to the file given by -out.
 func report(text string) error {
 	fmt.Print(text)
 	if *out != "" {
@@ -69,7 +69,8 @@ func report(text string) error {
 	return nil
 }
 
-// writeRows writes a column for each system; base is the one that the ratios refer to.
+// writeRows writes a table with a column for each system. Ratios are relative to the system named
+// base.
 func writeRows(b *strings.Builder, selected []system, r results, base string) {
 	writeHeader(b, namesOf(selected)...)
 	for _, m := range measures {
@@ -79,12 +80,12 @@ func writeRows(b *strings.Builder, selected []system, r results, base string) {
 	}
 }
 
-// writeHeader begins a table. Its first column has no title.
+// writeHeader writes a table's header. The first column has no title.
 func writeHeader(b *strings.Builder, titles ...string) {
 	fmt.Fprintf(b, "| | %s |\n|---|%s\n", strings.Join(titles, " | "), strings.Repeat("---|", len(titles)))
 }
 
-// writeRow writes a title, and a cell for each system.
+// writeRow writes a row that consists of a title and one cell for each system.
 func writeRow(b *strings.Builder, title string, names []string, cellOf func(name string) string) {
 	cells := []string{title}
 	for _, name := range names {
@@ -129,7 +130,7 @@ func median(samples []sample, of func(sample) float64) float64 {
 	return (values[middle-1] + values[middle]) / 2
 }
 
-// machine tells when, where and with which versions the numbers were measured.
+// machine describes when, on which hardware and with which versions the results were measured.
 func machine() string {
 	mode := ""
 	if *secure {
@@ -155,7 +156,7 @@ func commitOf(folder string) string {
 	return first("git", "-C", folder, "rev-parse", "--short", "HEAD")
 }
 
-// first is the first line that a command prints, or "unknown".
+// first returns the first line of a command's output, or "unknown".
 func first(name string, arguments ...string) string {
 	output, err := exec.Command(name, arguments...).Output()
 	line, _, _ := strings.Cut(strings.TrimSpace(string(output)), "\n")
@@ -165,7 +166,7 @@ func first(name string, arguments ...string) string {
 	return line
 }
 
-// module is the version of the module that a program was built from.
+// module returns the version of the Go module that a binary was built from.
 func module(program string) string {
 	info, err := buildinfo.ReadFile(filepath.Join(*bin, program))
 	if err != nil {

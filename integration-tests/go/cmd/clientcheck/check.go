@@ -19,19 +19,19 @@ type check struct {
 	run  func(t *T)
 }
 
-// A check ends by panicking with one of these.
+// A check stops early by panicking with a value of one of these types.
 type (
 	failure string
 	skipped string
 )
 
-// T is what a running check works with.
+// T is the state of a running check.
 type T struct {
 	ctx    context.Context
 	c      *clientv3.Client
-	last   *atomic.Pointer[status.Status] // wire status of the last unary call
-	prefix string                         // of all keys of this check
-	leases []clientv3.LeaseID             // granted by this check
+	last   *atomic.Pointer[status.Status] // the gRPC status of the last unary call, as received
+	prefix string                         // the prefix of all keys that this check uses
+	leases []clientv3.LeaseID             // the leases that this check has granted
 }
 
 func (t *T) fail(format string, args ...any) { panic(failure(fmt.Sprintf(format, args...))) }
@@ -62,7 +62,8 @@ func equalLists(t *T, what string, got []string, want ...string) {
 	}
 }
 
-// wantError checks what users see, the identity of the client's error, and what other clients see, the code.
+// wantError checks both the error value that the Go client returns and the gRPC status code, which
+// is what other clients see.
 func wantError(t *T, what string, err, want error) {
 	wantLocalError(t, what, err, want)
 	if code := want.(rpctypes.EtcdError).Code(); t.last.Load().Code() != code {
@@ -70,14 +71,15 @@ func wantError(t *T, what string, err, want error) {
 	}
 }
 
-// wantLocalError is wantError where the client makes the error, or gets it on a stream.
+// wantLocalError is like wantError, for errors that the client creates itself or receives on a
+// stream.
 func wantLocalError(t *T, what string, err, want error) {
 	if err != want {
 		t.fail("%s: error %v, not %v", what, err, want)
 	}
 }
 
-// wantStatus checks the answer to a call made without clientv3.
+// wantStatus checks the status of a call that bypasses clientv3.
 func wantStatus(t *T, what string, err error, code codes.Code, text string) {
 	got := status.Convert(err)
 	if got.Code() != code || got.Message() != text {
@@ -105,12 +107,13 @@ func (t *T) delete(name string, options ...clientv3.OpOption) *clientv3.DeleteRe
 
 func (t *T) revision() int64 { return t.get("").Header.Revision }
 
-// end is the end of the range of all keys of this check; rangeTo that of the keys below name.
+// end returns an option that extends a range to the last of this check's keys. rangeTo returns one
+// that ends the range before name.
 func (t *T) end() clientv3.OpOption { return clientv3.WithRange(clientv3.GetPrefixRangeEnd(t.prefix)) }
 
 func (t *T) rangeTo(name string) clientv3.OpOption { return clientv3.WithRange(t.key(name)) }
 
-// list gives key=value of each, without the prefix.
+// list formats each pair as key=value, without the check's key prefix.
 func (t *T) list(kvs []*mvccpb.KeyValue) []string {
 	var all []string
 	for _, kv := range kvs {
@@ -119,7 +122,7 @@ func (t *T) list(kvs []*mvccpb.KeyValue) []string {
 	return all
 }
 
-// names gives the keys without the prefix.
+// names returns the keys without the check's prefix.
 func (t *T) names(kvs []*mvccpb.KeyValue) []string {
 	var all []string
 	for _, kv := range kvs {

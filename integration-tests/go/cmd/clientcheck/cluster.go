@@ -18,7 +18,8 @@ var clusterChecks = []check{
 		noError(t, "status", err)
 		v, err := version.ParseSemantic(r.Version)
 		noError(t, "version", err)
-		// With an older store kube-apiserver answers consistent lists without its cache.
+		// If the store reports an older version, kube-apiserver doesn't serve consistent lists from
+		// its cache.
 		isTrue(t, "the version "+r.Version+" is 3.5.13 at least", v.AtLeast(version.MustParseSemantic("3.5.13")))
 		isTrue(t, "the database has a size in use", r.DbSizeInUse > 0 && r.DbSizeInUse <= r.DbSize)
 		isTrue(t, "there is a leader", r.Leader != 0)
@@ -77,7 +78,7 @@ var clusterChecks = []check{
 		defer r.Snapshot.Close()
 		whole, err := io.ReadAll(r.Snapshot)
 		noError(t, "snapshot", err)
-		// What etcdctl demands before it keeps the file.
+		// etcdctl performs the same size check before it keeps the file.
 		isTrue(t, "its size is that of pages and a checksum", len(whole)%512 == sha256.Size && len(whole) > sha256.Size)
 		content := whole[:len(whole)-sha256.Size]
 		sum := sha256.Sum256(content)

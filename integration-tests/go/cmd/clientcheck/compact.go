@@ -5,7 +5,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// compactChecks come last, because they take away the history of the whole store.
+// compactChecks run last, because they discard the old revisions of the whole store.
 var compactChecks = []check{
 	{"compact-forgets-what-is-older", func(t *T) {
 		first := t.put("k", "1").Header.Revision

@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// An id that no server chose: they are random in 63 bits.
+	// A lease ID that the server won't have assigned, because its IDs are random 63-bit numbers.
 	unknownLease clientv3.LeaseID = 0x7ead
-	// Seconds of the leases that are awaited: time for two puts on a busy machine, and more than etcd's minimum, which
-	// is 2 by default.
+	// The TTL, in seconds, of leases whose expiry a check waits for. It leaves time for two puts on
+	// a busy machine, and exceeds etcd's minimum TTL, which is 2 by default.
 	shortTTL = 6
-	// How long after its time a lease may live on: etcd looks every half second.
+	// How long a lease may outlive its TTL. etcd checks for expired leases every half second.
 	expiryGrace = 5 * time.Second
 )
 
@@ -174,8 +174,9 @@ func (t *T) grant(seconds int64) clientv3.LeaseID {
 	return g.ID
 }
 
-// revokeAll ends the leases of this check, even of one that failed: the end of a lease moves the revision, which another
-// check may just count. Some are gone already; that a revoke works is for the lease checks to prove.
+// revokeAll revokes this check's leases, even if the check failed, because a lease that expired
+// later would advance the revision while another check is counting revisions. Errors are ignored:
+// some leases no longer exist, and the lease checks verify that revoking works.
 func (t *T) revokeAll() {
 	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()

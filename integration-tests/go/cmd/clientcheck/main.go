@@ -1,10 +1,12 @@
-// Command clientcheck proves with etcd's own Go client that a server behaves as etcd does. It prints "ok NAME",
-// "skip NAME: why" or "FAIL NAME: why" for each check and exits 1 if any failed.
+// Command clientcheck uses etcd's own Go client to verify that a server behaves like etcd. It
+// prints "ok NAME", "skip NAME: why" or "FAIL NAME: why" for each check, and exits with status 1 if
+// any check failed.
 //
 //	clientcheck -endpoint 127.0.0.1:2379 [-run REGEXP] [-progress-notify 1s]
 //
-// Every check is proven by passing against a real etcd. The store must be a throw-away one that nobody else writes to:
-// revisions are expected to move by these writes only, and the history is compacted.
+// Every check is validated by passing against a real etcd server. The store must be disposable and
+// have no other writers, because the checks expect only their own writes to advance the revision,
+// and they compact the store.
 package main
 
 import (
@@ -31,7 +33,8 @@ var (
 		"the server's --watch-progress-notify-interval; if given, the periodic notification is checked too")
 )
 
-// Time after which a check has failed. The longest wait for a lease of a few seconds.
+// checkTimeout is the time limit for a check. The slowest checks wait for a lease with a TTL of a
+// few seconds.
 const checkTimeout = 30 * time.Second
 
 func main() {
@@ -74,8 +77,9 @@ func runAll(selected *regexp.Regexp) (failed int, err error) {
 	return failed, nil
 }
 
-// dial waits for a server that answers. The interceptor keeps the status of the last unary answer as it came over
-// the wire, because the client replaces errors that it knows by text.
+// dial connects, and waits until the server responds. The interceptor records the status of the
+// last unary response as it was received, because the client replaces any error whose text it
+// recognizes.
 func dial(last *atomic.Pointer[status.Status]) (*clientv3.Client, error) {
 	keep := func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 		options ...grpc.CallOption) error {
@@ -99,7 +103,8 @@ func dial(last *atomic.Pointer[status.Status]) (*clientv3.Client, error) {
 	return c, nil
 }
 
-// runOne gives the check keys of its own and, by metadata of its own, watch streams of its own.
+// runOne runs a check with its own key prefix. The check also gets unique gRPC metadata, so that
+// the client opens separate watch streams for it.
 func runOne(one check, c *clientv3.Client, last *atomic.Pointer[status.Status]) (passed bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), checkTimeout)
 	defer cancel()

@@ -128,7 +128,7 @@ var rangeChecks = []check{
 	}},
 }
 
-// fill puts keys 000, 001, ...
+// fill writes the keys 000, 001, and so on.
 func (t *T) fill(count int) {
 	for i := range count {
 		t.put(fmt.Sprintf("%03d", i), "value")

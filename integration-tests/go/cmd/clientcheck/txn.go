@@ -102,7 +102,7 @@ var txnChecks = []check{
 		}
 		r := t.txn(is("1"), []clientv3.Op{
 			clientv3.OpPut(t.key("k"), "2"),
-			clientv3.OpTxn(is("1"), // compares see the state before the whole transaction
+			clientv3.OpTxn(is("1"), // comparisons see the state from before the outer transaction
 				[]clientv3.Op{clientv3.OpPut(t.key("then"), ""), clientv3.OpGet(t.key("k"))},
 				[]clientv3.Op{clientv3.OpPut(t.key("else"), "")}),
 			clientv3.OpTxn(is("2"), nil, []clientv3.Op{clientv3.OpPut(t.key("else2"), "")}),
@@ -146,7 +146,8 @@ func (t *T) txn(when []clientv3.Cmp, then, otherwise []clientv3.Op) *clientv3.Tx
 
 func (t *T) holds(when ...clientv3.Cmp) bool { return t.txn(when, nil, nil).Succeeded }
 
-// compares proves all four operators on a target whose value is equal.
+// compares checks all four comparison operators against a target whose current value is the
+// parameter named "is".
 func (t *T) compares(name string, target clientv3.Cmp, less, is, greater any) {
 	for _, one := range []struct {
 		operator string
@@ -161,7 +162,7 @@ func (t *T) compares(name string, target clientv3.Cmp, less, is, greater any) {
 	}
 }
 
-// puts returns so many operations on keys of their own.
+// puts returns count put operations, each on a different key.
 func (t *T) puts(count int) []clientv3.Op {
 	var ops []clientv3.Op
 	for i := range count {

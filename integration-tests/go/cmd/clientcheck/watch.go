@@ -81,7 +81,7 @@ var watchChecks = []check{
 	}},
 	{"watch-resumes-without-gap-or-double", func(t *T) {
 		start := t.revision() + 1
-		resume := func() { // each new watch begins while writes commit, in whatever order
+		resume := func() { // each new watch starts at an arbitrary point between concurrent commits
 			w := t.watch("", clientv3.WithPrefix(), clientv3.WithRev(start))
 			for _, e := range w.next(t).Events {
 				equal(t, "revision", e.Kv.ModRevision, start)
@@ -134,14 +134,15 @@ var watchChecks = []check{
 		merged := t.watch("", clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithFragment())
 		whole := t.watch("", clientv3.WithPrefix(), clientv3.WithPrevKV())
 		t.putBig("1")
-		first, err := stream.Recv() // before the next put: a watcher that is behind may get both in one answer
+		// Read before the next put, because a lagging watcher may get both in one response.
+		first, err := stream.Recv()
 		noError(t, "first put", err)
 		equal(t, "events of the first put", len(first.Events), 4)
 		equal(t, "the first put is a fragment", first.Fragment, false)
 		for _, w := range []*watching{merged, whole} {
 			equal(t, "events of the first put", len(w.next(t).Events), 4)
 		}
-		t.putBig("2") // with the previous values more than the 2 MiB from which on etcd splits
+		t.putBig("2") // with the previous values, this exceeds the 2 MiB at which etcd fragments
 		t.checkFragments(stream, first.Header.Revision+1)
 		for _, w := range []*watching{merged, whole} {
 			equal(t, "events of the second put", len(w.next(t).Events), 4)
@@ -160,7 +161,7 @@ var watchChecks = []check{
 	{"watch-cancel-ends-it-and-no-other", func(t *T) {
 		one, other := t.watch("k"), t.watch("k")
 		one.cancel()
-		for range one.responses { // until the client closes it
+		for range one.responses { // drain the channel until the client closes it
 		}
 		t.put("k", "1")
 		equalLists(t, "events of the other", other.told(t, 1), "PUT k=1")
@@ -170,7 +171,8 @@ var watchChecks = []check{
 		t.put("k", "1")
 		w.events(t, 1)
 		revision := t.put("not watched", "").Header.Revision
-		again := time.NewTicker(100 * time.Millisecond) // etcd drops a request while a watcher catches up
+		// The request is repeated because etcd ignores it while a watcher is catching up.
+		again := time.NewTicker(100 * time.Millisecond)
 		defer again.Stop()
 		for {
 			noError(t, "progress request", t.c.RequestProgress(t.ctx))
@@ -206,15 +208,16 @@ var watchChecks = []check{
 	}},
 }
 
-// watching is a watch that exists on the server.
+// watching is a watch that the server has created.
 type watching struct {
 	responses clientv3.WatchChan
 	cancel    context.CancelFunc
-	created   int64             // revision of the store then
-	rest      []*clientv3.Event // received and not yet asked for
+	created   int64             // the store's revision when the watch was created
+	rest      []*clientv3.Event // events that were received but not yet consumed
 }
 
-// watch returns when the server has created the watch, so that it sees every later change.
+// watch opens a watch, and returns once the server has created it, so that the watch sees every
+// later change.
 func (t *T) watch(name string, options ...clientv3.OpOption) *watching {
 	ctx, cancel := context.WithCancel(t.ctx)
 	options = append(options, clientv3.WithCreatedNotify())
@@ -237,7 +240,7 @@ func (w *watching) next(t *T) clientv3.WatchResponse {
 	}
 }
 
-// events waits for so many events.
+// events waits for the next count events and returns them.
 func (w *watching) events(t *T, count int) []*clientv3.Event {
 	for len(w.rest) < count {
 		w.rest = append(w.rest, w.next(t).Events...)
@@ -247,7 +250,7 @@ func (w *watching) events(t *T, count int) []*clientv3.Event {
 	return got
 }
 
-// told waits for so many events and gives each as text.
+// told waits for the next count events and returns them as strings.
 func (w *watching) told(t *T, count int) []string { return t.tell(w.events(t, count)) }
 
 func (t *T) tell(events []*clientv3.Event) []string {
@@ -258,7 +261,8 @@ func (t *T) tell(events []*clientv3.Event) []string {
 	return all
 }
 
-// putUntilStopped puts from several goroutines; stop waits for the last answers.
+// putUntilStopped sends puts from several goroutines. The returned function stops them and waits
+// for the outstanding responses.
 func (t *T) putUntilStopped(writers int) (stop func()) {
 	var stopped atomic.Bool
 	ended := make(chan error, writers)
@@ -288,7 +292,8 @@ func (t *T) putBig(digit string) {
 	t.txn(nil, ops, nil)
 }
 
-// checkFragments reads the four events of one revision, which come in more than one piece.
+// checkFragments reads the four events of one revision, and checks that they arrive in more than
+// one fragment.
 func (t *T) checkFragments(stream etcdserverpb.Watch_WatchClient, revision int64) {
 	pieces, events := 0, 0
 	for more := true; more; pieces++ {

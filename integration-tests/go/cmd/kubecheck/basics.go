@@ -34,7 +34,8 @@ var basics = []step{
 	{"delete-namespace", deleteNamespace},
 }
 
-// conflictBackoff tries far longer than any contention here lasts; the phase's own deadline comes first.
+// conflictBackoff retries for far longer than any contention in these steps lasts, so the phase's
+// deadline is the effective limit.
 var conflictBackoff = wait.Backoff{Duration: 5 * time.Millisecond, Factor: 1, Jitter: 1, Steps: 10_000}
 
 func (k *kube) maps() typed.ConfigMapInterface { return k.CoreV1().ConfigMaps(k.namespace) }
@@ -43,7 +44,7 @@ func configMap(name, value string) *core.ConfigMap {
 	return &core.ConfigMap{ObjectMeta: meta.ObjectMeta{Name: name}, Data: map[string]string{"value": value}}
 }
 
-// want fails with what unless ok.
+// want returns an error that describes the failed expectation, unless ok is true.
 func want(ok bool, what string, args ...any) error {
 	if ok {
 		return nil
@@ -56,7 +57,7 @@ func createNamespace(ctx context.Context, k *kube) error {
 	return err
 }
 
-// deleteNamespace only begins it: the rest is the controller manager's work.
+// deleteNamespace only initiates the deletion. Completing it would be the controller manager's job.
 func deleteNamespace(ctx context.Context, k *kube) error {
 	return k.CoreV1().Namespaces().Delete(ctx, k.namespace, meta.DeleteOptions{})
 }
@@ -120,7 +121,8 @@ func patch(ctx context.Context, k *kube) error {
 	return want(got.Data["a"] == "1" && got.Data["b"] == "3", "both patches hold: %v", got.Data)
 }
 
-// concurrentUpdates counts up one object from several clients: a lost update shows in the sum.
+// concurrentUpdates increments a counter in one object from several clients, so that a lost update
+// shows up in the total.
 func concurrentUpdates(ctx context.Context, k *kube) error {
 	const clients, updates = 4, 25
 	if _, err := k.maps().Create(ctx, configMap("counter", "0"), meta.CreateOptions{}); err != nil {
@@ -158,7 +160,8 @@ func concurrentUpdates(ctx context.Context, k *kube) error {
 	return want(got.Data["value"] == strconv.Itoa(clients*updates), "the counter is at %d: %s", clients*updates, got.Data["value"])
 }
 
-// listOwnWrites lists consistently: kube-apiserver asks the store how far it is and waits until its cache is there.
+// listOwnWrites checks consistent lists, for which kube-apiserver asks the store for its current
+// revision and waits until its cache has caught up.
 func listOwnWrites(ctx context.Context, k *kube) error {
 	for i := range 50 {
 		name := fmt.Sprintf("own-%02d", i)
@@ -210,7 +213,7 @@ func event(ctx context.Context, k *kube) error {
 	return expect(ctx, w.ResultChan(), change{"DELETED", "event"})
 }
 
-// parallel runs all at once and gives the errors of all.
+// parallel makes count concurrent calls to run, and returns their errors joined together.
 func parallel(count int, run func(i int) error) error {
 	errs := make([]error, count)
 	var all sync.WaitGroup

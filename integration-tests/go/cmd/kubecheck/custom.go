@@ -13,7 +13,8 @@ import (
 
 var widgets = schema.GroupVersionResource{Group: "kubecheck.rowan.dev", Version: "v1", Resource: "widgets"}
 
-// customResource defines a kind, for which kube-apiserver opens a store client of its own, and uses it.
+// customResource defines a custom resource and uses it. kube-apiserver opens a separate store
+// client for the new kind.
 func customResource(ctx context.Context, k *kube) error {
 	definitions := k.extensions.ApiextensionsV1().CustomResourceDefinitions()
 	definition, err := definitions.Create(ctx, widgetDefinition(), meta.CreateOptions{})

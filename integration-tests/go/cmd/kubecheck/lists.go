@@ -15,8 +15,8 @@ const (
 	creators     = 8
 )
 
-// listInPages reads many objects page by page. What is created or deleted meanwhile does not show: the pages are of
-// one revision.
+// listInPages reads many objects page by page. Creations and deletions between pages must not be
+// visible, because all pages are read at the same revision.
 func listInPages(ctx context.Context, k *kube) error {
 	if err := k.deleteAll(ctx); err != nil {
 		return err
@@ -73,7 +73,7 @@ func checkRemaining(page *core.ConfigMapList, seen int) error {
 		"%d objects remain: %d", pagedObjects-seen, *page.RemainingItemCount)
 }
 
-// disturb deletes the next object and creates another behind it.
+// disturb deletes the next object to be listed, and creates a new one that sorts right after it.
 func (k *kube) disturb(ctx context.Context, next int) error {
 	if err := k.maps().Delete(ctx, pagedName(next), meta.DeleteOptions{}); err != nil {
 		return err

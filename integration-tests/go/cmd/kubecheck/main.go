@@ -1,14 +1,16 @@
-// Command kubecheck drives a kube-apiserver as kubectl and controllers do, to prove that its store serves it rightly.
-// It prints "ok STEP" for each step and exits 1 with the reason at the first that fails.
+// Command kubecheck drives a kube-apiserver as kubectl and controllers do, to verify that its store
+// behaves correctly. It prints "ok STEP" for each step. At the first failure, it prints the reason
+// and exits with status 1.
 //
 //	kubecheck -dir D -phase prepare                # writes what kube-apiserver needs to start
 //	kubecheck -dir D -phase basics -server https://127.0.0.1:PORT [-event-ttl 10s]
 //	kubecheck -dir D -phase watch-through-restart -server https://127.0.0.1:PORT -ready-file R -go-file G
 //
-// watch-through-restart creates R once its watch has events; the caller then restarts the store and creates G.
+// watch-through-restart creates R once its watch has received events. The caller then restarts the
+// store and creates G.
 //
-// Between prepare and the other phases kube-apiserver is started by itself, without any other part of Kubernetes, on
-// loopback:
+// Between prepare and the other phases, the caller starts kube-apiserver on the loopback address,
+// without any other Kubernetes component:
 //
 //	kube-apiserver \
 //	  --etcd-servers=http://127.0.0.1:2379 \
@@ -26,11 +28,13 @@
 //	  --watch-cache-sizes=secrets#0 \
 //	  --delete-collection-workers=8
 //
-// It makes its own certificate in D, which kubecheck trusts. The advertised address is only written into the store: an
-// address for documentation keeps the endpoint lease going, which a loopback address would not. The ServiceAccount
-// plugin would wait for accounts that only the controller manager makes. One worker alone may not delete a large
-// collection within the time of a request, if the store's disk is slow. -event-ttl tells kubecheck what --event-ttl
-// says; without, the end of an event is not awaited.
+// kube-apiserver generates its own certificate in D, which kubecheck trusts. The advertised address
+// is only recorded in the store. It is from a range reserved for documentation, because with a
+// loopback address the endpoint lease would not be renewed. The ServiceAccount plugin is disabled
+// because it would wait for accounts that only the controller manager creates. Several delete
+// workers are needed because, if the store's disk is slow, a single worker may not delete a large
+// collection before the request times out. Pass the value of --event-ttl to kubecheck as
+// -event-ttl; otherwise kubecheck doesn't wait for an event to expire.
 package main
 
 import (
@@ -90,10 +94,11 @@ func usage(why string) {
 	os.Exit(2)
 }
 
-// How long anything that kube-apiserver or its store does by itself is awaited.
+// patience is the timeout for anything that kube-apiserver or its store does asynchronously.
 const patience = time.Minute
 
-// How long the start of kube-apiserver is awaited, which makes many objects one after the other.
+// startPatience is the timeout for kube-apiserver's startup, during which it creates many objects
+// sequentially.
 const startPatience = 5 * time.Minute
 
 type step struct {
@@ -101,7 +106,8 @@ type step struct {
 	run  func(ctx context.Context, k *kube) error
 }
 
-// kube is what the steps of a phase work with, in a namespace of their own.
+// kube contains the clients that the steps of a phase use, and the namespace that is dedicated to
+// them.
 type kube struct {
 	*kubernetes.Clientset
 	extensions *apiextensions.Clientset
@@ -123,9 +129,9 @@ func runSteps(ctx context.Context, steps []step) error {
 	return nil
 }
 
-// connect waits until kube-apiserver has made its certificate and is ready.
+// connect waits until kube-apiserver has generated its certificate and is ready.
 func connect(ctx context.Context) (*kube, error) {
-	config := &rest.Config{Host: *server, QPS: -1} // no limit of requests by the client
+	config := &rest.Config{Host: *server, QPS: -1} // disables client-side rate limiting
 	var err error
 	if config.BearerToken, err = readToken(); err != nil {
 		return nil, err
@@ -159,7 +165,8 @@ func awaitFile(ctx context.Context, name string, limit time.Duration) error {
 	})
 }
 
-// eventually tries until there is no error or the time is over; then it tells the last one.
+// eventually retries a function until it succeeds. If the time limit expires first, it returns the
+// last error.
 func eventually(ctx context.Context, limit time.Duration, what string, try func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// prepare writes the key that signs service account tokens and the token of an administrator.
+// prepare writes the signing key for service account tokens, and a token for an administrator.
 func prepare() error {
 	if err := os.MkdirAll(*dir, 0o700); err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	retrywatch "k8s.io/client-go/tools/watch"
 )
 
-// Objects that are made before the restart, and again after it.
+// restartObjects is the number of objects that are created before the restart, and again after it.
 const restartObjects = 200
 
 var throughRestart = []step{
@@ -21,9 +21,9 @@ var throughRestart = []step{
 	{"delete-namespace", deleteNamespace},
 }
 
-// watchThroughRestart keeps a watch that a client resumes by itself, as controllers do, while the store restarts, and
-// lists meanwhile.
-// Then a new watch from the start must tell the same, and a list have it all.
+// watchThroughRestart keeps a watch open while the store restarts, and runs lists concurrently. The
+// client resumes the watch automatically, as controllers do. Afterwards, a new watch from the
+// initial version must deliver the same events, and a list must contain all objects.
 func watchThroughRestart(ctx context.Context, k *kube) error {
 	start, err := k.maps().List(ctx, meta.ListOptions{})
 	if err != nil {
@@ -92,8 +92,9 @@ func (k *kube) retryWatch(ctx context.Context, version string) (watch.Interface,
 	return retrywatch.NewRetryWatcherWithContext(ctx, version, source)
 }
 
-// make creates objects one after the other and tells what a watch must tell. A create whose outcome a restart hides
-// is tried again, and has then happened if the name exists.
+// make creates objects sequentially, and returns the events that a watch must deliver. A create
+// whose outcome is unknown because of the restart is retried, and has succeeded if the retry finds
+// that the name exists.
 func (k *kube) make(ctx context.Context, prefix string) ([]change, error) {
 	var made []change
 	for i := range restartObjects {

@@ -10,16 +10,17 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Large objects, so that a list of them lasts long enough for a restart to come in the middle.
+// The objects are large, so that listing them takes long enough to be interrupted by the restart.
 const (
 	largeObjects = 40
 	largeBytes   = 700_000
 	listers      = 3
 )
 
-// startLists lists large Secrets again and again. kube-apiserver doesn't cache them (--watch-cache-sizes) and reads each
-// list from its store, from Kubernetes 1.37 on by one stream. A restart of the store may end a list with an error, but
-// it must not shorten one. The returned function stops the lists and gives the first that was short.
+// startLists repeatedly lists large Secrets. kube-apiserver doesn't cache them
+// (--watch-cache-sizes), so it reads each list from its store, as a single stream in Kubernetes
+// 1.37 and later. A restart of the store may cause a list to fail, but must never truncate it. The
+// returned function stops the lists, and returns an error for the first truncated one.
 func (k *kube) startLists(ctx context.Context) (stop func() error, err error) {
 	secrets := k.CoreV1().Secrets(k.namespace)
 	for i := range largeObjects {

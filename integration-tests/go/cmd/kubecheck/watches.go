@@ -11,13 +11,14 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 )
 
-// change is what a watch tells.
+// change is an event that a watch delivers.
 type change struct {
 	kind watch.EventType
 	name string
 }
 
-// watchOrder makes changes one after the other and wants each told once, in that order.
+// watchOrder makes a series of changes, and checks that a watch delivers each of them exactly once
+// and in order.
 func watchOrder(ctx context.Context, k *kube) error {
 	start, err := k.maps().List(ctx, meta.ListOptions{})
 	if err != nil {
@@ -50,7 +51,8 @@ func watchOrder(ctx context.Context, k *kube) error {
 	return k.expectNoMore(ctx, w.ResultChan())
 }
 
-// expectNoMore makes one more object: it must be the next that the watch tells.
+// expectNoMore checks that no other events are pending, by creating one more object and expecting
+// its event next.
 func (k *kube) expectNoMore(ctx context.Context, events <-chan watch.Event) error {
 	if _, err := k.maps().Create(ctx, configMap("watched-end", ""), meta.CreateOptions{}); err != nil {
 		return err
@@ -58,7 +60,8 @@ func (k *kube) expectNoMore(ctx context.Context, events <-chan watch.Event) erro
 	return expect(ctx, events, change{watch.Added, "watched-end"})
 }
 
-// expect wants exactly these changes next, with growing resource versions; bookmarks do not count.
+// expect checks that the next events are exactly the given changes, with increasing resource
+// versions. Bookmarks are ignored.
 func expect(ctx context.Context, events <-chan watch.Event, changes ...change) error {
 	version := int64(0)
 	for i := 0; i < len(changes); {

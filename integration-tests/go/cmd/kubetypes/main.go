@@ -1,9 +1,11 @@
-// Command kubetypes prints how kube-apiserver stores the kinds of Kubernetes' API, from the Go types of its modules.
+// Command kubetypes prints how kube-apiserver stores each kind in the Kubernetes API. It derives
+// this from the Go types in the Kubernetes modules.
 //
-//	kubetypes             # the table that Rowan decodes with: shim/src/main/resources/dev/rowan/base/kubernetes/types.txt
-//	kubetypes -samples    # objects of every kind, as stored and as kubectl prints them, to check the decoder with
+//	kubetypes             # the table for Rowan's decoder: shim/src/main/resources/dev/rowan/base/kubernetes/types.txt
+//	kubetypes -samples    # objects of every kind, as stored and as kubectl prints them, for testing the decoder
 //
-// After a change of Kubernetes' version in go.mod, write the table again. Its format is in table.go.
+// Regenerate the table after changing the Kubernetes version in go.mod. Its format is described in
+// table.go.
 package main
 
 import (
@@ -41,7 +43,8 @@ func main() {
 	utilruntime.Must(out.Flush())
 }
 
-// kinds are the types with a name of their own, which may be stored: no lists, options or reviews of other things.
+// kinds returns the types that have their own ObjectMeta and can therefore be stored. This excludes
+// lists, options, and reviews of other objects.
 func kinds(known *runtime.Scheme) map[schema.GroupVersionKind]reflect.Type {
 	kinds := map[schema.GroupVersionKind]reflect.Type{}
 	for kind, goType := range known.AllKnownTypes() {

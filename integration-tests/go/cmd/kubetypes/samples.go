@@ -28,27 +28,28 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// sample is a line of the output.
+// sample is one line of the output.
 type sample struct {
-	// The kind, and how much of the object is filled.
+	// The object's kind, and how its fields were populated.
 	Name string `json:"name"`
-	// As kube-apiserver stores it.
+	// The object as kube-apiserver stores it.
 	Stored []byte `json:"stored"`
-	// As kubectl prints it.
+	// The object as kubectl prints it.
 	YAML string `json:"yaml"`
 }
 
-// An object is filled in one of these ways.
+// The ways in which a sample object can be populated.
 const (
 	// Every field has a value.
 	full = "full"
-	// Pointers lead to something and lists have an element, but everything is zero.
+	// Pointers are non-nil and lists have one element, but all values are zero.
 	hollow = "hollow"
 	empty  = "empty"
 )
 
-// printSamples prints lines of JSON: each kind as stored in protobuf, in three ways, and definitions of custom
-// resources, which are stored as JSON of an older version.
+// printSamples prints the samples as JSON lines. Each kind is printed as stored in protobuf,
+// populated in all three ways. Custom resource definitions follow, which are stored as JSON in an
+// older API version.
 func printSamples(out io.Writer, known *runtime.Scheme) {
 	lines := json.NewEncoder(out)
 	stored := protobuf.NewSerializer(known, known)
@@ -71,7 +72,8 @@ func printSamples(out io.Writer, known *runtime.Scheme) {
 	printDefinitions(lines)
 }
 
-// printDefinitions goes through kube-apiserver's codecs.
+// printDefinitions prints custom resource definitions, encoded and decoded with kube-apiserver's
+// codecs.
 func printDefinitions(lines *json.Encoder) {
 	definitions := runtime.NewScheme()
 	install.Install(definitions)
@@ -105,7 +107,8 @@ func printDefinitions(lines *json.Encoder) {
 	}
 }
 
-// print does what kubectl does, after kube-apiserver has set what isn't always stored.
+// print formats an object as kubectl does, after setting the fields that kube-apiserver fills in
+// because they aren't always stored.
 func print(object runtime.Object) string {
 	switch o := object.(type) {
 	case *appsv1.StatefulSet:
@@ -125,7 +128,7 @@ func print(object runtime.Object) string {
 type filler struct {
 	way     string
 	counter int
-	// The types that are being filled.
+	// The stack of struct types that are currently being filled.
 	inside []reflect.Type
 }
 
@@ -151,7 +154,7 @@ func (f *filler) fill(value reflect.Value) {
 			value.Set(reflect.New(value.Type().Elem()))
 			f.fill(value.Elem())
 			if f.way == full && value.Elem().IsZero() {
-				value.SetZero() // The end of a recursive type.
+				value.SetZero() // This is where a recursive type was cut off.
 			}
 		}
 	case reflect.Slice:
@@ -189,13 +192,15 @@ func (f *filler) fill(value reflect.Value) {
 	}
 }
 
-// isInside ends recursive types, once they are in themselves.
+// isInside reports whether a type is already nested within itself, which is where recursive types
+// are cut off.
 func (f *filler) isInside(goType reflect.Type) bool {
 	first := slices.Index(f.inside, goType)
 	return first >= 0 && slices.Contains(f.inside[first+1:], goType)
 }
 
-// fillSpecial fills what isn't filled field by field, and returns whether this was one.
+// fillSpecial handles the types that aren't filled field by field, and reports whether the value
+// has such a type.
 func (f *filler) fillSpecial(value any) bool {
 	raw := fmt.Appendf(nil, `{"n":%d,"x":[1.5,null,true,""]}`, f.counter)
 	filled := f.way == full
@@ -225,7 +230,7 @@ func (f *filler) fillSpecial(value any) bool {
 			v.Raw = raw
 		}
 	case *[]metav1.ManagedFieldsEntry:
-		// kubectl hides them.
+		// These stay empty because kubectl hides managed fields.
 	case *apiextensionsv1.JSON:
 		if filled {
 			v.Raw = raw

@@ -17,7 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// Types that print themselves, and so need a rule of their own in Rowan's decoder.
+// special lists the types that have custom JSON marshalling, and therefore need their own rule in
+// Rowan's decoder.
 var special = map[reflect.Type]string{
 	reflect.TypeFor[metav1.Time]():                                  "T",
 	reflect.TypeFor[metav1.MicroTime]():                             "U",
@@ -31,7 +32,8 @@ var special = map[reflect.Type]string{
 	reflect.TypeFor[apiextensionsv1.JSONSchemaPropsOrStringArray](): "A",
 }
 
-// Their messages are in the table too: B and A are followed by the number of the message.
+// unions lists the special types whose messages are also in the table. Their letter, A or B, is
+// followed by the message's number.
 var unions = []string{"A", "B"}
 
 type message struct {
@@ -41,9 +43,9 @@ type message struct {
 
 type field struct {
 	number, name string
-	// As in the table, without the number of a message.
+	// The type as it is written in the table, but without the message number.
 	marks string
-	// Index in the list of messages, or -1.
+	// The index in the list of messages, or -1 if the field isn't a message.
 	message int
 }
 
@@ -59,17 +61,21 @@ type table struct {
 	indexes  map[reflect.Type]int
 }
 
-// printTable prints two parts, separated by an empty line, after a header that begins with #.
+// printTable prints a header whose lines start with #, followed by two sections that are separated
+// by an empty line.
 //
-// The first has a line for each API version: its name, then Kind=message for each kind.
+// The first section has a line for each API version, which contains its name and then Kind=message
+// for each kind.
 //
-// The second has a line for each message, in the order of their numbers from 0: its fields as NUMBER:NAME:TYPE. A field
-// without a name is inlined: its own fields are printed in its place. TYPE begins with marks:
+// The second section has a line for each message, in order of message number starting at 0. The
+// line lists the message's fields as NUMBER:NAME:TYPE. A field without a name is inlined, meaning
+// that its own fields are printed instead. TYPE starts with any of these modifiers:
 //
 //	?  omitempty      !  omitzero      *  pointer      [  list      {  map with strings as keys
 //
-// Then follows the number of a message or a letter: s string, i integer, b boolean, f floating point, y bytes, L a
-// message that is a list of strings, and those of special and unions above.
+// The modifiers are followed by a message number or a letter: s (string), i (integer), b (boolean),
+// f (floating point), y (bytes), L (a message that is a list of strings), or one of the letters in
+// special and unions above.
 func printTable(out io.Writer, kinds map[schema.GroupVersionKind]reflect.Type) {
 	t := &table{indexes: map[reflect.Type]int{}}
 	meta := t.add(reflect.TypeFor[metav1.ObjectMeta]())
@@ -125,7 +131,8 @@ func (t *table) line(m message, numbers []int) string {
 	return strings.Join(words, " ")
 }
 
-// merge numbers the messages so that equal ones share a number: most versions of a kind differ in little.
+// merge numbers the messages so that identical ones share a number, because most versions of a kind
+// differ only slightly.
 func (t *table) merge() []int {
 	numbers := make([]int, len(t.messages))
 	for i := range numbers {
@@ -161,7 +168,8 @@ func (t *table) add(goType reflect.Type) int {
 	for i := range goType.NumField() {
 		f := goType.Field(i)
 		tag, found := f.Tag.Lookup("protobuf")
-		// kubectl hides managed fields, and they are the largest part of many objects.
+		// Managed fields are skipped because kubectl hides them, and they are the largest part of
+		// many objects.
 		if !found || f.Type == reflect.TypeFor[[]metav1.ManagedFieldsEntry]() {
 			continue
 		}

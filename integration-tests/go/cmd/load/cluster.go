@@ -33,36 +33,39 @@ const (
 	renewEvery     = 10 * time.Second
 	renewalsPerPod = 13
 
-	// registrars create the leases, and senders send all later writes. They keep their grown stacks: a goroutine for each
-	// request would cost the generator more than the server.
+	// registrars is the number of goroutines that create the leases, and senders the number that
+	// send all later writes. They are reused so that they keep their grown stacks. With a goroutine
+	// per request, the generator would use more CPU than the server.
 	registrars, senders = 256, 2048
 
-	// An overloaded server gets registerMax to create the leases. After the load it gets drainMax for its answers, and
-	// drainMax again for its events.
+	// An overloaded server is given registerMax to create the leases. After the load stops, it is
+	// given drainMax to send its remaining responses, and another drainMax to deliver its events.
 	registerMax = 2 * time.Minute
 	drainMax    = 15 * time.Second
 
-	// overloadMax is the counted time after which the load ends early, if as many writes were lost as there are nodes.
+	// overloadMax is the measured time after which the run stops early if the number of failed or
+	// skipped writes has reached the number of nodes.
 	overloadMax = 30 * time.Second
 )
 
-// cluster is the load of a Kubernetes cluster, in an open loop. Each node renews its lease object every 10 s. For every 130
-// nodes one pod a second is created and bound. Each kube-apiserver watches leases and pods with previous values.
+// cluster simulates the load of a Kubernetes cluster, in an open loop. Each node renews its Lease
+// object every 10 s. One pod per second is created and bound for every 130 nodes. Each
+// kube-apiserver watches leases and pods, with previous values.
 type cluster struct {
 	tally
-	ctx        context.Context // without a deadline, so requests carry no timeout
+	ctx        context.Context // has no deadline, so that requests carry no timeout
 	cancel     context.CancelFunc
 	kvs        []pb.KVClient
 	lease, pod []byte
 	nodes      []node
-	newest     atomic.Int64 // revision of a recent write
+	newest     atomic.Int64 // the revision of a recent write
 
 	podsMutex sync.Mutex
-	running   []pod // the oldest first
+	running   []pod // oldest first
 }
 
 type node struct {
-	busy     atomic.Bool // its holder owns revision
+	busy     atomic.Bool // only the goroutine that set busy may access revision
 	revision int64
 }
 
@@ -72,7 +75,8 @@ type pod struct {
 	bound    time.Time
 }
 
-// runCluster prints its lines also if the server is overloaded. That is a result, not an error.
+// runCluster runs the cluster workload. It prints its results even if the server is overloaded,
+// because overload is a result, not an error.
 func runCluster() error {
 	c := &cluster{lease: make([]byte, leaseBytes), pod: make([]byte, *podBytes), nodes: make([]node, *nodes)}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
@@ -115,7 +119,8 @@ func runCluster() error {
 	return nil
 }
 
-// dialPlain connects the nth kube-apiserver without etcd's client, whose interceptors cost processor time.
+// dialPlain opens the connection of the nth kube-apiserver. It bypasses etcd's client, whose
+// interceptors use CPU time.
 func dialPlain(n int) (*grpc.ClientConn, error) {
 	config, err := tlsConfig()
 	if err != nil {
@@ -129,7 +134,8 @@ func dialPlain(n int) (*grpc.ClientConn, error) {
 	return grpc.NewClient(endpoints[n%len(endpoints)], grpc.WithTransportCredentials(transport), largeResponses)
 }
 
-// await waits for tasks. After the limit it cancels all requests.
+// await waits for the tasks to finish, and cancels all requests if that takes longer than the
+// limit.
 func (c *cluster) await(tasks *sync.WaitGroup, limit time.Duration) {
 	defer time.AfterFunc(limit, func() {
 		c.fail(fmt.Errorf("writes were still unanswered after %s", limit))
@@ -228,7 +234,7 @@ func (c *cluster) renew(kv pb.KVClient, i int, due time.Time) {
 	}
 }
 
-// replacePod creates and binds a pod, and deletes the oldest pod if its life has ended.
+// replacePod creates and binds a pod, and deletes the oldest pod if its lifetime has expired.
 func (c *cluster) replacePod(kv pb.KVClient, key string, due time.Time) {
 	revision, ok := c.write(kv, putTxn(key, c.pod, 0), due)
 	if ok {
@@ -242,7 +248,7 @@ func (c *cluster) replacePod(kv pb.KVClient, key string, due time.Time) {
 	}
 }
 
-// rotate adds a pod, and removes the oldest one if its life has ended.
+// rotate adds a pod, and removes the oldest pod if its lifetime has expired.
 func (c *cluster) rotate(newest pod) (oldest pod, ended bool) {
 	c.podsMutex.Lock()
 	defer c.podsMutex.Unlock()
@@ -254,7 +260,8 @@ func (c *cluster) rotate(newest pod) (oldest pod, ended bool) {
 	return oldest, ended
 }
 
-// compact compacts as kube-apiserver does: each time to the revision of the time before.
+// compact compacts periodically, as kube-apiserver does: each time to the revision that was current
+// at the previous compaction.
 func (c *cluster) compact() {
 	old := c.newest.Load()
 	for range time.Tick(*compactEvery) {
@@ -266,7 +273,7 @@ func (c *cluster) compact() {
 	}
 }
 
-// write sends a transaction and counts it.
+// write sends a transaction and records its result.
 func (c *cluster) write(kv pb.KVClient, txn *pb.TxnRequest, due time.Time) (revision int64, ok bool) {
 	revision, err := c.send(kv, txn)
 	c.count(due, err)

@@ -5,35 +5,38 @@ import (
 	"time"
 )
 
-// A server holds a cluster if it stays below these limits and loses no write.
+// A server sustains a cluster's load if it stays below these limits, and no write fails or is
+// skipped.
 const (
 	heldP99    = 100 * time.Millisecond
 	heldBehind = time.Second
 )
 
-// tally counts and prints the writes and events of a cluster. Any goroutine may count, and one prints.
+// tally counts and prints a cluster's writes and events. Any goroutine may update the counts, but
+// only one may print.
 type tally struct {
-	counted time.Time // end of the warm-up
+	counted time.Time // the end of the warm-up
 
 	writes, events  atomic.Int64
-	failed, skipped atomic.Int64 // a renewal is skipped if the node's last one has no answer yet
+	failed, skipped atomic.Int64 // a renewal is skipped if the previous one is still in flight
 	firstError      atomic.Pointer[error]
 	recent, total   spread
 
 	failedRenewals atomic.Int64
 	renewals       spread
 
-	lines      int   // printed so far
-	warmWrites int64 // answered during the warm-up
+	lines      int   // the number of lines printed so far
+	warmWrites int64 // the number of writes completed during the warm-up
 }
 
-// clusterLine is printed at the end of the warm-up (cluster-warm), for each -every (cluster-interval), and for the whole
-// counted time (cluster-total). Only the total has the fields after Latencies.
+// clusterLine is a line of output. One is printed at the end of the warm-up (cluster-warm), one
+// after each -every interval (cluster-interval), and one for the whole measured period
+// (cluster-total). The fields after Latencies are set only in the total.
 type clusterLine struct {
 	Workload   string  `json:"workload"`
-	Seconds    float64 `json:"seconds"` // since the warm-up
+	Seconds    float64 `json:"seconds"` // since the end of the warm-up
 	Latencies  figures `json:"latencies"`
-	Writes     int64   `json:"writes,omitempty"` // answered since the warm-up
+	Writes     int64   `json:"writes,omitempty"` // completed since the end of the warm-up
 	BehindMs   float64 `json:"behindMs,omitempty"`
 	Failed     int64   `json:"failed,omitempty"`
 	Skipped    int64   `json:"skipped,omitempty"`
@@ -44,7 +47,8 @@ type clusterLine struct {
 	RenewalP99Ms   float64 `json:"renewalP99Ms,omitempty"`
 }
 
-// count also takes the latency of a failed write. Otherwise a server's latest answers would be missing from its p99.
+// count records a write. It also records the latency of a failed write, because otherwise the
+// server's slowest responses would be missing from its p99.
 func (t *tally) count(due time.Time, err error) {
 	if err != nil {
 		t.fail(err)
@@ -56,7 +60,8 @@ func (t *tally) count(due time.Time, err error) {
 	}
 }
 
-// countRenewal counts a write, which count has seen already, among the renewals of leases.
+// countRenewal records a write as a lease renewal. The write must already have been passed to
+// count.
 func (t *tally) countRenewal(due time.Time, ok bool) {
 	if !ok {
 		t.failedRenewals.Add(1)
@@ -98,7 +103,8 @@ func (t *tally) printInterval(now time.Time) {
 	printJSON(clusterLine{Workload: "cluster-interval", Seconds: now.Sub(t.counted).Seconds(), Latencies: t.recent.take(&t.total)})
 }
 
-// printTotal prints the last interval and the verdict. answered is the time of the last answer, or zero if the load never began.
+// printTotal prints the last interval and the verdict. answered is the time of the last response,
+// or zero if the load never started.
 func (t *tally) printTotal(answered time.Time, behind time.Duration) {
 	if !answered.IsZero() {
 		t.printInterval(answered)

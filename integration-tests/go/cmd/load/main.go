@@ -1,15 +1,17 @@
-// Command load drives an etcd v3 endpoint with the requests that kube-apiserver sends and prints one JSON line for each
-// workload. It exits 1 if any operation failed or answered wrongly, 2 on a wrong flag.
+// Command load drives an etcd v3 endpoint with the requests that kube-apiserver sends, and prints
+// one JSON line for each workload. It exits with status 1 if any operation failed or returned a
+// wrong result, and with status 2 if a flag is invalid.
 //
 //	load -endpoint 127.0.0.1:2379 -workloads create,update,get,list,watch,delete -clients 50 -n 20000
 //	load -endpoint 127.0.0.1:2379 -workloads fill,list,count -keys 100000 -n 2000
 //	load -endpoint 127.0.0.1:2379 -workloads cluster -nodes 30000 -seconds 30
 //
-// cluster needs an empty store and has its own keys. It reports failed operations in its last line and exits 0.
+// The cluster workload needs an empty store and uses its own keys. It reports failed operations in
+// its last line, and exits with status 0.
 //
-// The keys below -prefix are always prefix+00000000 up to some last number without a hole: fill and create add behind
-// the last, delete takes from the end, the others use those that exist. So any sequence of workloads and of runs is
-// legal, and every answer can be checked.
+// The keys under -prefix are always numbered consecutively from prefix+00000000: fill and create
+// append keys, delete removes keys from the end, and the other workloads use the existing keys. As
+// a result, any sequence of workloads and runs is valid, and every response can be checked.
 package main
 
 import (
@@ -46,13 +48,13 @@ var (
 	watchers  = flag.Int("watchers", 100, "streams of the watch workload; watchers of soak")
 	rate      = flag.Int("rate", 2000, "updates a second of soak")
 	every     = flag.Duration("every", 10*time.Second, "time between two lines of soak or cluster")
-	// As kube-apiserver's --etcd-compaction-interval.
+	// This corresponds to kube-apiserver's --etcd-compaction-interval.
 	compactEvery = flag.Duration("compact", 5*time.Minute, "soak and cluster compact so often, to the revision of the time before; 0 never")
 	label        = flag.String("label", "", "copied into every line")
 )
 
-// Time that one request may take until it counts as failed: far above any healthy latency, so that a stalled server
-// ends the run with an error instead of holding it up.
+// requestTimeout is the time after which a request is considered failed. It is far above any
+// healthy latency, and makes a stalled server fail the run instead of hanging it.
 const requestTimeout = 30 * time.Second
 
 func main() {
@@ -121,7 +123,7 @@ func dial() (*clientv3.Client, error) {
 		DialOptions: []grpc.DialOption{largeResponses}})
 }
 
-// tlsConfig is nil without -cacert.
+// tlsConfig returns the client's TLS configuration, or nil if -cacert is not set.
 func tlsConfig() (*tls.Config, error) {
 	if *cacert == "" {
 		return nil, nil

@@ -20,7 +20,7 @@ type result struct {
 	Ops           int     `json:"ops"`
 	Errors        int     `json:"errors"`
 	Seconds       float64 `json:"seconds"`
-	OpsPerSec     float64 `json:"opsPerSec"` // only those that succeeded
+	OpsPerSec     float64 `json:"opsPerSec"` // successful operations only
 	P50Ms         float64 `json:"p50Ms"`
 	P90Ms         float64 `json:"p90Ms"`
 	P99Ms         float64 `json:"p99Ms"`
@@ -34,12 +34,13 @@ type result struct {
 func printJSON(line any) {
 	text, err := json.Marshal(line)
 	if err != nil {
-		panic(err) // numbers and strings
+		panic(err) // cannot happen: the line contains only numbers and strings
 	}
 	fmt.Println(string(text))
 }
 
-// samples collects what one goroutine measures; merged when all have ended.
+// samples collects the measurements of one goroutine. They are merged after all goroutines have
+// finished.
 type samples struct {
 	latencies  []time.Duration
 	errors     int
@@ -85,27 +86,28 @@ func summarize(name string, parts []samples, took time.Duration) result {
 	return r
 }
 
-// worker is one of the concurrent requesters.
+// worker is one of the goroutines that send requests concurrently.
 type worker struct {
 	id     int
-	count  int // of all workers
+	count  int // the total number of workers
 	client *clientv3.Client
 	rand   *rand.Rand
-	done   int // operations that it has started
+	done   int // the number of operations that this worker has started
 }
 
-// own returns one key number below total after the other that no other worker gets, so that conditional updates
-// never conflict.
+// own returns the worker's next key number below total. No two workers get the same number, so
+// conditional updates never conflict.
 func (w *worker) own(total int) int {
 	mine := (total - w.id + w.count - 1) / w.count
 	return w.id + w.count*(w.done%mine)
 }
 
-// A workload ends early at so many failures: the server is broken, and each may have taken requestTimeout.
+// failuresMax is the number of failures after which a workload stops early. The server is broken by
+// then, and each failure may have taken requestTimeout.
 const failuresMax = 100
 
-// run lets count workers do op until total operations were started or the time is over. Every operation gets its
-// number, starting with 0; all numbers below the returned one were used.
+// run calls op from count workers until total operations have been started or the time limit
+// expires. Operations are numbered from 0, and every number below the returned count has been used.
 func (s *space) run(name string, count, total int, limit time.Duration, op func(w *worker, i int) error) (result, int) {
 	var next, failures atomic.Int64
 	parts := make([]samples, count)

@@ -12,35 +12,39 @@ import (
 )
 
 const (
-	// A list is begun so often, and reads so many keys at most, page after page.
+	// The interval at which a list starts, and the maximum number of keys that it reads, page by
+	// page.
 	listEvery = 10 * time.Second
 	listKeys  = 20_000
 
-	// The totals leave out the time in which just-in-time compilers begin, if the run lasts longer than that.
+	// soakWarm is the JIT warm-up period. It is excluded from the totals, provided that the run
+	// lasts longer.
 	soakWarm = time.Minute
 )
 
-// soak is the load of a kube-apiserver over a long time, in an open loop: requests are due at a fixed rate, whatever
-// became of those before, and latencies count from when they were due.
+// soak simulates the load of a kube-apiserver over a long period, in an open loop. Requests are due
+// at a fixed rate regardless of earlier responses, and latency is measured from the time that a
+// request was due.
 type soak struct {
 	*space
 	watched
 	start time.Time
 	end   time.Time
-	idle  chan int // numbers of the keys without an update under way
+	idle  chan int // the numbers of the keys that have no update in flight
 	tasks sync.WaitGroup
 
 	measures
 
 	mutex    sync.Mutex
-	failures samples // without latencies
-	refused  int     // updates that found the server too far behind
+	failures samples // errors only, without latencies
+	refused  int     // updates that the server rejected because it was overloaded
 }
 
-// measures are latencies of updates, of a list's pages and of events, and how late updates were sent.
+// measures contains the latencies of updates, list pages and events, and the delay with which
+// updates were sent.
 type measures struct{ updates, lists, events, late spread }
 
-// interval is the line that is printed every -every seconds, and once more for the whole time.
+// interval is the line that is printed after each -every period, and once more for the whole run.
 type interval struct {
 	Workload   string  `json:"workload"` // soak-interval or soak-total
 	Seconds    float64 `json:"seconds"`  // since the start
@@ -48,7 +52,7 @@ type interval struct {
 	Lists      figures `json:"lists"`
 	Events     figures `json:"events"`
 	Late       figures `json:"late"`
-	Refused    int     `json:"refused"` // since the start: "too many requests"
+	Refused    int     `json:"refused"` // "too many requests" errors since the start
 	Errors     int     `json:"errors"`  // since the start
 	FirstError string  `json:"firstError,omitempty"`
 }
@@ -87,7 +91,8 @@ func (k *soak) offerUpdates() {
 		if due.After(k.end) || k.broken() {
 			return
 		}
-		// Not time.Sleep, whose millisecond more would be most of the latency.
+		// time.Sleep isn't used because it can oversleep by a millisecond, which would dominate the
+		// measured latency.
 		if gap := syscall.NsecToTimespec(int64(time.Until(due))); gap.Nano() > 0 {
 			_ = syscall.Nanosleep(&gap, nil)
 		}
@@ -98,7 +103,7 @@ func (k *soak) offerUpdates() {
 
 func (k *soak) updateKey(i int, due time.Time) {
 	k.late.add(time.Since(due))
-	// Always: offerUpdates waits for a key.
+	// The key must be returned on every path, because offerUpdates waits for an idle key.
 	defer func() { k.idle <- i }()
 	c := k.conns[i%len(k.conns)]
 	revision, err := putIfUnchanged(c, key(i), k.stamped(), k.revisions[i])
@@ -111,13 +116,15 @@ func (k *soak) updateKey(i int, due time.Time) {
 		} else {
 			k.fail(fmt.Errorf("update: %w", err))
 		}
-		// The key may have been changed. If it can't be read either, its next update fails too.
+		// The failed update may still have changed the key. If this read fails too, so will the
+		// key's next update.
 		revision, _ = modRevision(c, key(i))
 	}
 	k.revisions[i] = revision
 }
 
-// readList reads pages at the revision of the first, as kube-apiserver does for a client that lists.
+// readList reads all pages at the revision of the first page, as kube-apiserver does for a
+// paginated list.
 func (k *soak) readList(due time.Time) {
 	c := k.conns[rand.IntN(len(k.conns))]
 	first := rand.IntN(max(k.total-listKeys, 0) + 1)
@@ -125,7 +132,7 @@ func (k *soak) readList(due time.Time) {
 	for from := first; from < min(first+listKeys, k.total); from += *page {
 		at, err := k.readKeys(c, from, revision)
 		if compacted(err) {
-			return // kube-apiserver's client begins again
+			return // a client of kube-apiserver would restart the list
 		}
 		if err != nil {
 			k.fail(fmt.Errorf("list: %w", err))
@@ -136,7 +143,7 @@ func (k *soak) readList(due time.Time) {
 	}
 }
 
-// compact compacts to an old revision, if it isn't 0, and returns the newest one.
+// compact compacts to the given revision unless it is 0, and returns the current revision.
 func (k *soak) compact(old int64) int64 {
 	next, err := nextRevision(k.conns[0])
 	if err == nil && old > 0 {
@@ -144,7 +151,7 @@ func (k *soak) compact(old int64) int64 {
 		defer cancel()
 		_, err = k.conns[0].Compact(ctx, old)
 	}
-	if err != nil && !compacted(err) { // somebody else may have gone further
+	if err != nil && !compacted(err) { // another client may have compacted further
 		k.fail(fmt.Errorf("compaction: %w", err))
 	}
 	return next - 1
@@ -177,7 +184,7 @@ func (k *soak) broken() bool {
 	return k.failures.errors >= failuresMax
 }
 
-// report prints a line for each interval until all is done, and then the totals.
+// report prints a line for each interval until the run is done, and then prints the totals.
 func (k *soak) report(done <-chan struct{}) result {
 	var warm, total measures
 	ticks := time.NewTicker(*every)
@@ -195,7 +202,7 @@ func (k *soak) report(done <-chan struct{}) result {
 		}
 		line := interval{Workload: "soak-interval", Updates: k.updates.take(&into.updates), Lists: k.lists.take(&into.lists),
 			Events: k.events.take(&into.events), Late: k.late.take(&into.late)}
-		if open || time.Since(printed) > *every/2 { // not what came just after the last line
+		if open || time.Since(printed) > *every/2 { // skip a final interval that is very short
 			k.print(line)
 			printed = time.Now()
 		}

@@ -11,16 +11,17 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// watched is what the watchers of a soak should get, and got. Half of them watch a prefix, all keys among them; the
-// others watch a single key each.
+// watched tracks how many events the watchers of a soak run should receive, and how many they have
+// received. Half of the watchers watch prefixes that together cover all keys. The others each watch
+// a single key.
 type watched struct {
 	begun    time.Time
-	watchers []int // number of watchers by key
+	watchers []int // the number of watchers on each key
 	expected atomic.Int64
 	received atomic.Int64
 }
 
-// startWatchers returns when all watchers are there, and what ends them.
+// startWatchers returns once all watchers have been created. The returned function stops them.
 func (k *soak) startWatchers() (stop func(), err error) {
 	k.begun = time.Now()
 	k.watched.watchers = make([]int, k.total)
@@ -36,7 +37,7 @@ func (k *soak) startWatchers() (stop func(), err error) {
 			}
 		}
 	}
-	for i := range conns { // not those of the requests, whose answers would queue behind the events
+	for i := range conns { // separate connections, or responses would queue behind events
 		if conns[i], err = dial(); err != nil {
 			stop()
 			return nil, err
@@ -62,7 +63,7 @@ func (k *soak) startWatchers() (stop func(), err error) {
 	return stop, nil
 }
 
-// assign is what a watcher watches, with the options of kube-apiserver's.
+// assign returns the key or prefix for a watcher, with the watch options that kube-apiserver uses.
 func (k *soak) assign(id int) (string, []clientv3.OpOption) {
 	options := []clientv3.OpOption{clientv3.WithPrevKV(), clientv3.WithCreatedNotify()}
 	wide := (*watchers + 1) / 2
@@ -71,7 +72,7 @@ func (k *soak) assign(id int) (string, []clientv3.OpOption) {
 		k.watched.watchers[i]++
 		return key(i), options
 	}
-	group, digits := 1, 0 // the smallest groups of which each has a watcher
+	group, digits := 1, 0 // find the smallest group size that gives every group a watcher
 	for (k.total+group-1)/group > wide {
 		group, digits = group*10, digits+1
 	}
@@ -83,7 +84,7 @@ func (k *soak) assign(id int) (string, []clientv3.OpOption) {
 	return k0[:len(k0)-digits], append(options, clientv3.WithPrefix(), clientv3.WithProgressNotify())
 }
 
-// stamped is a value that tells when it was sent.
+// stamped returns a value that contains the time at which it is sent.
 func (k *soak) stamped() string {
 	content := []byte(k.value)
 	binary.BigEndian.PutUint64(content, uint64(time.Since(k.begun)))
@@ -112,7 +113,7 @@ func (k *soak) listen(ctx context.Context, watch clientv3.WatchChan, created cha
 	}
 }
 
-// awaitEvents gives the last events the time of a request.
+// awaitEvents waits up to requestTimeout for the remaining events.
 func (k *soak) awaitEvents() {
 	for deadline := time.Now().Add(requestTimeout); k.received.Load() < k.expected.Load(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {

@@ -6,27 +6,28 @@ import (
 	"time"
 )
 
-// Latencies are counted in steps of 1/64: hours of them take no more memory than seconds.
+// Latencies are counted in buckets with a relative width of 1/64, so hours of samples use no more
+// memory than seconds.
 const (
 	stepBits  = 6
 	stepCount = 40 << stepBits // up to 2^40 µs
 )
 
-// spread is how latencies are distributed. Any goroutine may add to it.
+// spread is a latency histogram. Any goroutine may add to it.
 type spread struct {
 	mutex   sync.Mutex
 	steps   [stepCount]int
 	ops     int
-	longest map[int64]time.Duration // by the second, since 1970, in which the answer came
+	longest map[int64]time.Duration // keyed by the Unix second in which the response arrived
 }
 
-// figures are what is printed of a spread.
+// figures is the printed summary of a spread.
 type figures struct {
 	Ops     int               `json:"ops"`
 	P50Ms   float64           `json:"p50Ms"`
 	P99Ms   float64           `json:"p99Ms"`
 	MaxMs   float64           `json:"maxMs"`
-	Longest map[int64]float64 `json:"longest,omitempty"` // milliseconds by second
+	Longest map[int64]float64 `json:"longest,omitempty"` // milliseconds, keyed by second
 }
 
 func step(d time.Duration) int {
@@ -35,7 +36,7 @@ func step(d time.Duration) int {
 	return min(shift<<stepBits+int(micros>>shift), stepCount-1)
 }
 
-// milliseconds is the lower end of a step.
+// milliseconds returns the lower bound of a bucket.
 func milliseconds(step int) float64 {
 	shift := max(step>>stepBits-1, 0)
 	return float64((step-shift<<stepBits)<<shift) / 1000
@@ -53,7 +54,8 @@ func (s *spread) add(d time.Duration) {
 	s.longest[second] = max(s.longest[second], d)
 }
 
-// take returns the figures since the last take, and adds what they are made of to total.
+// take returns the summary of the samples since the previous call, and moves those samples to
+// total.
 func (s *spread) take(total *spread) figures {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()

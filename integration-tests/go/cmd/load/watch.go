@@ -14,23 +14,26 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Requesters that put while the watchers listen: enough that puts are not what limits the deliveries.
+// watchWriters is the number of concurrent writers in the watch workload. It is high enough that
+// puts don't limit the event rate.
 const watchWriters = 8
 
-// fanOut is one run of the watch workload: every watcher gets every put. A put carries its number in the first 8 bytes
-// of its value; the writers change one key each, so that the workload leaves few keys behind.
+// fanOut is one run of the watch workload, in which every watcher receives every put. The first 8
+// bytes of a put's value contain its sequence number. Each writer updates a single key, so that the
+// workload leaves few keys behind.
 type fanOut struct {
 	prefix string
-	from   int64 // revision from which the watchers start, as kube-apiserver's do
+	from   int64 // the watchers' start revision; kube-apiserver's watchers set one too
 	start  time.Time
-	sent   []atomic.Int64 // nanoseconds after start, by number of the put
+	sent   []atomic.Int64 // send times in nanoseconds after start, indexed by the put's number
 }
 
 func (s *space) watch(limit time.Duration) (result, error) {
 	f := &fanOut{prefix: strings.TrimSuffix(*prefix, "/") + "-watch/", start: time.Now(), sent: make([]atomic.Int64, *n)}
 	ctx, cancel := context.WithTimeout(context.Background(), limit+2*requestTimeout)
 	defer cancel()
-	writer, err := dial() // not one of the watchers' connections: its answers would queue behind their events
+	// The writer has its own connection, so that its responses don't queue behind watch events.
+	writer, err := dial()
 	if err != nil {
 		return result{}, err
 	}
@@ -76,7 +79,7 @@ func (s *space) watch(limit time.Duration) (result, error) {
 	return r, nil
 }
 
-// writer returns the operation that puts.
+// writer returns the operation that performs one put.
 func (f *fanOut) writer(value string) func(w *worker, i int) error {
 	var revisions [watchWriters]int64
 	return func(w *worker, i int) error {
@@ -103,7 +106,8 @@ func (f *fanOut) beginKey() string { return f.prefix + "begin" }
 
 func (f *fanOut) endKey() string { return f.prefix + "end" }
 
-// mark makes a put that is not counted: every watcher gets the first before the others are sent, and stops at the last.
+// mark writes a marker key, which isn't measured. Every watcher receives the begin marker before
+// the measured puts are sent, and stops at the end marker.
 func (f *fanOut) mark(c *clientv3.Client, k string) error {
 	revision, err := modRevision(c, k)
 	if err == nil {
@@ -112,12 +116,13 @@ func (f *fanOut) mark(c *clientv3.Client, k string) error {
 	return err
 }
 
-// listen collects every delivery between the two marks, on a stream of its own, and returns the time of the last.
+// listen records every event between the two markers on a dedicated stream, and returns the arrival
+// time of the last event.
 func (f *fanOut) listen(ctx context.Context, c *clientv3.Client, id int, got *samples, ready func()) (last time.Duration) {
 	ready = sync.OnceFunc(ready)
 	defer ready()
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // ends the stream
+	defer cancel() // closes the stream
 	stream, err := pb.NewWatchClient(c.ActiveConnection()).Watch(ctx)
 	if err == nil {
 		err = stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{

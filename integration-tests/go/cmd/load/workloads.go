@@ -16,18 +16,22 @@ import (
 var known = []string{"fill", "create", "update", "put", "get", "list", "count", "delete", "watch", "soak"}
 
 const (
-	// Requesters of fill, whatever -clients says: enough to keep any store busy.
+	// fillClients is the concurrency of the fill workload, regardless of -clients. It is enough to
+	// saturate any store.
 	fillClients = 64
-	// Keys in one answer while revisions are read, as kube-apiserver pages its own reads.
+	// scanPage is the number of keys per response when reading revisions. kube-apiserver pages its
+	// own reads in the same way.
 	scanPage = 10_000
 )
 
-// space is the keys below the prefix as this program left or found them.
+// space tracks the keys under the prefix, both those that existed at startup and those that this
+// process has written.
 type space struct {
 	conns []*clientv3.Client
 	value string
 	total int
-	// Mod revision by key number; 0 where it is not known. As long as total.
+	// The mod revision of each key, indexed by key number, or 0 if it is unknown. The length equals
+	// total.
 	revisions []int64
 }
 
@@ -86,7 +90,7 @@ func (s *space) each(name string, limit time.Duration, op func(w *worker) error)
 	return r
 }
 
-// create adds up to count keys with kube-apiserver's create.
+// create adds up to count keys, using the same transaction as kube-apiserver's create.
 func (s *space) create(name string, workers, count int, limit time.Duration) result {
 	first := s.total
 	s.revisions = append(s.revisions, make([]int64, count)...)
@@ -116,7 +120,7 @@ func (s *space) put(w *worker) error {
 	return err
 }
 
-// get reads one key linearizably.
+// get performs a linearizable read of one key.
 func (s *space) get(w *worker) error {
 	ctx, cancel := requestContext()
 	defer cancel()
@@ -128,13 +132,14 @@ func (s *space) get(w *worker) error {
 	return err
 }
 
-// list reads one full page from a random place, as a paginating list does.
+// list reads one full page from a random position, as a paginated list does.
 func (s *space) list(w *worker) error {
 	_, err := s.readKeys(w.client, w.rand.IntN(max(s.total-*page, 0)+1), 0)
 	return err
 }
 
-// readKeys reads a page from key number first on, at a revision or, if that is 0, at the newest, which it returns.
+// readKeys reads one page, starting at key number first. It reads at the given revision, or at the
+// current revision if that is 0, and returns the revision that it used.
 func (s *space) readKeys(c *clientv3.Client, first int, revision int64) (int64, error) {
 	ctx, cancel := requestContext()
 	defer cancel()
@@ -217,7 +222,8 @@ func (s *space) readPage(first int) error {
 	return nil
 }
 
-// putIfUnchanged is kube-apiserver's create (revision 0) and update; it returns the new revision.
+// putIfUnchanged sends the transaction that kube-apiserver uses to create (if revision is 0) or
+// update a key. It returns the new revision.
 func putIfUnchanged(c *clientv3.Client, k, value string, revision int64) (int64, error) {
 	ctx, cancel := requestContext()
 	defer cancel()
@@ -250,7 +256,8 @@ func deleteTxn(k string, revision int64) *pb.TxnRequest {
 	}
 }
 
-// kv is the plain generated client: the less of the machine the load takes, the more a table says about the servers.
+// kv returns the plain generated gRPC client. The less CPU the load generator uses, the better the
+// results reflect the servers.
 func kv(c *clientv3.Client) pb.KVClient { return pb.NewKVClient(c.ActiveConnection()) }
 
 func unchanged(k string, revision int64) []*pb.Compare {

@@ -1,6 +1,7 @@
-// Command synccheck proves that etcd's Go client, told of one instance, finds all of them and goes on with those that
-// are left. It prints "found URL URL ..." once there are as many members as it was told, then for each of its puts "put"
-// or "error TEXT", until its input ends. It exits 1 if it does not find them.
+// Command synccheck verifies that etcd's Go client, given the address of one instance, discovers
+// all instances and fails over to the remaining ones. It prints "found URL URL ..." once it knows
+// the expected number of members. It then sends puts until its standard input is closed, and prints
+// "put" or "error TEXT" for each. It exits with status 1 if it doesn't find all members.
 //
 //	synccheck -endpoint 127.0.0.1:2379 -members 3
 package main
@@ -64,7 +65,7 @@ func run() error {
 	}
 }
 
-// find waits for the members, which learn of each other within seconds.
+// find waits until the client knows all members. The members discover each other within seconds.
 func find(c *clientv3.Client) error {
 	ctx, cancel := context.WithTimeout(context.Background(), findMax)
 	defer cancel()

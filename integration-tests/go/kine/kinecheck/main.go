@@ -1,6 +1,7 @@
-// Command kinecheck reaches an etcd through kine's packages, as K3s reaches its external datastore, and does what K3s
-// does there itself: it stores the cluster's certificates once and replaces them. It prints "ok", or exits 1 with the
-// reason.
+// Command kinecheck connects to an etcd server through kine's packages, in the same way that K3s
+// connects to its external datastore. It then performs the operations that K3s itself performs
+// there: storing the cluster's certificates once, and replacing them. It prints "ok", or prints the
+// reason and exits with status 1.
 //
 //	kinecheck -endpoint https://127.0.0.1:2379 [-cacert F] [-cert F -key F]
 package main

@@ -58,7 +58,7 @@ class JetcdTest {
   }
 
   @Test
-  void rowanLogsThroughTheProgramsConfiguration() {
+  void rowanUsesTheApplicationsLoggingConfiguration() {
     Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     var appender = (ListAppender<ILoggingEvent>) root.getAppender("lines");
 

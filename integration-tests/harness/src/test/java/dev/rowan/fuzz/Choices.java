@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
 
 /**
- * Turns an input into decisions, for targets that don't parse bytes. After the end of the input,
- * every decision is 0.
+ * Turns a fuzzer's input into a series of decisions, for targets that don't parse bytes. Once the
+ * input is exhausted, every decision is 0.
  */
 public final class Choices {
   private final ByteBuffer input;
@@ -18,7 +18,10 @@ public final class Choices {
     return input.hasRemaining();
   }
 
-  /** Returns a number from 0 up to the bound, exclusive. The bound is at most 256. */
+  /**
+   * Returns a number between 0 (inclusive) and the bound (exclusive). The bound must be at most
+   * 256.
+   */
   public int below(int bound) {
     return more() ? (input.get() & 0xff) % bound : 0;
   }
@@ -27,7 +30,7 @@ public final class Choices {
     return below(2) == 1;
   }
 
-  /** Returns any number, usually a small one. */
+  /** Returns an arbitrary number, which is usually small. */
   public long number() {
     return yes() && input.remaining() >= Long.BYTES ? input.getLong() : below(256) - 3;
   }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 
 /** Fuzzes parsers that read files. */
 public abstract class FileFuzzContract extends FuzzContract {
-  /** Holds the input. Deleted at the end. */
+  /** A temporary file for the input, which is deleted after the test. */
   protected final Path file = made();
 
   private static Path made() {

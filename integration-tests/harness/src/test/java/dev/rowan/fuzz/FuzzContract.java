@@ -18,20 +18,20 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Requires a parser to read any input, or to reject it with a documented error. Time and memory
- * must be proportional to the input's size. The quick suite reads the samples, and the long one
- * lets Jazzer derive inputs from them.
+ * Checks that a parser either accepts any given input or rejects it with a documented error, using
+ * time and memory proportional to the input's size. The quick suite parses only the samples,
+ * whereas the long suite lets Jazzer derive new inputs from them.
  *
  * <ul>
  *   <li>{@code -Drowan.fuzz.seconds=240} runs each target for longer.
- *   <li>{@code -Drowan.fuzz.input=FILE} reads only the input that a failure named.
+ *   <li>{@code -Drowan.fuzz.input=FILE} parses only the input file named in a failure message.
  * </ul>
  */
 public abstract class FuzzContract {
-  /** An input that takes longer counts as a hang. */
+  /** An input that takes longer than this to parse is treated as a hang. */
   private static final Duration HANGING = Duration.ofSeconds(20);
 
-  /** Bytes that the parser may allocate for an input of any size. */
+  /** The number of bytes that the parser may allocate regardless of the input's size. */
   private static final long ALLOCATED_BASE = 16L << 20;
 
   private static final long ALLOCATED_PER_BYTE = 2_000;
@@ -43,20 +43,23 @@ public abstract class FuzzContract {
     return noise();
   }
 
-  /** Returns samples for a parser of text. */
+  /** Converts strings to samples, for parsers that read text. */
   protected static List<byte[]> texts(String... texts) {
     return Stream.of(texts).map(text -> text.getBytes(StandardCharsets.UTF_8)).toList();
   }
 
-  /** Returns words that have a meaning in an input. */
+  /** Returns the keywords of the input format, which Jazzer uses as a dictionary. */
   protected List<String> tokens() {
     return List.of();
   }
 
-  /** Parses an input. Catches the parser's documented errors, and throws all others. */
+  /**
+   * Parses an input. Implementations catch the parser's documented errors, and let all others
+   * propagate.
+   */
   protected abstract void read(byte[] input) throws Exception;
 
-  /** Returns samples for a target that makes its input from {@link Choices}. */
+  /** Returns random samples, for targets that build their input with {@link Choices}. */
   private static List<byte[]> noise() {
     SplittableRandom random = new SplittableRandom(1);
     List<byte[]> noise = new ArrayList<>();
@@ -90,7 +93,10 @@ public abstract class FuzzContract {
     }
   }
 
-  /** The samples, and the inputs that once failed: the resources in {@code CLASSInputs}. */
+  /**
+   * Returns the samples, plus the inputs that have failed in the past, which are stored in the
+   * resource directory {@code CLASSInputs}.
+   */
   final List<byte[]> inputs() throws Exception {
     List<byte[]> inputs = new ArrayList<>(samples());
     URL kept = getClass().getResource(getClass().getSimpleName() + "Inputs");
@@ -105,8 +111,8 @@ public abstract class FuzzContract {
   }
 
   /**
-   * Checks the allocation limit. Measures twice before it fails, because the first run also loads
-   * classes.
+   * Parses an input and checks the allocation limit. If the limit is exceeded, it measures again
+   * before failing, because the first run also loads classes.
    */
   final void check(byte[] input) throws Exception {
     long allowed = ALLOCATED_BASE + ALLOCATED_PER_BYTE * input.length;

@@ -18,11 +18,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs Jazzer on one target, in a JVM of its own: Jazzer fuzzes only one target in a process, and
- * its agent would change the classes of other tests. It writes only to {@code target/fuzz/CLASS}.
+ * Runs Jazzer on one target. It uses a separate JVM, because Jazzer can fuzz only one target per
+ * process, and its agent would instrument the classes of other tests. All output goes to {@code
+ * target/fuzz/CLASS}.
  */
 final class JazzerRun {
-  /** Where Jazzer's log begins to describe an exception or a timeout. */
+  /** Matches the start of an exception or timeout report in Jazzer's log. */
   private static final Pattern FINDING = Pattern.compile("== Java Exception|ALARM: ");
 
   private static final Pattern WRITTEN = Pattern.compile("Test unit written to (.+)");
@@ -33,7 +34,8 @@ final class JazzerRun {
           "--instrumentation_excludes=dev.rowan.proto.**",
           "--custom_hook_includes=dev.rowan.**",
           "--custom_hook_excludes=dev.rowan.proto.**",
-          // Options may name any file. The hooks in regular expressions exceed the limit on memory.
+          // The path traversal hook is disabled because options may legitimately name any file, and
+          // the regex hooks because they exceed the memory limit.
           "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.FilePathTraversal"
               + File.pathSeparator
               + "com.code_intelligence.jazzer.sanitizers.RegexRoadblocks");
@@ -42,7 +44,10 @@ final class JazzerRun {
   private final Duration timeout;
   private final Path folder;
 
-  /** The target must read each input within the timeout, which counts in whole seconds. */
+  /**
+   * Creates a run in which the target must parse each input within the timeout, which is rounded
+   * down to whole seconds.
+   */
   JazzerRun(FuzzContract target, Duration timeout) {
     this.target = target;
     this.timeout = timeout;
@@ -59,9 +64,9 @@ final class JazzerRun {
     List<String> arguments = new ArrayList<>();
     arguments.add("-seed=" + Integer.toUnsignedString(seed));
     arguments.add("-max_total_time=" + time.toSeconds());
-    // Keeps the samples that reach no new code.
+    // Keep samples in the corpus even if they add no coverage.
     arguments.add("-keep_seed=1");
-    // Reading the corpus again every second would make the inputs depend on the clock.
+    // Reloading the corpus every second would make the generated inputs depend on timing.
     arguments.add("-reload=0");
     if (!target.tokens().isEmpty()) {
       arguments.add("-dict=" + dictionary());
@@ -70,7 +75,7 @@ final class JazzerRun {
     run(arguments);
   }
 
-  /** Reads one input, within the same limits. */
+  /** Replays a single input, with the same limits as a fuzzing run. */
   void repeat(Path input) throws Exception {
     run(List.of(input.toAbsolutePath().toString()));
   }
@@ -127,7 +132,10 @@ final class JazzerRun {
     return command;
   }
 
-  /** Leaves out the signed jars of Bouncy Castle and bcrypt, which Jazzer is slow to open. */
+  /**
+   * Returns the class path without the signed JARs of Bouncy Castle and bcrypt, which Jazzer is
+   * slow to open.
+   */
   private static String classPath() {
     return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
         .filter(entry -> !entry.contains("bouncycastle") && !entry.contains("/at/favre/"))

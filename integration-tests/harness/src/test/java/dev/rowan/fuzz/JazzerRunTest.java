@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** A run finds each kind of fault, and names the input. */
+/** Tests that a fuzzing run detects each kind of failure, and reports the input that caused it. */
 @Suite.Fuzz
 class JazzerRunTest {
   private static final Duration PATIENT = Duration.ofSeconds(20);
 
   @Test
-  void undocumentedErrorIsFoundByMutationAndRepeated() {
+  void undocumentedErrorIsFoundByMutationAndCanBeReplayed() {
     JazzerRun jazzer = new JazzerRun(new Throwing(), PATIENT);
 
     Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
@@ -31,7 +31,7 @@ class JazzerRunTest {
   }
 
   @Test
-  void keptInputIsReadAgainWithinTheLimitOnMemory() {
+  void savedInputThatExceedsMemoryLimitIsReported() {
     JazzerRun jazzer = new JazzerRun(new Greedy(), PATIENT);
 
     Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
@@ -41,7 +41,7 @@ class JazzerRunTest {
   }
 
   @Test
-  void inputThatNeverEndsIsNamedWithItsStack() {
+  void hangingInputIsReportedWithStackTrace() {
     JazzerRun jazzer = new JazzerRun(new Hanging(), Duration.ofSeconds(1));
 
     Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
@@ -57,7 +57,7 @@ class JazzerRunTest {
     return Path.of(advice.substring(advice.indexOf(option) + option.length()));
   }
 
-  /** Fails for a token that no sample contains. */
+  /** A target that throws on a token that none of its samples contains. */
   private static final class Throwing extends FuzzContract {
     @Override
     protected List<String> tokens() {
@@ -72,7 +72,10 @@ class JazzerRunTest {
     }
   }
 
-  /** Exceeds the memory limit for the file in the resource directory {@code GreedyInputs}. */
+  /**
+   * A target that exceeds the memory limit on the file in the resource directory {@code
+   * GreedyInputs}.
+   */
   private static final class Greedy extends FuzzContract {
     @Override
     protected void read(byte[] input) {

@@ -1,6 +1,6 @@
 package dev.rowan.fuzz;
 
-/** The entry point in Jazzer's process: passes each input to a {@link FuzzContract}. */
+/** The entry point in Jazzer's process, which passes each input to a {@link FuzzContract}. */
 public final class JazzerTarget {
   /** The system property that names the contract's class. */
   static final String PROPERTY = "rowan.fuzz.target";
@@ -19,7 +19,7 @@ public final class JazzerTarget {
     }
   }
 
-  /** Jazzer calls it by this name. */
+  /** Checks one input. Jazzer looks this method up by name. */
   public static void fuzzerTestOneInput(byte[] input) throws Exception {
     TARGET.check(input);
   }

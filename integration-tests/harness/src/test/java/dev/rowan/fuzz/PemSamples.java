@@ -14,9 +14,12 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 
-/** A certificate, and keys in each format that openssl writes. They are the same in every run. */
+/**
+ * Sample PEM files: a certificate, and keys in every format that OpenSSL writes. They are identical
+ * in every run.
+ */
 public final class PemSamples {
-  /** Words that occur in PEM files. */
+  /** The keywords that occur in PEM files. */
   public static final List<String> TOKENS =
       List.of(
           "-----BEGIN PRIVATE KEY-----",
@@ -32,12 +35,15 @@ public final class PemSamples {
           "ENCRYPTED",
           "\n");
 
-  /** Bytes of the PKCS#8 frame before an RSA key, and before an elliptic curve key. */
+  /**
+   * The length in bytes of the PKCS#8 header that precedes an RSA key and an elliptic curve key,
+   * respectively.
+   */
   private static final int RSA_FRAME = 26;
 
   private static final int EC_FRAME = 28;
 
-  /** The name of the curve P-256. */
+  /** The DER-encoded object identifier of the curve P-256. */
   private static final byte[] P256 = HexFormat.of().parseHex("06082a8648ce3d030107");
 
   private static final String CERTIFICATE =

@@ -5,8 +5,9 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs cleanup steps in reverse order when the JVM exits, so that a server stops before its directory
- * is deleted. The JVM's own shutdown hooks have no order. Thread-safe.
+ * Runs cleanup steps in reverse order when the JVM exits, so that a server stops before its
+ * directory is deleted. The JVM's own shutdown hooks can't do this, because their order is
+ * unspecified. Thread-safe.
  */
 final class AtExit {
   private static final Deque<Runnable> STEPS = new ConcurrentLinkedDeque<>();

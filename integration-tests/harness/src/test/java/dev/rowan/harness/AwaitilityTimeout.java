@@ -6,10 +6,11 @@ import org.junit.platform.launcher.LauncherSession;
 import org.junit.platform.launcher.LauncherSessionListener;
 
 /**
- * Sets Awaitility's default timeout. Its own 10 s are too short on a busy machine with a slow disk.
+ * Raises Awaitility's default timeout, because the built-in 10 s is too short on a busy machine
+ * with a slow disk.
  *
- * <p>JUnit finds this class through {@code META-INF/services}, in each module that has the test-jar
- * of this one on its class path.
+ * <p>JUnit finds this class through {@code META-INF/services} in every module that has this
+ * module's test JAR on its class path.
  */
 public final class AwaitilityTimeout implements LauncherSessionListener {
   static final Duration TIMEOUT = Duration.ofMinutes(1);

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 final class AwaitilityTimeoutTest {
   @Test
-  void conditionsWithoutALimitAreAwaitedForLonger() {
+  void awaitWithoutExplicitTimeoutUsesLongerDefault() {
     AtomicLong leftMillis = new AtomicLong();
 
     await()

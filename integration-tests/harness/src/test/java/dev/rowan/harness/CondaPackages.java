@@ -4,15 +4,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Programs from conda-forge. They are installed once, into the cache of the tests. */
+/** Provides binaries from conda-forge. They are installed into the test cache on first use. */
 public final class CondaPackages {
   private CondaPackages() {}
 
   /**
-   * Returns the directory of the programs. Ends the calling test if micromamba doesn't install them.
+   * Returns the directory that contains the binaries. Aborts the calling test if micromamba can't
+   * install them.
    *
-   * @param name of the cached directory
-   * @param arguments packages with their versions, and options of micromamba
+   * @param name the name of the directory in the cache
+   * @param arguments the packages with their versions, and any options for micromamba
    */
   public static Path bin(String name, String... arguments) {
     Path folder =

@@ -2,7 +2,7 @@ package dev.rowan.harness;
 
 import java.nio.file.Path;
 
-/** The files of a database that is not running, and one backup of them. */
+/** The data directory of a stopped database server, with support for a single backup copy. */
 record DataFolder(Path folder) {
   void backUp() {
     Folders.delete(backup());

@@ -5,7 +5,7 @@ public interface DatabaseServer extends AutoCloseable {
   /** Returns the Rowan endpoint of a new, empty database. */
   String newDatabase();
 
-  /** The server's port on the loopback address. */
+  /** Returns the server's port on the loopback address. */
   int port();
 
   /** Closes every connection to the databases from {@link #newDatabase}. */
@@ -23,7 +23,7 @@ public interface DatabaseServer extends AutoCloseable {
   /** Restores the data directory from the last {@link #backUp}. The server must not be running. */
   void putBack();
 
-  /** Kills all of the server's processes at once, as a power cut would. */
+  /** Kills all of the server's processes simultaneously, as a power failure would. */
   void kill();
 
   /** Suspends the server's processes. Connections stay open, and requests get no response. */
@@ -32,7 +32,7 @@ public interface DatabaseServer extends AutoCloseable {
   /** Resumes the processes after {@link #hang}. */
   void goOn();
 
-  /** Whether the server's process is alive. */
+  /** Returns whether the server's process is alive. */
   boolean isRunning();
 
   /** Restarts the server with the same data and port, and waits until it is ready. */

@@ -15,10 +15,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs programs from the distribution's packages without installing them. The packages are
+ * Runs binaries from the distribution's packages without installing them. The packages are
  * downloaded once and unpacked into the user's cache.
  *
- * @param root the directory that holds the packages' files, laid out like {@code /}
+ * @param root the directory that contains the packages' files, laid out like {@code /}
  */
 public record DebianPackages(Path root) {
   /** Matches a package that apt would install. */
@@ -27,10 +27,10 @@ public record DebianPackages(Path root) {
   private static final Pattern LIBRARY = Pattern.compile("\\.so(\\.|$)");
 
   /**
-   * Returns the command that runs a program. Prefers an installed program to the unpacked package.
-   * Ends the calling test if the download fails.
+   * Returns the command that runs a binary, preferring an installed copy to the unpacked package.
+   * Aborts the calling test if the download fails.
    *
-   * @param installed the program's path when it is installed
+   * @param installed the path that the binary has when it is installed
    */
   public static List<String> program(String name, String installed) {
     return Files.isExecutable(Path.of(installed))
@@ -38,7 +38,7 @@ public record DebianPackages(Path root) {
         : unpacked(name).command(installed);
   }
 
-  /** Unpacks a package, even if it is installed. Ends the calling test if the download fails. */
+  /** Unpacks a package, even if it is installed. Aborts the calling test if the download fails. */
   public static DebianPackages unpacked(String name) {
     try {
       return unpacked(name, List.of(name), name);
@@ -98,14 +98,16 @@ public record DebianPackages(Path root) {
     return ended.output();
   }
 
-  /** Returns the unpacked file for an installation path. */
+  /** Returns the unpacked file that corresponds to the given installed path. */
   public Path file(String installed) {
     Path file = root.resolve(installed.substring(1));
-    // Debian 13 moved /bin and /sbin below /usr.
+    // Debian 13 moved /bin and /sbin into /usr.
     return Files.exists(file) ? file : root.resolve("usr" + installed);
   }
 
-  /** The command that runs a program with the libraries of the packages. */
+  /**
+   * Returns the command that runs a binary with the shared libraries from the unpacked packages.
+   */
   public List<String> command(String installed) {
     try (Stream<Path> files = Files.walk(root)) {
       List<String> libraries =

@@ -8,15 +8,16 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The result of a program that has exited. {@link ServerProcess} is for programs that keep running.
+ * The result of a process that has exited. Use {@link ServerProcess} for processes that keep
+ * running.
  *
- * @param status its exit status; 127 if it could not be started, as in a shell
- * @param output its standard output and standard error, as one text
+ * @param status the exit status, or 127 if the process could not be started, as in a shell
+ * @param output the combined standard output and standard error
  */
 public record Exec(int status, String output) {
   private static final int NOT_STARTED = 127;
 
-  /** Timeout of a command. It is long because kubecheck waits until namespaces are deleted. */
+  /** The timeout for a command. It is long because kubecheck waits until namespaces are deleted. */
   private static final Duration RUN_MAX = Duration.ofMinutes(14);
 
   /** Runs a command that must succeed, and returns its output. */
@@ -39,7 +40,7 @@ public record Exec(int status, String output) {
     return run(new ProcessBuilder(command), "");
   }
 
-  /** Runs a command that may fail, with a text as its standard input. */
+  /** Runs a command that may fail, passing the given string as its standard input. */
   public static Exec run(ProcessBuilder command, String input) {
     Process process;
     try {

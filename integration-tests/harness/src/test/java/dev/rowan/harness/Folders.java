@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** The directories of the tests' servers and programs. Thread-safe. */
+/** Manages the directories for the servers and binaries that tests use. Thread-safe. */
 public final class Folders {
-  /** Keeps programs from one build to the next. */
+  /** The cache directory, which preserves binaries between builds. */
   static final Path CACHE =
       Path.of(
           System.getProperty(
@@ -25,12 +25,12 @@ public final class Folders {
 
   private Folders() {}
 
-  /** Fills an empty directory. */
+  /** Populates an empty directory. */
   interface Filler {
     void fill(Path folder) throws IOException;
   }
 
-  /** Creates a directory below {@code target}, which remains after the tests. */
+  /** Creates a directory under {@code target} that is retained after the tests finish. */
   public static Path kept(String name) {
     try {
       return Files.createTempDirectory(Files.createDirectories(SERVERS), name + "-");
@@ -53,7 +53,10 @@ public final class Folders {
     }
   }
 
-  /** Returns a directory of a cache. The first caller on this machine fills it, and others wait. */
+  /**
+   * Returns a directory in the given cache. The first caller on this machine populates it, while
+   * other callers wait.
+   */
   static synchronized Path cached(Path cache, String name, Filler filler) {
     Path folder = cache.resolve(name);
     Path complete = cache.resolve(name + ".complete");
@@ -75,7 +78,7 @@ public final class Folders {
     }
   }
 
-  /** Returns the jar that holds a resource. The jar's name includes its version. */
+  /** Returns the JAR that contains a resource. The JAR's file name includes its version. */
   static Path jarOf(URL resource) {
     try {
       return Path.of(((JarURLConnection) resource.openConnection()).getJarFileURL().toURI());
@@ -84,7 +87,7 @@ public final class Folders {
     }
   }
 
-  /** Copies a directory with the owners and permissions of its files. */
+  /** Copies a directory, preserving the owners and permissions of its files. */
   public static void copy(Path from, Path to) {
     Exec.output("cp", "-RPp", from.toString(), to.toString());
   }

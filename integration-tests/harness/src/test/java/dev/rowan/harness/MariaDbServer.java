@@ -14,8 +14,8 @@ import java.util.Properties;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A durable MariaDB server on a port of its own, for Linux on amd64. Its log is below {@code
- * target}. Not thread-safe, except for {@link #newDatabase} and {@link #execute}.
+ * A durable MariaDB server that listens on its own port, for Linux on amd64. Its log is written
+ * under {@code target}. Not thread-safe, except for {@link #newDatabase} and {@link #execute}.
  */
 public final class MariaDbServer implements DatabaseServer {
   private static final String READY = "ready for connections";
@@ -34,14 +34,14 @@ public final class MariaDbServer implements DatabaseServer {
   private final DataFolder data;
   private final ServerProcess process;
 
-  /** Connections that use up the server's limit. */
+  /** The connections that are kept open to exhaust the server's connection limit. */
   private final List<Connection> occupying = new ArrayList<>();
 
   /**
-   * Returns when the server accepts connections.
+   * Starts the server, and waits until it accepts connections.
    *
-   * @param folder holds the socket and the redo log
-   * @param disk the parent of its data directory
+   * @param folder the directory for the socket and the redo log
+   * @param disk the parent of the data directory
    */
   private MariaDbServer(Path folder, Path disk, String... flags) {
     this.folder = folder;
@@ -69,25 +69,34 @@ public final class MariaDbServer implements DatabaseServer {
     static final MariaDbServer SERVER = start();
   }
 
-  /** The server for all tests of this JVM that only need a database. No test may close it. */
+  /**
+   * Returns the server shared by all tests in this JVM that only need a database. Tests must not
+   * close it.
+   */
   public static MariaDbServer shared() {
     return Shared.SERVER;
   }
 
-  /** Starts an empty server. Its certificate is self-signed, unless the flags name another. */
+  /**
+   * Starts an empty server. Its certificate is self-signed, unless the flags specify a different
+   * one.
+   */
   public static MariaDbServer start(String... flags) {
     Path folder = Folders.temporary();
     return new MariaDbServer(folder, folder, flags);
   }
 
-  /** Starts an empty server with its tables in this directory and its redo log outside. */
+  /**
+   * Starts an empty server that stores its tables in the given directory and its redo log
+   * elsewhere.
+   */
   public static MariaDbServer startWithTablesIn(Path disk) {
     return new MariaDbServer(Folders.temporary(), disk);
   }
 
   /**
-   * Returns the flags for a new certificate. By default, the server creates an RSA key at each
-   * start, which takes up to 20 s.
+   * Generates a certificate, and returns the flags that select it. Otherwise the server would
+   * generate an RSA key at every startup, which takes up to 20 s.
    */
   private static List<String> certificate() {
     try {

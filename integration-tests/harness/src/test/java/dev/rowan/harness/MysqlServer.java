@@ -9,11 +9,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A MySQL server from conda-forge, with its default settings. Its log is below {@code target}. */
+/**
+ * A MySQL server from conda-forge, with its default settings. Its log is written under {@code
+ * target}.
+ */
 public final class MysqlServer {
   private static final String VERSION = "9.6.0";
 
-  /** The server logs this after its port has opened. */
+  /** The server logs this text once it is listening on its port. */
   private static final String READY = "ready for connections. Version";
 
   private final AtomicInteger databases = new AtomicInteger();
@@ -53,7 +56,7 @@ public final class MysqlServer {
     static final MysqlServer SERVER = new MysqlServer();
   }
 
-  /** The server for all tests of this JVM. */
+  /** Returns the server shared by all tests in this JVM. */
   public static MysqlServer shared() {
     return Shared.SERVER;
   }

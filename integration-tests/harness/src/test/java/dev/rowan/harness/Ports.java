@@ -13,9 +13,9 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Allocates free ports on the loopback address. They lie below the system's ephemeral range, so no
- * client takes a server's port while the server is down. Each JVM locks its own range, so no two
- * tests get the same port. Thread-safe.
+ * Allocates free ports on the loopback address. The ports are below the system's ephemeral range,
+ * so that no client is assigned a server's port while the server is down. Each JVM locks its own
+ * range, so that no two tests get the same port. Thread-safe.
  */
 public final class Ports {
   private static final int FIRST = 12_000;
@@ -33,12 +33,15 @@ public final class Ports {
 
   private Ports() {}
 
-  /** A range and its lock. The JVM releases a lock that is no longer referenced. */
+  /**
+   * A port range and its lock. The lock is stored here because the JVM releases a lock that is no
+   * longer referenced.
+   */
   private record Claim(int range, FileLock lock) {}
 
   /**
-   * Returns a port that was free a moment ago. Later calls return it again only after the range
-   * wraps around.
+   * Returns a port that was free when it was checked. The same port isn't returned again until the
+   * range wraps around.
    */
   public static int free() {
     for (int attempt = 0; attempt < RANGE; attempt++) {
@@ -50,7 +53,7 @@ public final class Ports {
     throw new IllegalStateException("no free port from " + START + " on");
   }
 
-  /** The loopback address with a {@link #free} port. */
+  /** Returns the loopback address with a {@link #free} port. */
   public static InetSocketAddress freeAddress() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), free());
   }

@@ -10,18 +10,21 @@ import java.util.List;
 import org.tukaani.xz.XZInputStream;
 
 /**
- * PostgreSQL's programs for this platform, and an empty data directory. Both are made once on each
- * machine. Thread-safe.
+ * PostgreSQL's binaries for this platform, and a template for an empty data directory. Both are set
+ * up once per machine. Thread-safe.
  *
- * <p>PostgreSQL does not run as root. If the tests run as root, it runs as {@code nobody}.
+ * <p>PostgreSQL refuses to run as root, so it runs as {@code nobody} if the tests run as root.
  */
 final class PostgresPrograms {
   private static final boolean ROOT = System.getProperty("user.name").equals("root");
 
-  /** The system user that runs the programs. */
+  /** The system user that runs the binaries. */
   static final String USER = ROOT ? "nobody" : System.getProperty("user.name");
 
-  /** Other users can't enter root's home. */
+  /**
+   * The cache directory. Root uses a different one, because other users can't access root's home
+   * directory.
+   */
   private static final Path CACHE = ROOT ? Path.of("/var/cache/rowan-tests") : Folders.CACHE;
 
   private static final URL ARCHIVE = archive();
@@ -32,7 +35,7 @@ final class PostgresPrograms {
 
   private PostgresPrograms() {}
 
-  /** The root pom chooses the jar for this platform. */
+  /** Returns the archive of binaries from the JAR that the root POM selects for this platform. */
   private static URL archive() {
     String system = System.getProperty("os.name").startsWith("Mac") ? "darwin" : "linux";
     String processor = System.getProperty("os.arch").equals("aarch64") ? "arm_64" : "x86_64";
@@ -58,7 +61,7 @@ final class PostgresPrograms {
     handOver(template);
     List<String> initdb = command(folder, "initdb");
     initdb.addAll(List.of("--pgdata=" + template, "--username=postgres", "--auth=trust"));
-    // Small segments are copied quickly, and fit on a small disk.
+    // Small WAL segments are quick to copy, and fit on a small disk.
     initdb.addAll(List.of("--no-locale", "--encoding=UTF8", "--wal-segsize=1", "--no-sync"));
     Exec.output(new ProcessBuilder(initdb).directory(folder.toFile()));
   }
@@ -75,7 +78,7 @@ final class PostgresPrograms {
     }
   }
 
-  /** The command that starts a server. The caller adds arguments. */
+  /** Returns the command that starts a server. The caller may append arguments. */
   static List<String> server() {
     return command(FOLDER, "postgres");
   }

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A PostgreSQL server on a port of its own. Its log is below {@code target}. Not thread-safe,
- * except for {@link #newDatabase} and {@link #execute}.
+ * A PostgreSQL server that listens on its own port. Its log is written under {@code target}. Not
+ * thread-safe, except for {@link #newDatabase} and {@link #execute}.
  */
 public final class PostgresServer implements DatabaseServer {
   private static final String READY = "database system is ready to accept";
@@ -26,10 +26,10 @@ public final class PostgresServer implements DatabaseServer {
   private final ServerProcess process;
 
   /**
-   * Returns when the server accepts connections.
+   * Starts the server, and waits until it accepts connections.
    *
-   * @param folder holds the socket and the server's other files
-   * @param settings such as {@code ssl=on}
+   * @param folder the directory for the socket and the server's other files
+   * @param settings configuration settings, such as {@code ssl=on}
    */
   private PostgresServer(Path folder, Path data, String... settings) {
     this.folder = folder;
@@ -53,14 +53,14 @@ public final class PostgresServer implements DatabaseServer {
             "synchronous_commit=off",
             "full_page_writes=off",
             "wal_init_zero=off",
-            // Otherwise a worker visits the database of each finished test once a minute.
+            // Otherwise autovacuum would visit the database of every finished test once a minute.
             "autovacuum_naptime=1d",
             "max_connections=300");
   }
 
   /**
-   * The server for all tests of this JVM that only need a database. It is not durable, so no test
-   * may kill or close it.
+   * Returns the server shared by all tests in this JVM that only need a database. It is not
+   * durable, so tests must not kill or close it.
    */
   public static PostgresServer shared() {
     return Shared.SERVER;
@@ -75,12 +75,17 @@ public final class PostgresServer implements DatabaseServer {
     return new PostgresServer(folder, newData(folder), settings);
   }
 
-  /** Starts an empty, durable server with its tables and its WAL in this directory. */
+  /**
+   * Starts an empty, durable server that stores both its tables and its WAL in the given directory.
+   */
   public static PostgresServer startIn(Path disk) {
     return new PostgresServer(Folders.temporary(), newData(disk));
   }
 
-  /** Starts an empty, durable server with its tables in this directory and its WAL outside. */
+  /**
+   * Starts an empty, durable server that stores its tables in the given directory and its WAL
+   * elsewhere.
+   */
   public static PostgresServer startWithTablesIn(Path disk) {
     Path folder = Folders.temporary();
     Path data = newData(disk);
@@ -96,10 +101,11 @@ public final class PostgresServer implements DatabaseServer {
   }
 
   /**
-   * Starts an empty, durable server with TLS. All users except {@code postgres} need a certificate.
+   * Starts an empty, durable server with TLS. All users except {@code postgres} need a client
+   * certificate.
    *
-   * @param root the issuer of the users' certificates
-   * @param addresses where the server listens, separated by commas
+   * @param root the certificate of the CA that issues the users' certificates
+   * @param addresses the comma-separated addresses to listen on
    */
   public static PostgresServer startWithTls(
       Path root, Path certificate, Path key, String addresses) {
@@ -134,7 +140,10 @@ public final class PostgresServer implements DatabaseServer {
     return new PostgresServer(other, other.resolve("data"));
   }
 
-  /** Replaces the data of this server, which must not be running, and starts it as a standby. */
+  /**
+   * Replaces this server's data with a copy of the primary's, and starts it as a standby. This
+   * server must be stopped.
+   */
   public void follow(PostgresServer primary) {
     Folders.delete(data.folder());
     primary.backUpAsStandby(data.folder());
@@ -166,7 +175,7 @@ public final class PostgresServer implements DatabaseServer {
     }
   }
 
-  /** Makes a standby the primary of a new timeline. */
+  /** Promotes this standby to primary, which starts a new timeline. */
   public void promote() {
     execute("SELECT pg_promote()");
   }
@@ -177,7 +186,7 @@ public final class PostgresServer implements DatabaseServer {
     return data;
   }
 
-  /** The system user that runs the servers. */
+  /** Returns the system user that runs the servers. */
   public static String systemUser() {
     return PostgresPrograms.USER;
   }

@@ -47,12 +47,12 @@ public final class ReplicatedDatabase implements AutoCloseable {
     return standby;
   }
 
-  /** The endpoint with both hosts. The first primary comes first. */
+  /** Returns an endpoint that lists both hosts, with the original primary first. */
   public String endpoint() {
     return at(primary.port() + ",127.0.0.1:" + standby.port());
   }
 
-  /** The endpoint of one of the two servers. */
+  /** Returns the endpoint of one of the two servers. */
   public String endpoint(DatabaseServer server) {
     return at("" + server.port());
   }
@@ -69,12 +69,12 @@ public final class ReplicatedDatabase implements AutoCloseable {
                 + "?user=root&sslMode=disable");
   }
 
-  /** The newest position of the store on a server. */
+  /** Returns the store's latest log position on the given server. */
   public long position(DatabaseServer server) throws SQLException {
     return number(server, "SELECT max(position) FROM head");
   }
 
-  /** The number of instances that a failover would wait for. */
+  /** Returns the number of instances that a failover would wait for. */
   public long registeredInstances(DatabaseServer server) throws SQLException {
     return number(server, "SELECT count(*) FROM meta m WHERE m.blob = 'registered'");
   }
@@ -93,7 +93,9 @@ public final class ReplicatedDatabase implements AutoCloseable {
     await().ignoreExceptions().until(() -> position(standby) >= position);
   }
 
-  /** Kills the standby once it has all that was committed, so that it lacks later commits. */
+  /**
+   * Waits until the standby has caught up and then kills it, so that it misses all later commits.
+   */
   public void stopReplication() throws SQLException {
     awaitReplication();
     standby.kill();
@@ -108,7 +110,7 @@ public final class ReplicatedDatabase implements AutoCloseable {
     promote();
   }
 
-  /** Promotes the standby, whether or not the primary runs. */
+  /** Promotes the standby, whether or not the primary is still running. */
   public void promote() {
     if (standby instanceof MariaDbServer replica) {
       List.of("STOP SLAVE", "RESET SLAVE ALL", "SET GLOBAL read_only=0").forEach(replica::execute);
@@ -117,7 +119,10 @@ public final class ReplicatedDatabase implements AutoCloseable {
     }
   }
 
-  /** Makes PostgreSQL's failed primary the standby of the promoted one. */
+  /**
+   * Restarts the failed primary as a standby of the promoted server. This works only for
+   * PostgreSQL.
+   */
   public void reverse() {
     DatabaseServer failed = primary;
     ((PostgresServer) failed).follow((PostgresServer) standby);

@@ -2,7 +2,7 @@ package dev.rowan.harness;
 
 import org.opentest4j.TestAbortedException;
 
-/** Fails or skips a test whose program is missing. */
+/** Fails or skips a test that needs a binary that isn't available. */
 public final class Required {
   private Required() {}
 

@@ -9,29 +9,30 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * SeaweedFS from conda-forge, as an S3 server on loopback. Its users are {@link #ADMIN}, {@link
- * #READER} and {@link #WRITER}, each with {@link #SECRET}.
+ * An S3 server on the loopback address, provided by SeaweedFS from conda-forge. Its users are
+ * {@link #ADMIN}, {@link #READER} and {@link #WRITER}, all of which have the secret key {@link
+ * #SECRET}.
  *
- * @param port for HTTP
- * @param tlsPort for HTTPS
+ * @param port the HTTP port
+ * @param tlsPort the HTTPS port
  */
 public record S3Server(ServerProcess process, int port, int tlsPort) implements AutoCloseable {
-  /** The only bucket. */
+  /** The name of the server's only bucket. */
   public static final String BUCKET = "backups";
 
   public static final String ADMIN = "admin";
 
-  /** May not write. */
+  /** A user without permission to write objects. */
   public static final String READER = "reader";
 
-  /** May not list. */
+  /** A user without permission to list objects. */
   public static final String WRITER = "writer";
 
   public static final String SECRET = "dummy-secret";
 
   private static final String VERSION = "4.18";
 
-  /** Starts a server with a certificate and its key, and returns when it serves. */
+  /** Starts a server with the given certificate and key, and waits until it accepts requests. */
   public static S3Server start(Path certificate, Path key) throws IOException {
     Path folder = Folders.temporary();
     Path users = Files.writeString(folder.resolve("users.json"), users());
@@ -91,7 +92,7 @@ public record S3Server(ServerProcess process, int port, int tlsPort) implements 
     return CondaPackages.bin("seaweedfs-" + VERSION, "seaweedfs=" + VERSION).resolve("weed");
   }
 
-  /** Sends a request for a path below the bucket, as {@link #ADMIN}. */
+  /** Sends a request for a path within the bucket, as {@link #ADMIN}. */
   public Exec curl(String path, String... arguments) {
     List<String> command =
         new ArrayList<>(

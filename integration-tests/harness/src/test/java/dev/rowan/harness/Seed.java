@@ -1,17 +1,20 @@
 package dev.rowan.harness;
 
-/** The seed of all random choices in tests. It is fixed unless {@code -Drowan.seed} sets one. */
+/**
+ * The seed for all random choices in tests. It has a fixed default, which {@code -Drowan.seed}
+ * overrides.
+ */
 public final class Seed {
   private Seed() {}
 
-  /** Returns the seed, and prints the option that repeats it. */
+  /** Returns the seed, and prints the option that reproduces the run. */
   public static long get() {
     long seed = Long.parseLong(System.getProperty("rowan.seed", "1"));
     System.out.println("seed: " + option(seed));
     return seed;
   }
 
-  /** The option of Maven that sets this seed. */
+  /** Returns the Maven option that sets the given seed. */
   public static String option(long seed) {
     return "-Drowan.seed=" + seed;
   }

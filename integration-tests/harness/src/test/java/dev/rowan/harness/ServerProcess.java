@@ -15,19 +15,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * A server's process. Tests can kill, terminate, suspend and restart it. Its output is appended to
- * a file. Not thread-safe.
+ * A server process that tests can kill, terminate, suspend and restart. Its output is appended to a
+ * file. Not thread-safe.
  */
 public final class ServerProcess implements AutoCloseable {
   /** The line that etcd and Rowan log when they are ready. */
   private static final String READY = "ready to serve client requests";
 
-  /** Far more than a start takes on a busy machine. */
+  /** The startup timeout, which is far longer than startup takes even on a busy machine. */
   private static final Duration START_MAX = Duration.ofMinutes(4);
 
   private static final Duration STOP_MAX = Duration.ofSeconds(30);
 
-  /** Timeout for a process that exits by itself, including the start of its JVM. */
+  /** The timeout for a process that exits on its own, including the JVM's startup time. */
   private static final Duration RUN_MAX = Duration.ofMinutes(5);
 
   private static final Duration POLL = Duration.ofMillis(20);
@@ -45,7 +45,7 @@ public final class ServerProcess implements AutoCloseable {
   private final String ready;
   private volatile Process process;
 
-  /** The size of the log at the last start. */
+  /** The size of the log when the process was last started. */
   private int logStart;
 
   private ServerProcess(List<String> command, Path log, String ready) {
@@ -55,13 +55,13 @@ public final class ServerProcess implements AutoCloseable {
     this.process = launch();
   }
 
-  /** Starts a command and appends its output to the log file. Returns at once. */
+  /** Starts a command, with its output appended to the log file, and returns immediately. */
   public static ServerProcess start(List<String> command, Path log) {
     return start(command, log, READY);
   }
 
   /**
-   * Starts a server other than etcd or Rowan. Returns at once.
+   * Starts a server other than etcd or Rowan, and returns immediately.
    *
    * @param ready the text that the server logs when it is ready
    */
@@ -76,7 +76,8 @@ public final class ServerProcess implements AutoCloseable {
       output.skipNBytes(logStart);
       String unread = "";
       while (true) {
-        // Check before reading, because the server may log the line and exit at once.
+        // Check for liveness before reading, because the server may log the line and then exit
+        // immediately.
         boolean alive = process.isAlive();
         unread += new String(output.readAllBytes(), StandardCharsets.ISO_8859_1);
         if (unread.contains(ready)) {
@@ -86,7 +87,7 @@ public final class ServerProcess implements AutoCloseable {
           String problem = alive ? "not ready" : "ended with " + process.exitValue();
           throw new IllegalStateException(problem + ": " + command + "\n" + logTail());
         }
-        // Keep the tail, because it may hold the start of the line.
+        // Keep the tail, because it may contain the start of the expected line.
         unread = unread.substring(Math.max(0, unread.length() - ready.length()));
         var _ = hasEnded(POLL);
       }
@@ -117,7 +118,7 @@ public final class ServerProcess implements AutoCloseable {
     return process.exitValue();
   }
 
-  /** Waits until the process exits by itself, and returns its exit status. */
+  /** Waits until the process exits on its own, and returns its exit status. */
   public int awaitExit() {
     awaitEnd(RUN_MAX);
     return process.exitValue();
@@ -129,8 +130,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Suspends the process and its descendants, and waits until none of their threads runs. The
-   * parent is first, because it could otherwise fork a child that the listing misses.
+   * Suspends the process and its descendants, and waits until none of their threads is running. The
+   * parent is suspended first, because it could otherwise fork a child after the descendants have
+   * been listed.
    */
   void suspendTree() {
     suspend();
@@ -141,8 +143,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private static void awaitSuspended(ProcessHandle process) {
-    // On a busy machine, a thread may still serve a request after the signal was sent.
-    // A single listing may miss a running thread if another thread exits meanwhile.
+    // On a busy machine, a thread may still serve a request after the signal was sent. The check is
+    // repeated because a single listing may miss a running thread if another thread exits
+    // concurrently.
     await()
         .pollInterval(Duration.ofMillis(5))
         .during(Duration.ofMillis(20))
@@ -150,7 +153,10 @@ public final class ServerProcess implements AutoCloseable {
         .until(() -> !hasRunningThread(process));
   }
 
-  /** Without {@code /proc}, as on macOS, no thread is found. */
+  /**
+   * Returns whether any thread of the process is running. On systems without {@code /proc}, such as
+   * macOS, it always returns false.
+   */
   private static boolean hasRunningThread(ProcessHandle process) throws IOException {
     Path tasks = Path.of("/proc", process.pid() + "", "task");
     if (!Files.exists(tasks)) {
@@ -172,7 +178,10 @@ public final class ServerProcess implements AutoCloseable {
     signal("CONT");
   }
 
-  /** Signals the process and its descendants. A descendant may exit meanwhile. */
+  /**
+   * Sends a signal to the process and its descendants, tolerating descendants that exit in the
+   * meantime.
+   */
   void signalTree(String name) {
     process.descendants().forEach(child -> Exec.run("kill", "-" + name, "" + child.pid()));
     signal(name);
@@ -187,17 +196,17 @@ public final class ServerProcess implements AutoCloseable {
     awaitReady();
   }
 
-  /** The process id. Thread-safe. */
+  /** Returns the process ID. Thread-safe. */
   public long pid() {
     return process.pid();
   }
 
-  /** Whether the process runs. */
+  /** Returns whether the process is running. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** All output since the first start. */
+  /** Returns all output since the process was first started. */
   public String log() {
     try {
       return Files.exists(log) ? Files.readString(log, StandardCharsets.ISO_8859_1) : "";
@@ -206,7 +215,7 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** All output since the last start. */
+  /** Returns all output since the process was last started. */
   public String lastLog() {
     return log().substring(logStart);
   }

@@ -8,7 +8,10 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A file system of a few megabytes. A ballast file fills part of it until {@link #makeRoom}. */
+/**
+ * A file system of a few megabytes. A ballast file occupies part of it until {@link #makeRoom} is
+ * called.
+ */
 public record SmallDisk(Path folder) implements AutoCloseable {
   private static final int SQLITE_MEGABYTES = 24;
   private static final int BALLAST_BYTES = 12 << 20;
@@ -20,7 +23,10 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     return disk;
   }
 
-  /** Mounts an empty disk. Ends the calling test if this user may not mount. */
+  /**
+   * Mounts an empty disk. Aborts the calling test if the current user isn't allowed to mount file
+   * systems.
+   */
   public static SmallDisk mount(int megabytes) {
     try {
       Path folder = Files.createTempDirectory("rowan-small-disk-");
@@ -36,7 +42,10 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     }
   }
 
-  /** Fills the disk except for this many bytes. Other processes may use those meanwhile. */
+  /**
+   * Fills the disk, leaving the given number of bytes free. Other processes may use that space
+   * concurrently.
+   */
   public void leave(long bytes) {
     fill(Math.max(0, usable() - bytes));
   }
@@ -51,7 +60,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     }
   }
 
-  /** The number of free bytes. */
+  /** Returns the number of free bytes. */
   public long usable() {
     try {
       return Files.getFileStore(folder).getUsableSpace();
@@ -60,12 +69,14 @@ public record SmallDisk(Path folder) implements AutoCloseable {
     }
   }
 
-  /** Makes the disk full at once, however large it is. */
+  /**
+   * Shrinks the disk to the space in use, which makes it full immediately regardless of its size.
+   */
   public void shrinkToFit() {
     await()
         .until(() -> {
           FileStore store = Files.getFileStore(folder);
-          // The kernel refuses if a file has grown meanwhile.
+          // The kernel refuses the remount if a file has grown in the meantime, so it is retried.
           return remount(Math.max(1, store.getTotalSpace() - store.getUnallocatedSpace()));
         });
   }

@@ -7,10 +7,12 @@ import java.lang.annotation.Retention;
 import org.junit.jupiter.api.Tag;
 
 /**
- * The JUnit tags that choose when a test runs. A unit test without a tag is {@link Quick}; an
- * integration test must have one. A method may move to a later suite than its class.
+ * The JUnit tags that determine when a test runs. A unit test without a tag is {@link Quick},
+ * whereas an integration test must have a tag. A method may be assigned to a later suite than its
+ * class.
  *
- * <p>The tag {@code long} marks the tests of {@code .ci/long}, and the other tag names their area.
+ * <p>The tag {@code long} marks the tests that {@code .ci/long} runs, and their second tag names
+ * the area that they cover.
  */
 public final class Suite {
   private Suite() {}
@@ -27,63 +29,69 @@ public final class Suite {
   @Tag("ci")
   public @interface Ci {}
 
-  /** Faults, changes and upgrades of a quorum. */
+  /** Tests of quorum faults, membership changes and upgrades. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("quorum")
   public @interface Quorum {}
 
-  /** Faults, failovers and proxies of databases, and several instances on one database. */
+  /**
+   * Tests of database faults, failovers and proxies, and of several instances that share a
+   * database.
+   */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("databases")
   public @interface Databases {}
 
-  /** Archives, snapshots, restores and imports. */
+  /** Tests of archives, snapshots, restores and imports. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("backup")
   public @interface Backup {}
 
-  /** Following a running etcd, the switch, and the way back. */
+  /** Tests of mirroring a running etcd cluster, of the switch, and of rollback. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("follow")
   public @interface Follow {}
 
-  /** Kubernetes, K3s, the browser, and the commands of the manual. */
+  /** Tests with Kubernetes, K3s, the browser, and the commands in the manual. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("clients")
   public @interface Clients {}
 
-  /** Checks the tests themselves against a real etcd. */
+  /** Runs the tests against a real etcd server, to validate the tests themselves. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("etcd")
   public @interface Etcd {}
 
-  /** The launcher, the distribution, the image and the chart. */
+  /** Tests of the launcher, the distribution, the container image and the Helm chart. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("packages")
   public @interface Packages {}
 
-  /** Fuzzing that is guided by coverage. */
+  /** Coverage-guided fuzzing. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")
   @Tag("fuzz")
   public @interface Fuzz {}
 
-  /** Runs in {@code .ci/long seeds} too, with a new {@link Seed}. This alone is no suite. */
+  /**
+   * Also runs in {@code .ci/long seeds}, with a new {@link Seed}. This tag is not a suite by
+   * itself, so the test needs a suite tag too.
+   */
   @Inherited
   @Retention(RUNTIME)
   @Tag("seeds")

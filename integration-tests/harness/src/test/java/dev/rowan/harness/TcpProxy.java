@@ -16,11 +16,15 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 
 /**
- * A way to a member that can be cut, for some of the others or for all, and joined again. It may be
- * slow. It passes no connection that calls back, because that would get around a cut.
+ * A proxy in front of a member that can partition it from some or all other members, and heal the
+ * partition again. It can also limit bandwidth. It drops call-back connections, because they would
+ * bypass a partition.
  */
 public final class TcpProxy implements AutoCloseable {
-  /** In a greeting: behind length, kind, call, magic, cluster. Who only asks has none. */
+  /**
+   * The offset of the caller's ID in a greeting, after the length, kind, call, magic and cluster
+   * fields. A caller that only sends a query has no such ID.
+   */
   private static final int CALLER_AT = 4 + 1 + 3 * 8;
 
   private static final int KIND_AT = 4;
@@ -32,22 +36,25 @@ public final class TcpProxy implements AutoCloseable {
   private final ServerSocket listening;
   private final InetSocketAddress target;
 
-  /** Who called over them. */
+  /** The open connections, each with the ID of the member that opened it. */
   private final Map<Socket, Long> open = new ConcurrentHashMap<>();
 
   private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
 
-  /** Bytes towards the member in a second; 0 for no limit. */
+  /** The bandwidth towards the member in bytes per second, or 0 for no limit. */
   private volatile long rate;
 
-  /** When what is on the way to the member has arrived. Guarded by this. */
+  /** The time at which all data in transit to the member will have arrived. Guarded by this. */
   private long freeNanos = System.nanoTime();
 
   public TcpProxy(InetSocketAddress target) throws IOException {
     this(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()), target);
   }
 
-  /** Begins with the connections that wait at the socket already. */
+  /**
+   * Creates a proxy on an existing socket, starting with any connections that are already in its
+   * backlog.
+   */
   public TcpProxy(ServerSocket listening, InetSocketAddress target) {
     this.listening = listening;
     this.target = target;
@@ -58,9 +65,9 @@ public final class TcpProxy implements AutoCloseable {
     return new InetSocketAddress(listening.getInetAddress(), listening.getLocalPort());
   }
 
-  /** Makes the way to the member slow. All connections share the rate. */
+  /** Limits the bandwidth towards the member. All connections share the limit. */
   public void slow(long bytesPerSecond) throws IOException {
-    // A larger buffer would take in whole messages at once.
+    // A larger buffer would absorb whole messages instantly.
     listening.setReceiveBufferSize(PIECE_BYTES);
     rate = bytesPerSecond;
   }
@@ -77,7 +84,7 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  /** Cuts the connections that these make, and takes no more of them. */
+  /** Closes the connections from the given members, and rejects new ones from them. */
   public void cut(long... callers) throws IOException {
     for (long caller : callers) {
       blocked.add(caller);
@@ -137,13 +144,14 @@ public final class TcpProxy implements AutoCloseable {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[PIECE_BYTES];
-      // A read that waits while its socket is closed may still return what came afterwards.
+      // A read that is blocked when its socket is closed may still return data that arrived after
+      // the close.
       for (int read = in.read(buffer); read >= 0 && !from.isClosed(); read = in.read(buffer)) {
         travel.accept(read);
         out.write(buffer, 0, read);
       }
     } catch (IOException e) {
-      // Cut, which is what it is for.
+      // The connection was cut, which is expected in this proxy.
       return;
     }
   }

@@ -11,12 +11,12 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** With the build's settings, a test that hangs fails, even if it ignores interrupts. */
+/** Tests that, with the build's settings, a hanging test fails even if it ignores interrupts. */
 final class TimeLimitTest {
   private static final CompletableFuture<Void> RELEASED = new CompletableFuture<>();
 
   @Test
-  void methodsAndDynamicTestsThatHangFail() {
+  void hangingTestMethodsAndDynamicTestsTimeOut() {
     var results = new SummaryGeneratingListener();
     try {
       LauncherFactory.create()

@@ -11,13 +11,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The section "Runbooks" of docs/quorum.md.
+ * The parsed "Runbooks" section of docs/quorum.md.
  *
- * @param file the variables that every member has
- * @param rows the rows of all its tables
+ * @param file the environment variables that are common to all members
+ * @param rows the rows of all tables in the section
  */
 record Runbooks(List<String> file, List<Row> rows) {
   /**
+   * A row of a runbook's table.
+   *
    * @param runbook the anchor of the table's heading
    */
   record Row(String runbook, String see, String stop, String run) {}
@@ -42,17 +44,17 @@ record Runbooks(List<String> file, List<Row> rows) {
     return new Runbooks(section.stream().filter(line -> line.startsWith("ETCD_")).toList(), rows);
   }
 
-  /** Returns the rows of a runbook that have commands. */
+  /** Returns the rows of the given runbook that contain commands. */
   List<Row> of(String runbook) {
     return steps().stream().filter(row -> row.runbook.equals(runbook)).toList();
   }
 
-  /** Returns the row of a runbook whose first cell has these words. */
+  /** Returns the row of the given runbook whose first cell contains the given text. */
   Row row(String runbook, String see) {
     return of(runbook).stream().filter(row -> row.see.contains(see)).collect(onlyElement());
   }
 
-  /** Returns the rows that have commands. */
+  /** Returns the rows of all runbooks that contain commands. */
   List<Row> steps() {
     return rows.stream().filter(row -> row.run.matches(".*(`|\\]\\(#|rite the file).*")).toList();
   }

@@ -20,7 +20,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** One store goes through all runbooks. The test causes each failure, and the page repairs it. */
+/**
+ * Runs every runbook against the same store. The test causes each failure, and then repairs it by
+ * following the documented steps.
+ */
 @Suite.Quorum
 final class RunbooksIT {
   private static final String REPLACE = "replace-a-lost-member";
@@ -114,7 +117,7 @@ final class RunbooksIT {
     assertWhole();
   }
 
-  /** The backup is the one of the last survivor, so it lacks the last write. */
+  /** The backup was taken from the last surviving member, so it doesn't contain the last write. */
   private void allMembersAreLost() throws IOException {
     machines.forEach(machine -> machine.server().process().kill());
     written.removeLast();
@@ -144,7 +147,10 @@ final class RunbooksIT {
     }
   }
 
-  /** Asserts that the quorum has three started members, which have all keys and take a write. */
+  /**
+   * Asserts that the quorum has three started members that store all keys, and that it accepts a
+   * write.
+   */
   private void assertWhole() {
     for (Machine machine : machines) {
       try (Client client = machine.server().client()) {

@@ -3,7 +3,7 @@ package dev.rowan.it.sequences;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Random choices from a seed. Not thread-safe. */
+/** Makes random choices that are reproducible from a seed. Not thread-safe. */
 final class Choice {
   private final SplittableRandom random;
 
@@ -11,28 +11,28 @@ final class Choice {
     random = new SplittableRandom(seed);
   }
 
-  /** One of them. */
+  /** Returns one of the values at random. */
   @SafeVarargs
   final <T> T of(T... values) {
     return values[random.nextInt(values.length)];
   }
 
-  /** One of them. */
+  /** Returns one of the values at random. */
   <T> T of(List<T> values) {
     return values.get(random.nextInt(values.size()));
   }
 
-  /** True so many times in a hundred. */
+  /** Returns true with the given probability, in percent. */
   boolean percent(int chance) {
     return random.nextInt(100) < chance;
   }
 
-  /** From 0 to below the bound. */
+  /** Returns a random number between 0 (inclusive) and the bound (exclusive). */
   int below(int bound) {
     return random.nextInt(bound);
   }
 
-  /** From the first to the last. */
+  /** Returns a random number between the two bounds, both inclusive. */
   long between(long first, long last) {
     return random.nextLong(first, last + 1);
   }

@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 
-/** Checks the suite itself: two etcds must give equal answers. */
+/** Validates the suite itself: two etcd servers must return identical responses. */
 @Suite.Etcd
 final class EtcdSequenceIT extends SequenceContract {
   @Override

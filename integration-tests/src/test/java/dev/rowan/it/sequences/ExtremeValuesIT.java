@@ -18,7 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A server with a small heap prints values whose YAML is far larger than they are. */
+/**
+ * Tests that a server with a small heap can print values that become far larger when rendered as
+ * YAML.
+ */
 @Suite.Clients
 class ExtremeValuesIT {
   private static String widget(String name, int numbers) {
@@ -33,12 +36,12 @@ class ExtremeValuesIT {
   }
 
   @Test
-  void theServerOutlivesThem() {
+  void serverSurvivesValuesThatExpandToHugeYaml() {
     try (Server server = Rowan.withHeap(256);
         Client client = server.client()) {
       var _ = client.kv().put(Requests.put("/w/huge", widget("huge", 700_000)).build());
       var _ = client.kv().put(Requests.put("/text", "a\r\nb\n").build());
-      for (int i = 0; i < 40; i++) { // 7 MB of YAML each
+      for (int i = 0; i < 40; i++) { // Each value expands to 7 MB of YAML.
         var _ = client.kv().put(Requests.put("/w/" + i, widget("w" + i, 15_000)).build());
       }
       String endpoints = "--endpoints=http://127.0.0.1:" + server.port();
@@ -59,7 +62,7 @@ class ExtremeValuesIT {
     }
   }
 
-  /** Reads the manifests with gRPC's default limit on a message. */
+  /** Reads the manifests over a channel with gRPC's default message size limit. */
   private static List<String> namesAndComments(Server server) {
     ManagedChannel channel =
         Grpc.newChannelBuilder("127.0.0.1:" + server.port(), InsecureChannelCredentials.create())

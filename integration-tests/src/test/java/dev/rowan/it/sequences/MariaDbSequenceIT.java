@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over MariaDB. */
+/** Runs the random request sequences against Rowan on MariaDB. */
 @Suite.Databases
 final class MariaDbSequenceIT extends SequenceContract {
   @Override

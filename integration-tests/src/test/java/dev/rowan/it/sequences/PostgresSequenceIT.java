@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over PostgreSQL. */
+/** Runs the random request sequences against Rowan on PostgreSQL. */
 @Suite.Databases
 @Suite.Seeds
 final class PostgresSequenceIT extends SequenceContract {

@@ -13,11 +13,11 @@ import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
 import java.util.List;
 
 /**
- * Makes random requests over a few keys, so that they meet: valid ones mostly, and each way of
- * being rejected now and then. Not thread-safe.
+ * Generates random requests over a small set of keys, so that the requests interact. Most of them
+ * are valid, but every kind of invalid request occurs occasionally. Not thread-safe.
  */
 final class RequestGenerator {
-  /** At most twelve: etcd's sort of more is not stable. */
+  /** There must be at most twelve keys, because etcd's sort is not stable for more. */
   private static final List<String> KEYS =
       List.of(
           "\0", "a", "a\0", "a\u00ff", "ab", "b", "b\0\0", "c", "\u00fe", "\u00ff", "\u00ff\u00ff");
@@ -35,7 +35,9 @@ final class RequestGenerator {
     this.choice = choice;
   }
 
-  /** Revisions are chosen around these from now on. */
+  /**
+   * Sets the revision and the compact revision around which later requests choose their revisions.
+   */
   void at(long newRevision, long newCompactRevision) {
     revision = newRevision;
     compactRevision = newCompactRevision;
@@ -49,7 +51,7 @@ final class RequestGenerator {
     return choice.percent(10) ? 404 : choice.of(LEASES);
   }
 
-  /** A revision that may be past, compacted, current, future or nonsense. */
+  /** Returns a revision that may be past, compacted, current, future or invalid. */
   long anyRevision() {
     int kind = choice.below(20);
     if (kind < 13) {
@@ -121,8 +123,8 @@ final class RequestGenerator {
   }
 
   /**
-   * A range for RangeStream, never with a target but no order: etcd streams that in an order of
-   * neither kind.
+   * Returns a request for RangeStream. It never has a sort target without a sort order, because
+   * etcd streams such a range in an order that is neither ascending nor descending.
    */
   RangeRequest.Builder streamed() {
     RangeRequest.Builder range = range();
@@ -130,8 +132,9 @@ final class RequestGenerator {
   }
 
   /**
-   * A transaction, either without deletes or without puts that keep something: etcd 3.7.3 dies of
-   * one that keeps the value of a key that the same transaction has deleted.
+   * Returns a transaction that contains either no deletes, or no puts that keep the existing value
+   * or lease. etcd 3.7.3 crashes if a put keeps the value of a key that the same transaction has
+   * deleted.
    */
   TxnRequest.Builder txn() {
     withDeletes = choice.percent(60);
@@ -210,7 +213,10 @@ final class RequestGenerator {
     return watch.setPrevKv(choice.percent(50)).setFragment(choice.percent(20));
   }
 
-  /** None, or so many times in a hundred one that may be open, or before the key. */
+  /**
+   * Returns a range end with the given probability in percent, and an empty string otherwise. The
+   * range end may be open, or may sort before the key.
+   */
   private String rangeEnd(int chance) {
     if (!choice.percent(chance)) {
       return "";

@@ -15,15 +15,18 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * One random sequence: each step goes to the etcd and then to the server under test, and their
- * answers must be equal before the next step. Each watcher has a stream of its own, is settled
- * before a step that could overtake it (a compaction, its cancel), and is compared at the end. Not
- * thread-safe.
+ * A random sequence of requests. Each step is sent to etcd and then to the server under test, and
+ * the two responses must be equal before the next step runs. Each watcher has its own stream, and
+ * its events are compared at the end. A watcher must catch up before any step that could race with
+ * its events (a compaction or its cancellation). Not thread-safe.
  */
 final class Sequence implements AutoCloseable {
   private static final int WATCHERS_MAX = 8;
 
-  /** More than the farthest future revision that is asked for. */
+  /**
+   * The number of final puts, which is enough to pass the furthest future revision that a request
+   * can ask for.
+   */
   private static final int LAST_PUTS = 5;
 
   private static final int TTL_SECONDS = 100_000;
@@ -36,7 +39,7 @@ final class Sequence implements AutoCloseable {
   private long compactRevision;
   private long ttlSeconds = TTL_SECONDS;
 
-  /** A watcher on both sides, which stays listed after its end. */
+  /** A watcher that is open on both servers. It stays in the list after it is closed. */
   private record Watcher(Watches etcd, Watches subject) {}
 
   Sequence(long seed, Pair pair) {
@@ -47,7 +50,10 @@ final class Sequence implements AutoCloseable {
     compactRevision = etcd.rev(0);
   }
 
-  /** Runs it, and returns the first difference, or what a server failed to do. */
+  /**
+   * Runs the sequence, and returns the first difference between the servers, or the error if a
+   * server failed.
+   */
   Optional<String> difference(int steps) {
     try {
       return run(steps);
@@ -101,7 +107,7 @@ final class Sequence implements AutoCloseable {
     boolean keys = choice.percent(50);
     switch (choice.below(10)) {
       case 0, 1, 2, 3 -> {
-        // Never equal, so that the order of the list is determined.
+        // Every lease gets a different TTL, so that the order of the lease list is deterministic.
         ttlSeconds += 1000;
         long chosen = choice.percent(10) ? 0 : leaseId;
         both(side -> side.grant(ttlSeconds, chosen));
@@ -113,7 +119,10 @@ final class Sequence implements AutoCloseable {
     }
   }
 
-  /** Settles the watchers first: what a compaction overtakes is not determined. */
+  /**
+   * Compacts both servers. The watchers catch up first, because otherwise it is nondeterministic
+   * which events they would miss.
+   */
   private void compact() {
     settle();
     long asked =
@@ -141,7 +150,10 @@ final class Sequence implements AutoCloseable {
     }
   }
 
-  /** A watcher of the future cannot be settled, and need not be. */
+  /**
+   * Waits for the watchers to catch up. This is neither possible nor necessary for a watcher that
+   * starts at a future revision.
+   */
   private void settle() {
     long revision = revision();
     for (Watcher watcher : watchers) {

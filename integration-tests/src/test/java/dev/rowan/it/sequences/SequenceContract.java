@@ -16,9 +16,10 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Random sequences against a real etcd and the server that a subclass starts. {@code -Drowan.seed}
- * sets the seed of the first, and each name shows one; {@code -Drowan.sequences} and {@code
- * -Drowan.steps} set how many and how long.
+ * Runs random request sequences against a real etcd server and against the server that a subclass
+ * starts. {@code -Drowan.seed} sets the seed of the first sequence, and each test's name shows its
+ * seed. {@code -Drowan.sequences} and {@code -Drowan.steps} set the number of sequences and their
+ * length.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class SequenceContract {
@@ -27,10 +28,10 @@ public abstract class SequenceContract {
   private @Nullable Pair shared;
   private int compared;
 
-  /** Starts the server under test, empty. */
+  /** Starts the server under test with an empty store. */
   protected abstract Server startSubject();
 
-  /** How many sequences run, unless {@code -Drowan.sequences} sets the number. */
+  /** Returns the number of sequences to run if {@code -Drowan.sequences} is not set. */
   protected int usualSequences() {
     return 20;
   }
@@ -40,7 +41,7 @@ public abstract class SequenceContract {
   }
 
   @TestFactory
-  Stream<DynamicTest> everyAnswerEqualsEtcds() {
+  Stream<DynamicTest> everyResponseMatchesEtcd() {
     long first = Seed.get();
     return IntStream.range(0, sequences())
         .mapToObj(i -> first + i)
@@ -56,7 +57,10 @@ public abstract class SequenceContract {
     assertThat(compared).as("sequences that etcd survived").isGreaterThan(sequences() / 2);
   }
 
-  /** A pair that has differed is replaced: the next sequence must start with equal sides. */
+  /**
+   * Runs one sequence. If the two servers diverge, they are replaced, because the next sequence
+   * must start from identical stores.
+   */
   private void run(long seed) {
     Pair pair = shared == null ? Pair.start(Etcd::start, this::startSubject) : shared;
     shared = null;

@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite. */
+/** Runs the random request sequences against Rowan on SQLite. */
 @Suite.Ci
 @Suite.Seeds
 final class SqliteSequenceIT extends SequenceContract {

@@ -1,4 +1,4 @@
-/** Random sequences from a seed, run in lockstep against two servers. */
+/** Seeded random request sequences that run in lockstep against two servers. */
 @NullMarked
 package dev.rowan.it.sequences;
 

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** etcd's own runbook: {@code etcdutl snapshot restore}, and a start on that directory. */
+/**
+ * Tests etcd's own restore procedure: run {@code etcdutl snapshot restore}, then start the server
+ * on the resulting directory.
+ */
 @Suite.Backup
 final class EtcdRestoreIT {
   private static final long COMPACTED = 3;
@@ -60,7 +63,7 @@ final class EtcdRestoreIT {
   }
 
   @Test
-  void directoryIsImportedOnce() {
+  void restoredDirectoryIsImportedOnlyOnce() {
     Tools.etcdutlRestore(snapshot, data, List.of());
     try (Server rowan = start(data, List.of())) {
       assertThat(Picture.of(rowan, COMPACTED)).isEqualTo(saved);
@@ -70,10 +73,10 @@ final class EtcdRestoreIT {
     }
   }
 
-  /** As etcd's TestRestoreCompactionRevBump. */
+  /** Corresponds to etcd's TestRestoreCompactionRevBump. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void raisedRevisionCancelsOldWatches(boolean member) {
+  void restoreWithBumpedRevisionCancelsOldWatches(boolean member) {
     String peer = "http://127.0.0.1:" + Ports.free();
     List<String> cluster =
         List.of(
@@ -116,7 +119,7 @@ final class EtcdRestoreIT {
   }
 
   @Test
-  void directoryOnWhichAnEtcdHasRunIsNotImported() {
+  void directoryAlreadyUsedByEtcdIsNotImported() {
     try (Server etcd = Tools.etcdOver(snapshot)) {
       Etcd.stop(etcd);
       assertThatThrownBy(() -> start(etcd.folder().resolve("data"), List.of()).close())
@@ -124,10 +127,13 @@ final class EtcdRestoreIT {
     }
   }
 
-  /** Installers restore elsewhere, and move the directory member into the data directory. */
+  /**
+   * Installers restore into another directory, and then move its "member" subdirectory into the
+   * data directory.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void restoreIntoAServedDirectoryIsNotIgnored(boolean again) throws IOException {
+  void startupFailsAfterRestoreIntoDirectoryWithExistingStore(boolean again) throws IOException {
     if (again) {
       Tools.etcdutlRestore(snapshot, data, List.of());
     }

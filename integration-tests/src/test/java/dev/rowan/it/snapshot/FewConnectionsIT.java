@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** An instance does all its work where the server or a pooler allows it only a few connections. */
+/**
+ * Tests that an instance is fully functional when the database server or a pooler allows it only a
+ * few connections.
+ */
 @Suite.Databases
 final class FewConnectionsIT {
 
@@ -23,7 +26,7 @@ final class FewConnectionsIT {
 
   @ParameterizedTest
   @CsvSource({"2, true", "4, true", "5, false"})
-  void postgresRoleIsLimited(int limit, boolean known) {
+  void instanceWorksWithPostgresRoleConnectionLimit(int limit, boolean known) {
     PostgresServer server = PostgresServer.shared();
     String user = "few" + limit;
     server.execute("CREATE ROLE " + user + " LOGIN CREATEDB CONNECTION LIMIT " + limit);
@@ -34,7 +37,7 @@ final class FewConnectionsIT {
 
   @ParameterizedTest
   @CsvSource({"2, true", "5, false"})
-  void mariaDbUserIsLimited(int limit, boolean known) {
+  void instanceWorksWithMariaDbUserConnectionLimit(int limit, boolean known) {
     MariaDbServer server = MariaDbServer.shared();
     String user = "few" + limit;
     server.execute("CREATE USER " + user + " WITH MAX_USER_CONNECTIONS " + limit);
@@ -43,7 +46,7 @@ final class FewConnectionsIT {
   }
 
   @Test
-  void poolerInSessionModeIsLimited() {
+  void instanceWorksWithSmallSessionModePooler() {
     String direct = PostgresServer.shared().newDatabase();
     try (PgBouncer bouncer = PgBouncer.inSessionMode(direct, 2)) {
       doesAllItsWork(bouncer.endpoint(direct) + option(2, true));

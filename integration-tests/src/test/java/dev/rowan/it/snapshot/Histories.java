@@ -12,7 +12,7 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 
-/** Requests that lead every server through the same revisions. */
+/** Fixed request sequences that produce the same revisions on every server. */
 final class Histories {
   private static final int KEYS = 12_000;
   private static final int TXN_PUTS = 120;
@@ -25,9 +25,10 @@ final class Histories {
   }
 
   /**
-   * More than 10,000 keys, among them each byte; values of up to 1 MiB; leases that stay, go and
-   * change; lives that end and begin again; a compaction at a deletion, and everything again after
-   * it. The newest change is a deletion.
+   * Writes more than 10,000 keys, including one for every byte value, and values of up to 1 MiB.
+   * Leases are kept, revoked and swapped, and keys are deleted and recreated. The store is then
+   * compacted at the revision of a deletion, and the same kinds of changes are repeated. The last
+   * change is a deletion.
    *
    * @return the compact revision
    */
@@ -50,7 +51,7 @@ final class Histories {
     return compactRevision;
   }
 
-  /** A key's life and death, compacted away: nothing is left but the revision. */
+  /** Creates, updates and deletes a key, and then compacts, so that only the revision remains. */
   static void writeNothingThatLives(Client client) {
     Histories history = new Histories(client);
     history.send(put("life", "1"));

@@ -3,7 +3,7 @@ package dev.rowan.it.snapshot;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 
-/** Rowan over MariaDB. */
+/** Runs the snapshot tests against Rowan on MariaDB. */
 @Suite.Backup
 final class MariaDbSnapshotIT extends SnapshotContract {
   @Override

@@ -11,12 +11,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import org.junit.jupiter.api.Test;
 
-/** The index knows a key whose row the database doesn't return. */
+/** Tests the case where a key is in the index but its row is missing from the database. */
 @Suite.Backup
 final class MissingRowsIT {
 
   @Test
-  void snapshotFails() throws SQLException {
+  void snapshotFailsIfRowIsMissingFromDatabase() throws SQLException {
     String endpoint = PostgresServer.shared().newDatabase();
     try (Server rowan = Embedded.over(endpoint);
         Connection connection = PostgresServer.connect(endpoint);

@@ -24,7 +24,7 @@ import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Stores that move, by the commands of an operator. */
+/** Tests migrating stores with the commands that an operator would use. */
 @Suite.Backup
 final class MoveIT {
   private static String url(Server server) {
@@ -35,9 +35,12 @@ final class MoveIT {
     return "sqlite://" + Server.newFolder("move").resolve("rowan.db");
   }
 
-  /** From an etcd that runs to SQLite, to PostgreSQL, to a file, to an etcd: nothing is lost. */
+  /**
+   * Migrates a store from a running etcd server to SQLite, then to PostgreSQL, to a snapshot file,
+   * and back to etcd.
+   */
   @Test
-  void aStoreGoesAroundWhole() throws Exception {
+  void storeSurvivesRoundTripThroughImportCopyAndExport() throws Exception {
     String file = newFile();
     String database = PostgresServer.shared().newDatabase();
     Path exported = Server.newFolder("exported").resolve("snapshot.db");
@@ -67,9 +70,9 @@ final class MoveIT {
     }
   }
 
-  /** Compose gives containers such names, which gRPC's library rejects. */
+  /** Docker Compose gives containers such names, but the gRPC library rejects them. */
   @Test
-  void anEtcdsNameMayHaveAnUnderscore() throws Exception {
+  void importAcceptsHostNameWithUnderscore() throws Exception {
     Path folder = Server.newFolder("names");
     Path names = Files.writeString(folder.resolve("hosts"), "127.0.0.1 my_etcd\n");
     try (Server etcd = Etcd.start()) {
@@ -88,9 +91,9 @@ final class MoveIT {
     }
   }
 
-  /** As etcd's and Kubernetes' pages advise to restore. */
+  /** The documentation of both etcd and Kubernetes recommends restoring this way. */
   @Test
-  void anEtcdThatWasRestoredWithAHigherRevisionMoves() throws Exception {
+  void etcdRestoredWithBumpedRevisionCanBeImported() throws Exception {
     String file = newFile();
     Path snapshot;
     try (Server etcd = Etcd.start()) {
@@ -108,9 +111,11 @@ final class MoveIT {
     }
   }
 
-  /** Who may not have everything gets the keys that it may read. */
+  /**
+   * A user who isn't allowed to take a snapshot can still import the keys that the user may read.
+   */
   @Test
-  void aUserMovesItsPrefix() throws Exception {
+  void restrictedUserCanImportReadablePrefix() throws Exception {
     String file = newFile();
     try (Server etcd = Etcd.start("--bcrypt-cost=4");
         Client client = etcd.client()) {
@@ -130,7 +135,7 @@ final class MoveIT {
       Tools.etcdctl(etcd, "user", "grant-role", "alice", "reader");
       Tools.etcdctl(etcd, "auth", "enable");
 
-      // In a process, so that log lines are checked too.
+      // The command runs in a separate process, so that its log output is checked too.
       try (ServerProcess denied =
           Rowan.command(
               List.of(
@@ -171,7 +176,7 @@ final class MoveIT {
   }
 
   @Test
-  void certificatesLetIn() {
+  void importAuthenticatesWithClientCertificate() {
     Authority authority = new Authority();
     Path files = Server.newFolder("certificates");
     Path ca = authority.writeRoot(files);
@@ -205,7 +210,7 @@ final class MoveIT {
   }
 
   @Test
-  void kinesTableMoves() throws Exception {
+  void kineTableIsImportedWithItsRevisions() throws Exception {
     String database = PostgresServer.shared().newDatabase();
     try (Connection connection = PostgresServer.connect(database);
         Statement statement = connection.createStatement()) {
@@ -220,7 +225,8 @@ final class MoveIT {
               + " ('/registry/a', 0, 0, 2, 2, 0, 'three'), ('gap-5', 0, 1, 0, 0, 0, '')");
     }
 
-    // Beside kine's table in the same database, where the next server looks for it.
+    // The import writes to the database that contains kine's table, because that is where the next
+    // server looks for the store.
     assertThat(Embedded.output("import", "--from", "kine:" + database, "--endpoint=" + database))
         .contains("revision 5, compact revision 5, 2 changes of keys, 1 leases");
 
@@ -238,7 +244,7 @@ final class MoveIT {
   }
 
   @Test
-  void nothingStaysBehindOfWhatFails() {
+  void failedImportLeavesNoFilesBehind() {
     Path folder = Server.newFolder("move");
     Path file = folder.resolve("new").resolve("rowan.db");
 

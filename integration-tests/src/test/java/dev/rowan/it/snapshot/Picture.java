@@ -22,11 +22,12 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * All that a client can see of a store's keys and leases: the keys now and at each revision since
- * the compact one, the events since, the leases with their keys.
+ * Everything that a client can observe about a store's keys and leases: the current keys, the keys
+ * at each revision since the compact revision, the events since then, and the leases with their
+ * keys.
  *
- * @param history for each revision how many keys there were, and a checksum of them
- * @param compacted what reading before the compact revision answers
+ * @param history the number of keys and their checksum at each revision
+ * @param compacted the result of a read below the compact revision
  */
 record Picture(
     List<String> keys,
@@ -66,7 +67,10 @@ record Picture(
     }
   }
 
-  /** Large values as their checksum: a difference is to be read by a person. */
+  /**
+   * Formats a key-value pair. A large value is replaced by its checksum, so that differences stay
+   * readable.
+   */
   private static String text(KeyValue kv) {
     ByteString value = kv.getValue();
     KeyValue.Builder shown = kv.toBuilder();

@@ -7,7 +7,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/** Rowan over PostgreSQL. */
+/** Runs the restore tests against Rowan on PostgreSQL. */
 @Suite.Backup
 final class PostgresRestoreIT extends RestoreContract {
   @Override

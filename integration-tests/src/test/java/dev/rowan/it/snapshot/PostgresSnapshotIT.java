@@ -3,7 +3,7 @@ package dev.rowan.it.snapshot;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 
-/** Rowan over PostgreSQL. */
+/** Runs the snapshot tests against Rowan on PostgreSQL. */
 @Suite.Backup
 final class PostgresSnapshotIT extends SnapshotContract {
   @Override

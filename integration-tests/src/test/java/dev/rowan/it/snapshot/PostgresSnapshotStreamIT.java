@@ -4,7 +4,7 @@ import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 
-/** Rowan over PostgreSQL. */
+/** Runs the snapshot streaming tests against Rowan on PostgreSQL. */
 @Suite.Backup
 final class PostgresSnapshotStreamIT extends SnapshotStreamContract {
   @Override

@@ -32,10 +32,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Rowan is started in the place of an etcd or a kine, on the data that is there. */
+/**
+ * Tests starting Rowan as a replacement for an etcd or kine server, on that server's existing data.
+ */
 @Suite.Backup
 final class PredecessorIT {
-  /** What a rejection says to run. */
+  /** Matches the command that a startup error tells the operator to run. */
   private static final Pattern COMMAND = Pattern.compile("run: rowan (.*?)\\. [A-Z]");
 
   private static final String POSTGRES_COLUMNS =
@@ -47,7 +49,8 @@ final class PredecessorIT {
 
   private static String rejection(ServerProcess started) {
     try (ServerProcess process = started) {
-      // A server that starts all the same ends the test.
+      // If the server starts despite the problem, the test fails here instead of waiting for an
+      // exit.
       assertThatThrownBy(process::awaitReady).isNotNull();
       assertThat(process.awaitExit()).as(process.log()).isEqualTo(1);
       return process.log();
@@ -64,7 +67,7 @@ final class PredecessorIT {
     return List.of(command.group(1).split(" ", -1));
   }
 
-  /** A server deletes its data when it is closed. */
+  /** Copies a data directory, because a test server deletes its data when it is closed. */
   private static Path copy(Path data) throws IOException {
     Path copy = Server.newFolder("copy");
     try (Stream<Path> files = Files.walk(data)) {
@@ -78,7 +81,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void anEtcdsDataMovesByTheCommandThatARejectionNames() throws Exception {
+  void etcdDataIsImportedByCommandInStartupError() throws Exception {
     Path folder = Server.newFolder("etcd");
     Picture before;
     long compactRevision;
@@ -105,9 +108,9 @@ final class PredecessorIT {
     }
   }
 
-  /** As kubeadm starts it: one member, with --initial-cluster. */
+  /** Uses the flags that kubeadm passes: a single member, with --initial-cluster. */
   @Test
-  void aMembersDataMovesToo() throws Exception {
+  void etcdMemberDataIsImportedByCommandInStartupError() throws Exception {
     Path folder = Server.newFolder("etcd");
     Path data;
     try (Server etcd = Etcd.over(folder, Ports.free())) {
@@ -145,7 +148,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void whatAKilledEtcdHadOnlyInItsLogIsNotLost() throws Exception {
+  void importRefusesKilledEtcdWithChangesOnlyInItsWal() throws Exception {
     Path folder = Server.newFolder("etcd");
     int peerPort = Ports.free();
     String endpoint = "--endpoint=sqlite://" + Server.newFolder("killed").resolve("rowan.db");
@@ -168,7 +171,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void anEmptyStoreBeginsWhereThatIsAskedFor() throws Exception {
+  void beginEmptyFlagStartsEmptyStoreDespiteEtcdData() throws Exception {
     Path data = Server.newFolder("abandoned");
     Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
     int port = Ports.free();
@@ -184,17 +187,19 @@ final class PredecessorIT {
     }
   }
 
-  /** Databases that kine and Rowan both support. */
+  /** The databases that both kine and Rowan support. */
   enum Product {
     POSTGRES,
     MARIADB
   }
 
-  /** Makes kine's table with one key, and returns the endpoint that kine had. */
+  /**
+   * Creates kine's table with one key, and returns the endpoint that kine would have been given.
+   */
   private static String newKine(Product product) throws SQLException {
     String endpoint =
         switch (product) {
-          // kine uses the lower case of the name.
+          // kine converts the database name to lower case.
           case POSTGRES -> PostgresServer.shared().newDatabase().replace("/rowan_", "/ROWAN_");
           case MARIADB -> MariaDbServer.shared().newDatabase();
         };
@@ -210,9 +215,9 @@ final class PredecessorIT {
   }
 
   /**
-   * Makes kine's table with one key.
+   * Creates kine's table with one key.
    *
-   * @param columns whose types differ between databases
+   * @param columns the definitions of the columns whose types differ between databases
    */
   private static void makeKine(Connection database, String columns) throws SQLException {
     try (database;
@@ -228,7 +233,7 @@ final class PredecessorIT {
     }
   }
 
-  /** The values of all keys. */
+  /** Returns the values of all keys. */
   private static List<String> values(Client client) {
     return client.kv().range(Requests.all().build()).getKvsList().stream()
         .map(pair -> pair.getValue().toStringUtf8())
@@ -242,7 +247,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void kinesDataMovesByTheCommandThatARejectionNames() throws Exception {
+  void kineDataIsImportedByCommandInStartupError() throws Exception {
     String endpoint = newKine(Product.POSTGRES) + "?sslmode=disable";
 
     List<String> command = command(fails("--endpoint=" + endpoint));
@@ -254,7 +259,7 @@ final class PredecessorIT {
 
   @ParameterizedTest
   @EnumSource
-  void kinesDataIsTakenOverWhereItIs(Product product) throws Exception {
+  void kineCommandImportsKineTableInPlace(Product product) throws Exception {
     String database = newKine(product);
 
     assertThat(fails("--endpoint=" + database))
@@ -278,7 +283,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void waitForAnotherKineOutlastsTheLimitOfIdleTransactions() throws Exception {
+  void waitingForKineDoesNotHitIdleTransactionTimeout() throws Exception {
     String database = newKine(Product.POSTGRES);
     execute(database.toLowerCase(Locale.ROOT), "UPDATE kine SET lease = 3600");
 
@@ -307,9 +312,9 @@ final class PredecessorIT {
     return ServerProcess.start(command, Server.newFolder("kine").resolve("log"));
   }
 
-  /** Somebody goes back to kine for a while, and then starts Rowan again. */
+  /** An operator rolls back to kine for a while, and then starts Rowan again. */
   @Test
-  void anOldCopyOfKinesDataIsNotServed() throws Exception {
+  void startupFailsIfKineTableChangedAfterImport() throws Exception {
     String database = PostgresServer.shared().newDatabase();
     makeKine(PostgresServer.connect(database), POSTGRES_COLUMNS);
     inPlaceOfKine(database).close();
@@ -330,10 +335,10 @@ final class PredecessorIT {
     }
   }
 
-  /** kine's table gives no sign of Rowan's tables, so kine serves an empty cluster next to them. */
+  /** kine doesn't notice Rowan's tables, so it serves an empty cluster from the same database. */
   @ParameterizedTest
   @EnumSource
-  void dataThatKineWroteNextToAStoreIsRefused(Product product) throws Exception {
+  void startupFailsIfKineTableAndStoreBothHaveData(Product product) throws Exception {
     String database = newKine(product);
     try (Server rowan = Embedded.over(database.toLowerCase(Locale.ROOT), "--begin-empty");
         Client client = rowan.client()) {
@@ -349,7 +354,7 @@ final class PredecessorIT {
         .contains("two locations could hold the store")
         .contains("(1 key at revision 2), and kine's table in ", "(1 key at revision 1)");
 
-    // The choice applies without the flag, until a client writes to kine again.
+    // The operator's choice is remembered without the flag, until a client writes to kine again.
     inPlaceOfKine(database, "ETCD_IGNORE_NEWER_SOURCE=true").close();
     inPlaceOfKine(database).close();
     try (Connection connection = connect(database);
@@ -360,9 +365,11 @@ final class PredecessorIT {
         .contains(" at revision 1, and that is at revision 2 now");
   }
 
-  /** kine's user may have a single database, which is kine's default. */
+  /**
+   * kine's database user may have access to only one database, the one that kine uses by default.
+   */
   @Test
-  void aUrlWithoutADatabaseMeansKines() throws Exception {
+  void kineCommandUsesKineDefaultDatabaseIfUrlNamesNone() throws Exception {
     String server = PostgresServer.shared().newDatabase().replaceFirst("[^/]*$", "");
     String kines = server.replace("postgres@", "kine@");
     execute(server + "postgres", "CREATE ROLE kine LOGIN", "CREATE DATABASE kubernetes OWNER kine");
@@ -376,7 +383,7 @@ final class PredecessorIT {
       assertThat(values(client)).containsExactly("one");
     }
 
-    // Without kine's command, the URL means the database rowan.
+    // Without the kine subcommand, the same URL refers to the database "rowan".
     assertThat(fails("--endpoint=" + server))
         .contains("/kubernetes has a store already. To use it, add the database's name");
     try (Server rowan = Embedded.over(server + "rowan");
@@ -399,7 +406,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void changeBetweenAFileAndADatabaseServerIsLogged() throws Exception {
+  void changingBetweenSqliteAndDatabaseServerLogsWarning() throws Exception {
     Path folder = Server.newFolder("change");
     String database = "ROWAN_ENDPOINT=" + PostgresServer.shared().newDatabase();
     String warning = "these files belong to another store";
@@ -437,9 +444,9 @@ final class PredecessorIT {
     }
   }
 
-  /** Without arguments, the data is in the working directory. */
+  /** When kine is started without arguments, it stores its data in the working directory. */
   @Test
-  void noEmptyStoreBeginsNextToKinesDefaultFile() throws Exception {
+  void emptyStoreIsNotCreatedIfKineDefaultFileExists() throws Exception {
     Path folder = Server.newFolder("kine");
     Path file = Files.createDirectory(folder.resolve("db")).resolve("state.db");
     makeKine(
@@ -461,7 +468,7 @@ final class PredecessorIT {
     }
   }
 
-  /** Starts a program without arguments. */
+  /** Starts an executable in the given working directory, without arguments. */
   private static ServerProcess in(Path folder, Path program, String... variables) {
     List<String> command = new ArrayList<>(List.of("env", "-C", folder.toString()));
     command.addAll(List.of(variables));

@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A quorum whose members were each restored from the same snapshot, on its own. */
+/** Tests a quorum whose members were each restored separately from the same snapshot. */
 @Suite.Quorum
 final class QuorumRestoreIT {
   private static final int KEYS = 50;
@@ -28,7 +28,7 @@ final class QuorumRestoreIT {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @Test
-  void restoredMembersBeginWithTheSnapshotAndGiveItToWhoJoins() {
+  void restoredMembersServeSnapshotAndReplicateItToNewMember() {
     Path snapshot;
     Picture before;
     try (Server etcd = Etcd.start()) {
@@ -60,9 +60,9 @@ final class QuorumRestoreIT {
     }
   }
 
-  /** The two others are a majority, but of members without data. */
+  /** The two members that weren't restored form a majority, but they have no data. */
   @Test
-  void membersThatWereNotRestoredBeginNoEmptyStore() throws IOException {
+  void unrestoredMembersDoNotInitializeEmptyStore() throws IOException {
     Path snapshot;
     try (QuorumGroup before = QuorumGroup.started(1)) {
       before.put(0, "a", "1");
@@ -90,7 +90,7 @@ final class QuorumRestoreIT {
   }
 
   @Test
-  void memberThatWasRestoredFromAnotherFileExitsWithoutAWrite() {
+  void memberRestoredFromDifferentSnapshotExitsBeforeServing() {
     List<Path> snapshots = new ArrayList<>();
     try (QuorumGroup before = QuorumGroup.started(1)) {
       for (String value : List.of("1", "2")) {
@@ -121,7 +121,7 @@ final class QuorumRestoreIT {
   }
 
   @Test
-  void memberThatHasRunIsNotRestored() {
+  void restoreOverExistingMemberDataFails() {
     try (QuorumGroup group = QuorumGroup.started(1)) {
       group.put(0, "a", "1");
       Path snapshot = Tools.save(group.member(0));

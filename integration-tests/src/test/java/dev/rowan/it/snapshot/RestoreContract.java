@@ -23,20 +23,25 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** What a restored store is: its accounts, and what is left of a restore that was cut short. */
+/**
+ * Tests the state of a restored store: its users and roles, and the outcome of an interrupted
+ * restore.
+ */
 abstract class RestoreContract {
   private static final String[] AS_ROOT = {"--user=root:secret"};
 
   private static final int VALUES = 96;
   private static final int VALUE_BYTES = 1 << 20;
 
-  /** Bytes in the target from which on a restore is under way, and long before its end. */
+  /**
+   * Once the target has grown by this many bytes, the restore is in progress but far from complete.
+   */
   private static final long UNDER_WAY_BYTES = 8L << 20;
 
-  /** The endpoint of a new and empty store. */
+  /** Returns the endpoint of a new, empty store. */
   abstract String newStore();
 
-  /** Bytes that a store takes of its disk, with what is not committed. */
+  /** Returns the disk usage of a store in bytes, including uncommitted data. */
   abstract long bytes(String endpoint) throws Exception;
 
   private static String asRoot(Server server, String... arguments) {
@@ -81,7 +86,10 @@ abstract class RestoreContract {
         .range(Requests.get(key).build());
   }
 
-  /** the same users may do the same, and everybody has to log in again. */
+  /**
+   * Asserts that the same users have the same permissions after a restore, and that they must log
+   * in again (A-1, A-13, A-14).
+   */
   private void assertAuthGoesThrough(Server source) throws Exception {
     enableAuth(source);
     List<String> before = accounts(source);
@@ -109,22 +117,25 @@ abstract class RestoreContract {
   }
 
   @Test
-  void authOfAnEtcdIsOnInTheRestoredStore() throws Exception {
+  void authStaysEnabledAfterRestoringEtcdSnapshot() throws Exception {
     try (Server etcd = Etcd.start("--bcrypt-cost=4")) {
       assertAuthGoesThrough(etcd);
     }
   }
 
   @Test
-  void authOfARowanIsOnInTheRestoredStore() throws Exception {
+  void authStaysEnabledAfterRestoringRowanSnapshot() throws Exception {
     try (Server rowan = Embedded.over(newStore(), "--bcrypt-cost=4")) {
       assertAuthGoesThrough(rowan);
     }
   }
 
-  /** Nothing of it is there then: the store may be served as an empty one, or restored again. */
+  /**
+   * A killed restore leaves no data behind, so the store can be served as an empty store or
+   * restored again.
+   */
   @Test
-  void restoreThatIsKilledLeavesAnEmptyStore() throws Exception {
+  void killedRestoreLeavesEmptyStore() throws Exception {
     Path snapshot;
     try (Server source = Embedded.overSqlite();
         Client client = source.client()) {

@@ -6,11 +6,11 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.Test;
 
-/** The one takeover from a real etcd that CI runs. */
+/** The only test of a takeover from a real etcd server that runs in CI. */
 @Suite.Ci
 final class ShortTakeoverIT {
   @Test
-  void aFileTakesOverFromEtcd() {
+  void sqliteMirrorTakesOverFromEtcd() {
     try (Server etcd = Etcd.start();
         Server rowan = Embedded.overSqlite(TakeoverIT.follow(etcd))) {
       TakeoverIT.assertTakesOver(etcd, rowan, rowan);

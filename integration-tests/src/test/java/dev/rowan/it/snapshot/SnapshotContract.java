@@ -29,8 +29,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
- * A store that goes through a snapshot is the same to clients, whoever saved it and whoever
- * restores it (M-6).
+ * Tests that a store looks the same to clients after it is saved to a snapshot and restored,
+ * whether etcd or Rowan performs either step (M-6).
  */
 @TestInstance(Lifecycle.PER_CLASS)
 abstract class SnapshotContract {
@@ -38,7 +38,7 @@ abstract class SnapshotContract {
   private long compactRevision;
   private Picture expected;
 
-  /** The endpoint of a new and empty store. */
+  /** Returns the endpoint of a new, empty store. */
   abstract String newStore();
 
   @BeforeAll
@@ -98,7 +98,10 @@ abstract class SnapshotContract {
     }
   }
 
-  /** C-6: nobody takes a restored store for the one it is a copy of. */
+  /**
+   * Returns the cluster ID, which must change in a restore so that clients can't mistake the
+   * restored store for the original (C-6).
+   */
   private static long identity(Server server) {
     try (Client client = server.client()) {
       return client
@@ -109,7 +112,10 @@ abstract class SnapshotContract {
     }
   }
 
-  /** Of each revision after the compact one: that one's own is of a time before it. */
+  /**
+   * Returns the hash of each revision after the compact revision. The compact revision is skipped
+   * because its hash dates from before the compaction.
+   */
   private List<Integer> hashes(Server server) {
     List<Integer> hashes = new ArrayList<>();
     try (Client client = server.client()) {
@@ -124,7 +130,10 @@ abstract class SnapshotContract {
     return hashes;
   }
 
-  /** The next revision follows, and the next compaction finds what is garbage. */
+  /**
+   * Asserts that the store continues with the next revision, and that the next compaction removes
+   * only obsolete rows.
+   */
   private void assertGoesOn(Server server) {
     long newest = expected.history().keySet().stream().max(Long::compare).orElseThrow();
     try (Client client = server.client()) {
@@ -144,7 +153,7 @@ abstract class SnapshotContract {
     }
   }
 
-  /** T-4: the revision survives though no row of it may be read any more. */
+  /** T-4: the revision is preserved even though none of its rows is still readable. */
   @Test
   void storeWithoutLiveKeysKeepsItsRevision() {
     try (Server oracle = Etcd.start();
@@ -169,9 +178,12 @@ abstract class SnapshotContract {
     }
   }
 
-  /** No client has seen a newer revision than the restored store's then. */
+  /**
+   * Bumping the revision ensures that no client has seen a revision newer than that of the restored
+   * store.
+   */
   @Test
-  void aRestoreMayIncreaseTheRevision() {
+  void restoreCanBumpRevision() {
     String[] flags = {"--bump-revision=1000", "--mark-compacted"};
     try (Server source = Etcd.start()) {
       Tools.etcdctl(source, "put", "a", "1");
@@ -202,7 +214,7 @@ abstract class SnapshotContract {
   }
 
   @Test
-  void usersRolesAndAlarmsGoThrough() {
+  void usersRolesAndAlarmsSurviveSnapshotRoundTrip() {
     try (Server oracle = Etcd.start()) {
       Tools.etcdctl(oracle, "role", "add", "reader");
       Tools.etcdctl(oracle, "role", "grant-permission", "reader", "read", "a", "b");
@@ -239,7 +251,7 @@ abstract class SnapshotContract {
   }
 
   @Test
-  void whatIsNoWholeSnapshotIsRejectedAndLeavesNothing() throws IOException {
+  void damagedOrTruncatedSnapshotIsRejectedAndStoreStaysEmpty() throws IOException {
     Path snapshot = Tools.save(etcd);
     byte[] whole = Files.readAllBytes(snapshot);
     byte[] damaged = whole.clone();
@@ -262,7 +274,7 @@ abstract class SnapshotContract {
     try (Server restored = Tools.rowanOver(snapshot, store)) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }
-    // Only a process shows that no log line joins the message.
+    // Only a separate process can show that the error message isn't accompanied by log lines.
     try (ServerProcess rejected = Rowan.command(List.of(Tools.restore(snapshot, store)))) {
       assertThat(rejected.awaitExit()).as(rejected.log()).isEqualTo(1);
       assertThat(rejected.log()).contains("is not empty").hasLineCount(1);

@@ -35,22 +35,22 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** How a snapshot is sent, and what it is of while others write. */
+/** Tests how a snapshot is streamed, and that it is consistent while clients are writing. */
 abstract class SnapshotStreamContract {
   private static final int BLOB_BYTES = 32 * 1024;
 
-  /** Snapshots that a server sends at a time. */
+  /** The maximum number of snapshots that a server sends concurrently. */
   private static final int SNAPSHOTS_MAX = 2;
 
   private static final String FULL = "UNKNOWN: etcdserver: too many requests";
 
   abstract String newStore();
 
-  /** Where the server writes while it sends. */
+  /** Returns the directory in which the server spools a snapshot while sending it. */
   abstract Path spoolFolder(String endpoint);
 
   @Test
-  void messagesAreThoseOfEtcd() throws Exception {
+  void snapshotMessagesMatchEtcdFormat() throws Exception {
     try (Server server = Rowan.over(newStore());
         Client client = server.client()) {
       fill(client, 3);
@@ -77,9 +77,12 @@ abstract class SnapshotStreamContract {
     }
   }
 
-  /** T-4: each is of one state, with the compact revision that belongs to it. */
+  /**
+   * T-4: each snapshot captures a single state of the store, together with the matching compact
+   * revision.
+   */
   @Test
-  void snapshotsOfABusyStoreAreOfOneState() throws Exception {
+  void snapshotsAreConsistentDuringConcurrentWrites() throws Exception {
     AtomicBoolean stop = new AtomicBoolean();
     try (Server server = Rowan.over(newStore(), "--compaction-sleep-interval=1ms");
         Client client = server.client();
@@ -138,9 +141,12 @@ abstract class SnapshotStreamContract {
     assertThat(before.getKvs(0).getModRevision()).isEqualTo(now.getHeader().getRevision() - 1);
   }
 
-  /** A client that reads nothing holds a place, no more; a third waits for neither. */
+  /**
+   * A client that stops reading occupies only a snapshot slot. When two such clients occupy both
+   * slots, a third is rejected instead of waiting.
+   */
   @Test
-  void placesAreLimitedAndComeBack() throws Exception {
+  void snapshotSlotsAreLimitedAndReleasedOnCancel() throws Exception {
     String store = newStore();
     try (Server server = Rowan.over(store);
         Client client = server.client()) {
@@ -154,7 +160,7 @@ abstract class SnapshotStreamContract {
 
       assertThat(spooled(store)).isEmpty();
       stalled.forEach(call -> call.cancel("enough", null));
-      // The server may see the next call before it has freed a place.
+      // The server may receive the next call before it has released a slot.
       await()
           .atMost(Duration.ofSeconds(20))
           .ignoreExceptionsMatching(e -> FULL.equals(e.getMessage()))
@@ -172,7 +178,7 @@ abstract class SnapshotStreamContract {
     return bytes;
   }
 
-  /** A call that takes its first message and then none. */
+  /** Starts a snapshot call that reads the first message and then stops reading. */
   private static ClientCall<SnapshotRequest, SnapshotResponse> stall(Client client)
       throws InterruptedException, ExecutionException {
     ClientCall<SnapshotRequest, SnapshotResponse> call =

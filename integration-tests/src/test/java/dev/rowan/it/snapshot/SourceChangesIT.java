@@ -35,14 +35,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A follower whose etcd is rebuilt, restored or behind etcd's gRPC proxy. */
+/**
+ * Tests a mirror whose source is rebuilt, restored from a backup, or reached through etcd's gRPC
+ * proxy.
+ */
 @Suite.Follow
 final class SourceChangesIT {
   private final int port = Ports.free();
   private final int peerPort = Ports.free();
   private final String cluster = "source=" + Members.url(peerPort);
 
-  /** Each of these has the same address and the same cluster ID. */
+  /**
+   * Starts an etcd server. Every server started here has the same address and the same cluster ID.
+   */
   private Server etcd(String... flags) {
     Server etcd = Etcd.member("source", port, peerPort, cluster, Members.url(peerPort), flags);
     etcd.process().awaitReady();
@@ -76,7 +81,7 @@ final class SourceChangesIT {
   }
 
   @Test
-  void leaseThatIsRenewedAtTheFormerSourceOutlastsItsRestart() {
+  void leaseRenewedAtFormerSourceSurvivesSourceRestart() {
     try (Server etcd = etcd();
         Server rowan = Rowan.overSqlite(TakeoverIT.follow(etcd));
         Client client = rowan.client();
@@ -97,7 +102,7 @@ final class SourceChangesIT {
   }
 
   @Test
-  void renewalsOfOneClientShareAFewStreams() {
+  void leaseRenewalsOfOneClientReuseStreamsToSource() {
     try (Server etcd = etcd();
         Server rowan = Embedded.overSqlite(TakeoverIT.follow(etcd));
         Client client = rowan.client();
@@ -105,7 +110,8 @@ final class SourceChangesIT {
       long lease =
           client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
 
-      // Until Rowan has seen that the member is no proxy, each renewal has its own stream.
+      // Each renewal gets its own stream until Rowan has established that the member is not a
+      // proxy.
       await()
           .until(() -> {
             double before = streams(etcd);
@@ -133,7 +139,7 @@ final class SourceChangesIT {
     stream.onCompleted();
   }
 
-  /** Waits until a new lease without a holder has expired. */
+  /** Grants a lease that is never renewed, and waits until it expires. */
   private static void awaitExpiry(Client client, long seconds) {
     long lease =
         client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build()).getID();
@@ -149,7 +155,7 @@ final class SourceChangesIT {
   }
 
   @Test
-  void etcdThatWasRestoredWithARaisedRevisionDoesNotOverwriteTheCopy() {
+  void sourceRestoredWithBumpedRevisionDoesNotOverwriteMirror() {
     Path folder = Server.newFolder("restored");
     String snapshot = folder.resolve("snapshot").toString();
     Path data = folder.resolve("data");
@@ -184,9 +190,9 @@ final class SourceChangesIT {
     }
   }
 
-  /** The proxy answers serializable reads from its cache, and merges watches. */
+  /** The proxy serves serializable reads from its cache, and coalesces watches. */
   @Test
-  void behindTheProxyCompactionsCostFewCallsAndTheSwitchWorks() {
+  void mirrorOfProxiedEtcdDetectsCompactionCheaplyAndCanSwitch() {
     int proxyPort = Ports.free();
     try (Server etcd = etcd();
         Client direct = etcd.client();
@@ -215,7 +221,7 @@ final class SourceChangesIT {
 
   /** Rowan's log has one entry for each batch, so it can have fewer entries than revisions. */
   @Test
-  void rowanBehindTheProxyIsCopiedAgainAfterItsCompaction() {
+  void proxiedRowanSourceIsCopiedAgainAfterCompaction() {
     int proxyPort = Ports.free();
     String follow = "--follow=" + Members.url(proxyPort);
     String file = Rowan.newFile();

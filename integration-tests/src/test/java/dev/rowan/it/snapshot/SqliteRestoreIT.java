@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Rowan over SQLite. */
+/** Runs the restore tests against Rowan on SQLite. */
 @Suite.Backup
 final class SqliteRestoreIT extends RestoreContract {
   @Override

@@ -10,7 +10,7 @@ import dev.rowan.it.clients.Program;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Rowan over SQLite. */
+/** Runs the snapshot tests against Rowan on SQLite. */
 @Suite.Ci
 final class SqliteSnapshotIT extends SnapshotContract {
   @Override
@@ -18,9 +18,9 @@ final class SqliteSnapshotIT extends SnapshotContract {
     return "sqlite://" + Server.newFolder("rowan-sqlite").resolve("rowan.db");
   }
 
-  /** etcd 3.6 doesn't start on a newer version. */
+  /** etcd 3.6 refuses to start on data with a newer storage version. */
   @Test
-  void aSnapshotHasAVersionThatOlderEtcdsAccept() {
+  void snapshotHasStorageVersionThatOlderEtcdAccepts() {
     try (Server rowan = Embedded.overSqlite()) {
       String file = rowan.folder().resolve("snapshot").toString();
       Tools.etcdctl(rowan, "snapshot", "save", file);

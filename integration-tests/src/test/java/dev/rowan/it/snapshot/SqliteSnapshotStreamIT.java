@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Server;
 import java.nio.file.Path;
 
-/** Rowan over SQLite. */
+/** Runs the snapshot streaming tests against Rowan on SQLite. */
 @Suite.Backup
 final class SqliteSnapshotStreamIT extends SnapshotStreamContract {
   @Override

@@ -30,25 +30,25 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Stores of each released format open whole, on every backend.
+ * Tests that stores in every released format open with their data intact, on every backend.
  *
  * <ul>
- *   <li>Commit 0416968 wrote those of format 1: 11 revisions of six keys, compacted at 4, a lease,
- *       and two users.
- *   <li>Commit 5028e516 made those of format 2 from them: it kept a history, put a key, and
- *       compacted at 12.
- *   <li>The commit that docs/compatibility.md names wrote the file of format 101: a follower with
- *       two keys, one of them with a lease.
+ *   <li>The stores in format 1 were written by commit 0416968. They contain 11 revisions of six
+ *       keys, compacted at revision 4, one lease and two users.
+ *   <li>The stores in format 2 were derived from them by commit 5028e516, which retained history,
+ *       put one key, and compacted at revision 12.
+ *   <li>The file in format 101 was written by the commit named in docs/compatibility.md. It
+ *       contains a mirror with two keys, one of which has a lease.
  * </ul>
  */
 @Suite.Ci
 final class StoredFormatsIT {
-  /** What {@code HashKV} answered in the version that wrote the format. */
+  /** The result of {@code HashKV} in the version that wrote the format. */
   private static final String FIRST_HASH = "\"hash\":1725234069,\"compact_revision\":4";
 
   private static final String SECOND_HASH = "\"hash\":499418564,\"compact_revision\":12";
 
-  /** A century, so that the stored history never expires. */
+  /** A retention of a century, so that the stored history never expires. */
   private static final String RETENTION = "--history-retention=876000h";
 
   private static final String ROOT = "--user=root:root-secret";
@@ -56,7 +56,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aFileOpensWhole(int format) throws IOException {
+  void sqliteFileInReleasedFormatOpensIntact(int format) throws IOException {
     Path folder = Server.newFolder("format-" + format);
     unpack(format, "sqlite.zip", folder);
     assertOpens(format, "sqlite://" + folder.resolve("rowan.db"));
@@ -64,7 +64,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aMemberOfAQuorumOpensWhole(int format) throws IOException {
+  void quorumMemberInReleasedFormatOpensIntact(int format) throws IOException {
     Path folder = Server.newFolder("format-" + format);
     unpack(format, "quorum.zip", folder);
     assertOpens(
@@ -78,7 +78,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aPostgresDatabaseOpensWhole(int format) throws Exception {
+  void postgresDatabaseInReleasedFormatOpensIntact(int format) throws Exception {
     String endpoint = PostgresServer.shared().newDatabase();
     try (Connection connection = PostgresServer.connect(endpoint)) {
       load(format, "postgres.sql", connection);
@@ -88,7 +88,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aMariaDbDatabaseOpensWhole(int format) throws Exception {
+  void mariaDbDatabaseInReleasedFormatOpensIntact(int format) throws Exception {
     String endpoint = MariaDbServer.shared().newDatabase();
     try (Connection connection = MariaDbServer.connect(endpoint)) {
       load(format, "mysql.sql", connection);
@@ -97,14 +97,15 @@ final class StoredFormatsIT {
   }
 
   @Test
-  void aFollowersFileOpensWholeWithoutItsSource() throws IOException {
+  void mirrorFileOpensIntactWhileSourceIsUnavailable() throws IOException {
     Path folder = Server.newFolder("format-101");
     unpack(101, "sqlite.zip", folder);
 
     try (Server server =
         Embedded.over(
             "sqlite://" + folder.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
-      // That version stored no members, so a refused URL doesn't prove that all are stopped.
+      // That version didn't store the source's members, so a refused connection to one URL doesn't
+      // prove that all of them are stopped.
       assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
           .contains("Rowan owns the store, since revision 3");
       assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");
@@ -124,7 +125,7 @@ final class StoredFormatsIT {
     String[] keeping = Stream.concat(Stream.of(flags), Stream.of(RETENTION)).toArray(String[]::new);
     try (Server server = Embedded.over(endpoint, keeping)) {
       if (format == 1) {
-        // The store has just got the tables of the second format.
+        // The store has only just been upgraded with the tables of format 2.
         assertThat(Tools.etcdctl(server, ROOT, "compact", "12", "--physical")).contains("12");
       } else {
         assertWhole(server, 12, SECOND_HASH, "fifth");

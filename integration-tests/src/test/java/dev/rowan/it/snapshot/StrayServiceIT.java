@@ -15,12 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code rowan kine} searches two databases, and each of them with and without libpq's settings.
+ * Tests how {@code rowan kine} finds its store. It searches two databases, each with and without
+ * libpq's settings.
  */
 @Suite.Backup
 final class StrayServiceIT {
   @Test
-  void storeInKinesDatabaseIsFoundIfAServiceLeadsNowhere(@TempDir Path folder) throws Exception {
+  void storeInKineDatabaseIsFoundIfLibpqServiceIsUnreachable(@TempDir Path folder) throws Exception {
     Path services = Files.writeString(folder.resolve("services"), "[s]\nhost=" + folder);
     try (PostgresServer postgres = PostgresServer.start()) {
       String endpoint = "postgres://postgres@:" + postgres.port();

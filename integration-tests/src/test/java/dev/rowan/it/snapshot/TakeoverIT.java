@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Short takeovers from a real etcd, while clients write and watch. */
+/** Tests short takeovers from a real etcd server while clients are writing and watching. */
 @Suite.Follow
 final class TakeoverIT {
   static String follow(Server source) {
@@ -45,7 +45,10 @@ final class TakeoverIT {
     return ((Received.Response<R>) received).message();
   }
 
-  /** Puts through a follower during a switch. Each put must succeed, and reach one watch. */
+  /**
+   * Sends puts through a mirror during a switch. Every put must succeed, and a single watch must
+   * see all of them.
+   */
   static void assertTakesOver(Server source, Server written, Server switched) {
     try (Client client = written.client();
         Client old = source.client();
@@ -82,7 +85,7 @@ final class TakeoverIT {
   }
 
   @Test
-  void twoInstancesOverPostgresTakeOverFromEtcd() {
+  void twoInstancesOnPostgresTakeOverFromEtcd() {
     String database = PostgresServer.shared().newDatabase();
     try (Server etcd = Etcd.start()) {
       var starting = CompletableFuture.supplyAsync(() -> Embedded.over(database, follow(etcd)));
@@ -93,9 +96,12 @@ final class TakeoverIT {
     }
   }
 
-  /** The instance that doesn't store the deletion compares it, while the other keeps committing. */
+  /**
+   * One instance stores the deletion and keeps committing, while the other instance is still
+   * comparing the deletion.
+   */
   @Test
-  void bothInstancesServeAfterALargeDeletionWhileTheSourceIsWritten() {
+  void bothInstancesServeAfterLargeDeletionOnBusySource() {
     String database = PostgresServer.shared().newDatabase();
     try (Server etcd = Etcd.start("--max-txn-ops=1000");
         Client direct = etcd.client();
@@ -130,9 +136,9 @@ final class TakeoverIT {
     }
   }
 
-  /** It would serve stale reads once the store follows again. */
+  /** An instance without --follow would serve stale reads once the store becomes a mirror again. */
   @Test
-  void anInstanceWithoutTheFlagEndsAtAFreeze() {
+  void instanceWithoutFollowFlagExitsWhenStoreIsFrozen() {
     String database = PostgresServer.shared().newDatabase();
     try (Server etcd = Etcd.start();
         Server rowan = Embedded.over(database, follow(etcd))) {
@@ -147,16 +153,16 @@ final class TakeoverIT {
   }
 
   @Test
-  void mariaDbTakesOverFromAQuorum() {
+  void mariaDbMirrorTakesOverFromQuorum() {
     try (Server source = Server.follower(Embedded.quorum(3));
         Server rowan = Embedded.overMariaDb(follow(source))) {
       assertTakesOver(source, rowan, rowan);
     }
   }
 
-  /** etcd sends up to 1,000 revisions in one response to a watcher that catches up. */
+  /** etcd sends up to 1,000 revisions in a single response to a watcher that is catching up. */
   @Test
-  void aFollowerCatchesUpWithMoreThanAResponseMayHold() {
+  void mirrorCatchesUpWhenBacklogExceedsResponseSizeLimit() {
     String file = Rowan.newFile();
     try (Server etcd = Etcd.start();
         Client direct = etcd.client()) {
@@ -178,7 +184,7 @@ final class TakeoverIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sqlite", "postgres", "mariadb"})
-  void instancesCopyAnEtcdAgainThatWasCompactedWhileTheyWereDown(String kind) {
+  void mirrorRecopiesSourceThatWasCompactedWhileMirrorWasDown(String kind) {
     String database =
         switch (kind) {
           case "postgres" -> PostgresServer.shared().newDatabase();
@@ -224,9 +230,9 @@ final class TakeoverIT {
     }
   }
 
-  /** etcd's hash includes the row that raised the revision, which is no key. */
+  /** etcd's hash includes the row that bumped the revision, which doesn't belong to any key. */
   @Test
-  void anEtcdWithARaisedRevisionIsComparedByItsKeys() {
+  void switchComparesKeysIfSourceRevisionWasBumped() {
     Path snapshot;
     try (Server etcd = Etcd.start()) {
       Tools.etcdctl(etcd, "put", "a", "1");

@@ -13,11 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What an operator does with snapshots, by the tools that an operator has. */
+/** Saves and restores snapshots with the same tools that an operator would use. */
 final class Tools {
   private Tools() {}
 
-  /** {@code etcdctl}; fails if it does. */
+  /** Runs {@code etcdctl}, asserts that it succeeds, and returns its output. */
   static String etcdctl(Server server, String... arguments) {
     List<String> all = new ArrayList<>(List.of("--endpoints=http://127.0.0.1:" + server.port()));
     all.addAll(List.of(arguments));
@@ -30,7 +30,10 @@ final class Tools {
     return done.output();
   }
 
-  /** {@code etcdctl snapshot save}, and what {@code etcdutl snapshot status} says to it. */
+  /**
+   * Runs {@code etcdctl snapshot save}, and checks the resulting file with {@code etcdutl snapshot
+   * status}.
+   */
   static Path save(Server server) {
     Path file = Server.newFolder("snapshot").resolve("snapshot.db");
     etcdctl(server, "snapshot", "save", file.toString());
@@ -38,7 +41,7 @@ final class Tools {
     return file;
   }
 
-  /** {@code etcdutl snapshot restore}. */
+  /** Runs {@code etcdutl snapshot restore}. */
   static void etcdutlRestore(Path snapshot, Path data, List<String> flags) {
     List<String> restore =
         new ArrayList<>(List.of("snapshot", "restore", snapshot.toString(), "--data-dir=" + data));
@@ -46,7 +49,7 @@ final class Tools {
     run(GoProgram.ETCDUTL, restore);
   }
 
-  /** {@code etcdutl snapshot restore}, and an etcd over what it made. */
+  /** Runs {@code etcdutl snapshot restore}, and starts an etcd server on the restored directory. */
   static Server etcdOver(Path snapshot, String... flags) {
     Path folder = Server.newFolder("etcd");
     int peerPort = Ports.free();
@@ -62,7 +65,7 @@ final class Tools {
     return Etcd.over(folder, peerPort);
   }
 
-  /** {@code rowan restore} into a store, and a Rowan over it. */
+  /** Runs {@code rowan restore}, and starts Rowan on the restored store. */
   static Server rowanOver(Path snapshot, String endpoint, String... flags) {
     return Embedded.over(restored(snapshot, endpoint, flags));
   }
@@ -73,7 +76,7 @@ final class Tools {
     return endpoint;
   }
 
-  /** The arguments of {@code rowan restore}. */
+  /** Returns the command-line arguments for {@code rowan restore}. */
   static String[] restore(Path snapshot, String endpoint, String... flags) {
     return Stream.concat(
             Stream.of("restore", snapshot.toString(), "--endpoint=" + endpoint), Stream.of(flags))

@@ -1,4 +1,6 @@
-/** Snapshots between etcd and Rowan, both ways, with etcd's own tools. */
+/**
+ * Tests that exchange snapshots between etcd and Rowan in both directions, using etcd's own tools.
+ */
 @NullMarked
 package dev.rowan.it.snapshot;
 

@@ -31,8 +31,9 @@ import org.bouncycastle.asn1.x509.PolicyInformation;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 
 /**
- * The rows about certificates and their chains, and the one file of trusted certificates for all of
- * them. A result with three words is for the client port, a member that calls, and a dialled member
+ * The test cases for certificates and certificate chains, together with the single file of trusted
+ * certificates that they share. An expected result of three words lists the outcomes for a client
+ * on the client port, an incoming connection from a member, and an outgoing connection to a member
  * or server.
  */
 final class Chains {
@@ -73,7 +74,10 @@ final class Chains {
     rows.add(new Row<>(name, presented, expected));
   }
 
-  /** Three rows: a CA of this kind as a root, as an intermediate, and as a trusted intermediate. */
+  /**
+   * Adds three rows, which use the given CA as a root, as an intermediate, and as a trusted
+   * intermediate.
+   */
   private void anyCa(String name, Supplier<Draft> ca, Draft leaf, String expected) {
     row("root " + name, leaf.by(trust(ca.get().selfSigned())), expected);
     row("intermediate " + name, leaf.below(ca.get().by(root)), expected);
@@ -332,7 +336,10 @@ final class Chains {
     row("stranger before a valid chain", leaf().selfSigned().with(own, lower, upper), OUT);
   }
 
-  /** cert-manager leaves the subject empty if a Certificate has no common name. */
+  /**
+   * Returns a certificate like those of cert-manager, which leaves the subject empty if a
+   * Certificate has no common name.
+   */
   static Draft ofCertManager() {
     return leaf()
         .key(Draft.RSA)

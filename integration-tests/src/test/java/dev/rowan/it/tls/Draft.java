@@ -40,7 +40,10 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/** A certificate before it is signed. It may break any rule, which libraries' builders prevent. */
+/**
+ * A certificate that hasn't been signed yet. Unlike the builders in certificate libraries, this
+ * class can produce certificates that break any rule.
+ */
 final class Draft {
   private static final AtomicLong SERIALS = new AtomicLong();
   private static final KeyPair EC = keys("EC", 256);
@@ -54,19 +57,19 @@ final class Draft {
   private int untilDay = 9;
   private @Nullable String signature;
 
-  /** A certificate for 127.0.0.1, without usages. */
+  /** Returns a certificate for 127.0.0.1 that has no key usage extensions. */
   static Draft leaf() {
     return new Draft().names("IP:127.0.0.1");
   }
 
-  /** A CA with a name and a key of its own. */
+  /** Returns a CA with a unique name and a new key. */
   static Draft ca() {
     return new Draft()
         .key(keys("EC", 256))
         .extension(Extension.basicConstraints, true, new BasicConstraints(true));
   }
 
-  /** A CA with the name and the key of another one. */
+  /** Returns a CA with the same name and key as the given one. */
   static Draft twin(Issued other) {
     return ca().key(other.keys()).subject(other.certificate().getSubject().toString());
   }
@@ -121,7 +124,7 @@ final class Draft {
     return this;
   }
 
-  /** Without any extension, the certificate has version 1. */
+  /** Removes an extension. A certificate that has no extensions at all is issued as version 1. */
   Draft without(ASN1ObjectIdentifier id) {
     extensions.remove(id);
     return this;
@@ -139,12 +142,12 @@ final class Draft {
     return extension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
   }
 
-  /** Sets the alternative names, in openssl's notation. */
+  /** Sets the subject alternative names, given in OpenSSL's notation. */
   Draft names(String... names) {
     return extension(Extension.subjectAlternativeName, false, generalNames(names));
   }
 
-  /** Sets names besides 127.0.0.1. */
+  /** Sets the subject alternative names to 127.0.0.1 plus the given names. */
   Draft also(String... names) {
     return names(Stream.concat(Stream.of("IP:127.0.0.1"), Stream.of(names)).toArray(String[]::new));
   }
@@ -184,7 +187,7 @@ final class Draft {
     return signed(issuer.certificate().getSubject(), issuer.keys());
   }
 
-  /** Issues it, to be sent with its issuer and the certificates that the issuer sends. */
+  /** Issues the certificate, with the issuer and the issuer's own chain attached as its chain. */
   Issued below(Issued issuer) {
     return by(issuer).with(issuer);
   }
@@ -199,7 +202,7 @@ final class Draft {
     try {
       var builder = new JcaContentSignerBuilder(signature == null ? usual : signature);
       if (signature != null && signature.endsWith("MGF1")) {
-        // Java knows RSA-PSS by another name.
+        // The JDK uses a different name for RSA-PSS.
         builder.setProvider(new BouncyCastleProvider());
       }
       ContentSigner signer = builder.build(issuerKeys.getPrivate());

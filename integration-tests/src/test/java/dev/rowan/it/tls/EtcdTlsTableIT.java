@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 
-/** Proves what the table expects. */
+/** Runs the TLS test cases against a real etcd server, to confirm their expected results. */
 @Suite.Etcd
 final class EtcdTlsTableIT extends TlsTableContract {
   EtcdTlsTableIT() {
@@ -22,7 +22,10 @@ final class EtcdTlsTableIT extends TlsTableContract {
     }
   }
 
-  /** Go has no setting for its hosts file, so the process gets a mount namespace of its own. */
+  /**
+   * Wraps a command so that it uses the test's hosts file. Go has no setting for that file, so the
+   * process runs in its own mount namespace.
+   */
   private List<String> named(String... command) {
     String script = "mount --bind \"$0\" /etc/hosts && exec \"$@\"";
     List<String> whole =

@@ -15,18 +15,18 @@ import javax.net.ssl.SSLContext;
 import org.bouncycastle.asn1.x509.Certificate;
 
 /**
- * A certificate with its key.
+ * A signed certificate and its key pair.
  *
- * @param others the certificates that its holder sends after it
+ * @param others the chain certificates that are sent after this one
  */
 record Issued(Certificate certificate, KeyPair keys, List<Issued> others) {
 
-  /** The same certificate, sent with these. */
+  /** Returns the same certificate with the given certificates as its chain. */
   Issued with(Issued... sent) {
     return new Issued(certificate, keys, List.of(sent));
   }
 
-  /** The certificate and the others. */
+  /** Returns the certificate and its chain in PEM format. */
   String pem() {
     try {
       return pem("CERTIFICATE", certificate.getEncoded())
@@ -45,12 +45,12 @@ record Issued(Certificate certificate, KeyPair keys, List<Issued> others) {
     return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
   }
 
-  /** Writes the certificates and the key into one new file. */
+  /** Writes the certificates and the key to a single new file. */
   Path write(Path folder) throws IOException {
     return Files.writeString(Files.createTempFile(folder, "pair", ".pem"), pem() + keyPem());
   }
 
-  /** Presents the certificates, and accepts any peer. */
+  /** Returns a TLS context that presents these certificates and accepts any peer. */
   SSLContext context(Path folder) throws IOException, GeneralSecurityException {
     Path file = write(folder);
     SSLContext context = SSLContext.getInstance("TLS");

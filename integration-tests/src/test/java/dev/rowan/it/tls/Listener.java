@@ -14,13 +14,16 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
-/** Stands in for a server or a member, and reports whether a caller accepts its certificate. */
+/** A fake server or member that reports whether a connecting client accepts its certificate. */
 final class Listener implements AutoCloseable {
   private static final int CALL_SECONDS_MAX = 60;
 
-  /** A certificate for the next caller, and that caller's verdict. */
+  /** The certificate to present to the next client, and whether that client accepted it. */
   record Offer(SSLContext context, CompletableFuture<String> verdict) {
-    /** The time counts from here: a server may take long to start. */
+    /**
+     * Waits for the verdict. The timeout starts with this call, because a server may be slow to
+     * start.
+     */
     String awaitVerdict() throws Exception {
       return verdict.get(CALL_SECONDS_MAX, TimeUnit.SECONDS);
     }
@@ -38,7 +41,10 @@ final class Listener implements AutoCloseable {
     return "https://" + host + ":" + socket.getLocalPort();
   }
 
-  /** Presents a certificate to the next caller. "In" means that it completes the handshake. */
+  /**
+   * Presents a certificate to the next client. The verdict is "in" if the client completes the
+   * handshake.
+   */
   Offer offer(SSLContext context) {
     var next = new Offer(context, new CompletableFuture<>());
     offer = next;
@@ -55,7 +61,7 @@ final class Listener implements AutoCloseable {
           handshake(plain, current);
         }
       } catch (IOException e) {
-        // The caller went away without a verdict, and calls again.
+        // The client disconnected before reaching a verdict, and will reconnect.
       }
     }
   }
@@ -63,7 +69,7 @@ final class Listener implements AutoCloseable {
   private static void handshake(Socket plain, Offer offer) throws IOException {
     byte[] first = plain.getInputStream().readNBytes(1);
     if (first.length == 0) {
-      // The caller only tried the address.
+      // The client was only probing the address.
       return;
     }
     SSLSocketFactory sockets = offer.context().getSocketFactory();

@@ -7,7 +7,7 @@ import static dev.rowan.it.tls.Row.OUT;
 import java.util.List;
 import org.bouncycastle.asn1.x509.Extension;
 
-/** The rows about host names. */
+/** The TLS test cases for host names. */
 final class Names {
   private static final String COMPOSE = "project_etcd_1.project_default";
   private static final String ISTIO = "outbound_.2379_._.etcd.store.svc.cluster.local";
@@ -15,7 +15,10 @@ final class Names {
   private static final String MEMBER = "rowan-0.rowan.default.svc";
   private static final String LONG = ("a".repeat(63) + ".").repeat(3) + "b".repeat(61);
 
-  /** The hosts file of the servers. Nothing listens on 127.0.0.2. The first name is the reverse. */
+  /**
+   * The hosts file that the servers use. Nothing listens on 127.0.0.2. A reverse lookup returns the
+   * first name on a line.
+   */
   static final String HOSTS =
       """
       127.0.0.2 two.example
@@ -38,12 +41,12 @@ final class Names {
           "fd00::1",
           "[fd00::2]");
 
-  /** A host in a URL, and the certificate of the server there. */
+  /** The host name in a URL, and the certificate that the server at that URL presents. */
   record Dialled(String host, Draft certificate) {}
 
   private Names() {}
 
-  /** The server_name of a handshake. */
+  /** Returns the values of server_name (SNI) to send in a handshake. */
   static List<Row<String>> sent() {
     return List.of(
         new Row<>("etcd_1", "etcd_1", IN),
@@ -59,7 +62,10 @@ final class Names {
         new Row<>("final dot", "etcd.example.", OUT, IN));
   }
 
-  /** Certificates for a server that demands one of {@link #ALLOWED}. */
+  /**
+   * Returns the certificates to present to a server that requires one of the names in {@link
+   * #ALLOWED}.
+   */
   static List<Row<Draft>> allowed() {
     return List.of(
         new Row<>(COMPOSE, leaf().also("DNS:" + COMPOSE), IN),
@@ -81,7 +87,7 @@ final class Names {
         new Row<>("only the common name", leaf().subject("CN=a.b.svc"), OUT));
   }
 
-  /** Certificates of a member that connects from 127.0.0.1. */
+  /** Returns the certificates to present as a member that connects from 127.0.0.1. */
   static List<Row<Draft>> callers() {
     return List.of(
         new Row<>("another address", leaf().names("IP:127.0.0.3"), OUT),
@@ -94,7 +100,10 @@ final class Names {
         new Row<>("only a URI", leaf().names("URI:spiffe://cluster.local/a"), IN));
   }
 
-  /** The first rows are tried with commands too. */
+  /**
+   * Returns the test cases for outgoing connections. The first few are also run with the
+   * command-line client.
+   */
   static List<Row<Dialled>> dialled() {
     return List.of(
         dialled(COMPOSE, COMPOSE, "DNS:" + COMPOSE, IN),

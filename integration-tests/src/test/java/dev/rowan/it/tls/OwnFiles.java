@@ -14,7 +14,10 @@ import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.asn1.x509.KeyUsage;
 
-/** The texts of a server's certificate file and key file. "In" means that it serves with them. */
+/**
+ * The contents of a server's certificate file and key file. The result is "in" if the server can
+ * serve TLS with them.
+ */
 record OwnFiles(Issued issued, String certificate, String key) {
 
   static List<Row<OwnFiles>> rows(Issued root) throws IOException {
@@ -98,7 +101,9 @@ record OwnFiles(Issued issued, String certificate, String key) {
     return new OwnFiles(issued, issued.pem(), key);
   }
 
-  /** One text for both files, with a new certificate. */
+  /**
+   * Issues a new certificate, and uses the same contents for the certificate file and the key file.
+   */
   private static OwnFiles one(Issued root, Function<Issued, String> text) {
     return combined(leaf().by(root), text);
   }

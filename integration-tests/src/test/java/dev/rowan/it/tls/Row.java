@@ -1,10 +1,12 @@
 package dev.rowan.it.tls;
 
 /**
- * A row of the table.
+ * A test case in the TLS table.
  *
- * @param etcd the expected result, "in" or "out", or one for each side with blanks between
- * @param rowan the same, unless docs/compatibility.md lists the case
+ * @param etcd the result expected from etcd: "in" (accepted), "out" (rejected), or a
+ *     space-separated list with one result for each side
+ * @param rowan the result expected from Rowan, which equals etcd's unless docs/compatibility.md
+ *     lists the case
  */
 record Row<T>(String name, T input, String etcd, String rowan) {
   static final String IN = "in";

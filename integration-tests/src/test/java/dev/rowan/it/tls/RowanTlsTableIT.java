@@ -31,7 +31,7 @@ final class RowanTlsTableIT extends TlsTableContract {
     return rowan("show", "k", "--endpoints=" + url, "--cacert=" + trusted);
   }
 
-  /** Uses the commands' connection in this process. */
+  /** Connects from within this process, using the same client as Rowan's commands. */
   @Override
   AutoCloseable connect(String url) throws Exception {
     LiveEtcd connection =
@@ -41,7 +41,7 @@ final class RowanTlsTableIT extends TlsTableContract {
     return connection;
   }
 
-  /** The frame that asks a member for its identity. */
+  /** Returns the frame that asks a member for its identity. */
   @Override
   byte[] greeting() {
     int length = 1 + 2 * Long.BYTES;

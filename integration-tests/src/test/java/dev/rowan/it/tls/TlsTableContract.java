@@ -31,23 +31,29 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs the rows of {@link Chains}, {@link OwnFiles} and {@link Names} against a server. Each test
- * leaves its results in {@code table.tsv}, next to the server's log.
+ * Runs the test cases from {@link Chains}, {@link OwnFiles} and {@link Names} against a server.
+ * Each test writes its results to {@code table.tsv}, next to the server's log.
  */
 abstract class TlsTableContract {
   private static final Chains CHAINS = new Chains();
   static final byte[] REQUEST = "GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII);
 
-  /** Positions in a row's results. */
+  /** Indexes into a row's list of expected results. */
   private static final int CLIENT = 0;
 
   private static final int CALLER = 1;
   private static final int DIALLED = 2;
 
-  /** Rows of {@link Names#dialled} that are tried with a command, which takes a process each. */
+  /**
+   * The number of rows from {@link Names#dialled} that are run with a command. Each needs its own
+   * process.
+   */
   private static final int COMMANDS = 3;
 
-  /** Commands check chains as members do, so they get every n-th row. 1 runs all. */
+  /**
+   * Commands verify chains in the same way as members, so they are tested with only every n-th row.
+   * A stride of 1 runs all rows.
+   */
   private static final int STRIDE = Integer.getInteger("rowan.tls.stride", 8);
 
   private final boolean rowan;
@@ -70,16 +76,18 @@ abstract class TlsTableContract {
     key = folder.resolve("tls.key");
   }
 
-  /** The command of the server, which finds names in {@link #hosts}. */
+  /** Returns the command that starts the server, which resolves host names from {@link #hosts}. */
   abstract List<String> server();
 
-  /** The command of a client that reads a key, and finds names in {@link #hosts}. */
+  /**
+   * Returns the command for a client that reads a key and resolves host names from {@link #hosts}.
+   */
   abstract List<String> client(String url);
 
-  /** Lets the client connect to an address in the cheapest way. Returns at once. */
+  /** Starts connecting the client to the URL as cheaply as possible, and returns immediately. */
   abstract AutoCloseable connect(String url) throws Exception;
 
-  /** Bytes that the port for members answers. */
+  /** Returns a request that the peer port responds to. */
   abstract byte[] greeting();
 
   @BeforeEach
@@ -101,7 +109,7 @@ abstract class TlsTableContract {
   }
 
   @Test
-  void clientsAndCallingMembers() throws Exception {
+  void incomingConnectionsAreAcceptedOrRejectedAsExpected() throws Exception {
     ServerProcess server = start("", "--peer-skip-client-san-verification=false").awaitReady();
     awaitPort(clientPort, REQUEST);
     for (Row<Issued> row : CHAINS.rows) {
@@ -133,7 +141,7 @@ abstract class TlsTableContract {
   }
 
   @Test
-  void allowedHostnames() throws Exception {
+  void onlyCertificatesWithAllowedHostnameAreAccepted() throws Exception {
     start(
             "",
             "--client-cert-allowed-hostname=" + Names.ALLOWED,
@@ -146,7 +154,7 @@ abstract class TlsTableContract {
   }
 
   @Test
-  void dialledMembers() throws Exception {
+  void memberVerifiesCertificatesOfPeersItDials() throws Exception {
     List<Row<Names.Dialled>> named = Names.dialled();
     List<Listener> listeners = new ArrayList<>();
     List<Listener.Offer> offers = new ArrayList<>();
@@ -156,12 +164,13 @@ abstract class TlsTableContract {
       offers.add(listener.offer(context(row.input().certificate())));
       others.append(",n" + offers.size() + "=" + listener.url(row.input().host()));
     }
-    // Several, because a member waits before it dials one again.
+    // The test uses many listeners because a member backs off before it redials the same peer.
     while (listeners.size() < 24) {
       listeners.add(listen());
       others.append(",c" + listeners.size() + "=" + listeners.getLast().url("127.0.0.1"));
     }
-    // A member that gave up a slow handshake would seem to reject the certificate.
+    // The election timeout is long because a member that abandons a slow handshake would appear to
+    // have rejected the certificate.
     ServerProcess server = start(others.toString(), "--election-timeout=10000");
     for (int i = 0; i < named.size(); i++) {
       note("host", named.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
@@ -191,7 +200,7 @@ abstract class TlsTableContract {
   }
 
   @Test
-  void commands() throws Exception {
+  void commandLineClientVerifiesServerCertificate() throws Exception {
     for (int i = 0; i < CHAINS.rows.size(); i += STRIDE) {
       Row<Issued> row = CHAINS.rows.get(i);
       try (var listener = new Listener()) {
@@ -214,7 +223,10 @@ abstract class TlsTableContract {
     return ServerProcess.start(command, folder.resolve("log"));
   }
 
-  /** Starts a member that calls itself by names with underscores, and in two spellings. */
+  /**
+   * Starts a member whose own host name contains underscores, and is spelled in two different ways
+   * in its flags.
+   */
   private ServerProcess start(String others, String... flags) throws IOException {
     Files.createDirectories(folder.resolve("data"));
     List<String> command = new ArrayList<>(server());
@@ -265,7 +277,7 @@ abstract class TlsTableContract {
     note(kind, row, "member calls", CALLER, call(context, peerPort, greeting(), name));
   }
 
-  /** "In" if the server answers a request. */
+  /** Returns "in" if the server responds to the request. */
   private static String call(SSLContext context, int port, byte[] request, @Nullable String name)
       throws IOException {
     try (SSLSocket socket = socket(context, port)) {
@@ -287,7 +299,10 @@ abstract class TlsTableContract {
     }
   }
 
-  /** "In" if the server presents this certificate, and as many others as its file has. */
+  /**
+   * Returns "in" if the server presents the expected certificate, with as many chain certificates
+   * as its file contains.
+   */
   private String serves(int port, Issued expected) throws Exception {
     try (SSLSocket socket = socket(context(leaf()), port)) {
       var sent = socket.getSession().isValid() ? socket.getSession().getPeerCertificates() : null;
@@ -302,7 +317,7 @@ abstract class TlsTableContract {
     }
   }
 
-  /** "In" if OpenSSL completes a handshake. It is stricter than Java's client. */
+  /** Returns "in" if OpenSSL, which is stricter than Java's client, completes a handshake. */
   private String openssl(int port, String flag) throws IOException {
     String line = "openssl s_client -connect \"$0\" -cert \"$1\" \"$2\" </dev/null";
     String pair = leaf().by(CHAINS.root).write(folder).toString();

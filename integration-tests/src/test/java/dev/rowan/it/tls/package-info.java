@@ -1,4 +1,7 @@
-/** One table of certificates, files and names, run against etcd and against Rowan. */
+/**
+ * A table of TLS test cases (certificates, PEM files and host names) that runs against both etcd
+ * and Rowan.
+ */
 @NullMarked
 package dev.rowan.it.tls;
 

@@ -15,7 +15,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Takes spans by OTLP over gRPC, and keeps them. */
+/** A trace collector that receives spans through OTLP over gRPC and stores them in memory. */
 final class Collector implements AutoCloseable {
   private final List<Span> spans = new CopyOnWriteArrayList<>();
   private final List<Resource> resources = new CopyOnWriteArrayList<>();
@@ -52,17 +52,17 @@ final class Collector implements AutoCloseable {
     }
   }
 
-  /** As --distributed-tracing-address. */
+  /** Returns the address to pass to --distributed-tracing-address. */
   String address() {
     return "127.0.0.1:" + server.getPort();
   }
 
-  /** What came so far. */
+  /** Returns the spans received so far. */
   List<Span> spans() {
     return spans;
   }
 
-  /** The one span of that name. */
+  /** Returns the span with the given name, and fails unless there is exactly one. */
   Span span(String name) {
     List<Span> named = spans.stream().filter(span -> span.getName().equals(name)).toList();
     if (named.size() != 1) {
@@ -71,7 +71,7 @@ final class Collector implements AutoCloseable {
     return named.getFirst();
   }
 
-  /** Who sent them, once for each time. */
+  /** Returns the resources that sent the spans, with one entry for each export. */
   List<Resource> resources() {
     return resources;
   }

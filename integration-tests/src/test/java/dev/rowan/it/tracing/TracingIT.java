@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** What a collector gets of calls that their callers follow. */
+/** Tests which spans a collector receives for calls that the client traces. */
 @Suite.Clients
 final class TracingIT {
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
@@ -48,7 +48,7 @@ final class TracingIT {
     };
   }
 
-  /** Calls on behalf of a caller who follows his. */
+  /** Returns a stub whose calls carry the trace context of a sampled trace. */
   private static KVGrpc.KVBlockingStub following(Client client) {
     Metadata headers = new Metadata();
     headers.put(
@@ -64,8 +64,9 @@ final class TracingIT {
   }
 
   /**
-   * Waits until the last call's span has left, as it does after a few seconds, and stops the
-   * server. A stop sends what is left, but does not wait long for the collector to take it.
+   * Waits until the span of the last call has been exported, which takes a few seconds, and then
+   * stops the server. The server flushes its remaining spans at shutdown, but doesn't wait long for
+   * the collector to accept them.
    */
   private static void stop(Server server, Collector collector) {
     await()
@@ -99,7 +100,7 @@ final class TracingIT {
   }
 
   @Test
-  void aCallShowsAsItDoesInEtcd() {
+  void rpcSpansMatchThoseOfEtcd() {
     Collector etcd = collect(to -> Etcd.start(flags(to)));
     Collector rowan = collect(to -> Rowan.overSqlite(flags(to)));
 
@@ -121,7 +122,7 @@ final class TracingIT {
   }
 
   @Test
-  void stagesOfAWriteAreBelowItsCall() {
+  void writeStagesAreChildSpansOfTheRpc() {
     Collector collector = collect(to -> Rowan.overSqlite(flags(to)));
 
     assertThat(below(collector, PUT))
@@ -131,7 +132,7 @@ final class TracingIT {
   }
 
   @Test
-  void stagesOfAReadOverASharedDatabaseAreBelowItsCall() {
+  void readStagesOnSharedDatabaseAreChildSpansOfTheRpc() {
     Collector collector =
         collect(to -> Rowan.over(PostgresServer.shared().newDatabase(), flags(to)));
 
@@ -141,7 +142,7 @@ final class TracingIT {
   }
 
   @Test
-  void aReadOfWhatIsNotInMemoryAsksTheDatabase() {
+  void readOfUncachedValueHasDatabaseSpan() {
     String file = "sqlite://" + Server.newFolder("traced").resolve("rowan.db");
     try (Server before = Rowan.over(file);
         Client client = before.client()) {
@@ -160,7 +161,7 @@ final class TracingIT {
   }
 
   @Test
-  void stagesAtAMemberThatDoesNotLeadAreBelowItsCalls() {
+  void stagesOnFollowerAreChildSpansOfTheRpc() {
     Collector collector =
         collect(to -> Server.follower(Rowan.quorum(3, SteadyLeader.flags(flags(to)))));
 
@@ -171,7 +172,7 @@ final class TracingIT {
   }
 
   @Test
-  void aCollectorThatIsNotThereHoldsUpNothing() {
+  void unreachableCollectorDoesNotBlockRequestsOrShutdown() {
     try (Server rowan = Rowan.overSqlite(flags("127.0.0.1:" + Ports.free()));
         Client client = rowan.client()) {
       putAndGet(client);

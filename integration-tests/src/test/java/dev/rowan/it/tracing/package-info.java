@@ -1,4 +1,4 @@
-/** Spans of calls, as a collector gets them. */
+/** Tests the RPC spans that a trace collector receives. */
 @NullMarked
 package dev.rowan.it.tracing;
 

@@ -16,7 +16,9 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A member that keeps its data, its ports and its flags while its version changes. */
+/**
+ * A quorum member that keeps its data, ports and flags when it is restarted with another version.
+ */
 final class Member implements AutoCloseable {
   private final String name;
   private final int port = Ports.free();
@@ -51,12 +53,12 @@ final class Member implements AutoCloseable {
     return peerUrl;
   }
 
-  /** Adds flags for all later starts. */
+  /** Adds flags that apply whenever the member is started from now on. */
   void configure(List<String> more) {
     flags.addAll(more);
   }
 
-  /** Returns before the member serves. */
+  /** Starts the given version, and returns without waiting for the member to be ready. */
   ServerProcess start(Version version) {
     ServerProcess process =
         ServerProcess.start(version.command(folder, flags), folder.resolve("log"));
@@ -68,12 +70,12 @@ final class Member implements AutoCloseable {
     return Objects.requireNonNull(server).process();
   }
 
-  /** Stops the member as a service manager does. */
+  /** Stops the member gracefully, as a service manager would. */
   void stop() {
     assertThat(process().terminate()).as(process().log()).isZero();
   }
 
-  /** Whether the log still has the file with its first entries. */
+  /** Returns whether the first segment file of the Raft log still exists. */
   boolean hasFirstLogFile() {
     File[] groups = folder.resolve("data/raft/log").toFile().listFiles(File::isDirectory);
     return Stream.of(groups)

@@ -26,8 +26,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Members of the released version and of today's form one quorum, and open each other's data
- * directories. The members use TLS, unless {@code -Drowan.upgrade.plain=true} is set.
+ * Tests that members of the released version and of the current version can form one quorum, and
+ * can open each other's data directories. The members use TLS unless {@code
+ * -Drowan.upgrade.plain=true} is set.
  */
 @Suite.Quorum
 final class RollingUpgradeIT {
@@ -49,7 +50,7 @@ final class RollingUpgradeIT {
   }
 
   @Test
-  void membersSwitchOneByOneUnderWritesAndNoneIsLost() {
+  void rollingUpgradeUnderLoadLosesNoWrites() {
     startThreeReleasedMembers();
     upgradeAFollowerThatNeedsASnapshot();
     addAReleasedMemberUnderTodaysLeader();
@@ -93,7 +94,7 @@ final class RollingUpgradeIT {
   }
 
   private void removeAMemberUnderAReleasedLeader() {
-    // Only a voter can lead.
+    // This also shows that the new member is a voter, because only a voter can become the leader.
     lead(d, a, b, c);
     try (Client client = c.client()) {
       client.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(b.id()).build());
@@ -101,7 +102,7 @@ final class RollingUpgradeIT {
     b.process().awaitExit();
   }
 
-  /** Meanwhile, the majority consists of one member of each version. */
+  /** While the killed leader is down, the majority consists of one member of each version. */
   private void upgradeALeaderThatWasKilled() {
     lead(a, c, d);
     a.process().kill();
@@ -116,7 +117,10 @@ final class RollingUpgradeIT {
     d.start(TODAY).awaitReady();
   }
 
-  /** Today's version has written this member's whole log, and has led with it. */
+  /**
+   * Downgrades a member whose entire log was written by the current version, and that has been the
+   * leader with that log.
+   */
   private void takeOneMemberBack() {
     lead(c, a, d);
     c.stop();
@@ -146,7 +150,7 @@ final class RollingUpgradeIT {
         "--peer-client-cert-auth");
   }
 
-  /** Makes a member the leader, and waits until all members acknowledge writes. */
+  /** Transfers leadership to the given member, and waits until all members acknowledge writes. */
   private void lead(Member leader, Member... followers) {
     MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(leader.id()).build();
     await(leader.name() + " leads")
@@ -166,7 +170,7 @@ final class RollingUpgradeIT {
     writers.awaitWritesAt(followers);
   }
 
-  /** Fills the first file of the log, and waits until the members have deleted it. */
+  /** Fills the first segment file of the Raft log, and waits until the members have deleted it. */
   private void outgrowTheLog(Member... members) {
     try (Client client = members[0].client()) {
       for (int i = 0; i < 6; i++) {

@@ -8,11 +8,17 @@ import java.util.List;
 
 /** The version that a member runs. */
 enum Version {
-  /** Commit 5028e516. {@code -Drowan.released} names a built checkout, which saves the build. */
+  /**
+   * Commit 5028e516. To skip building it, set {@code -Drowan.released} to a checkout that is
+   * already built.
+   */
   RELEASED,
   TODAY;
 
-  /** Returns the command that starts a server, which may put temporary files in the directory. */
+  /**
+   * Returns the command that starts a server. The server may create temporary files in the given
+   * directory.
+   */
   List<String> command(Path folder, List<String> flags) {
     return switch (this) {
       case RELEASED -> released(folder, flags);
@@ -20,7 +26,7 @@ enum Version {
     };
   }
 
-  /** Without the launcher, which would train a class cache first. */
+  /** Runs the JAR directly, because the launcher would first train a class cache. */
   private static List<String> released(Path folder, List<String> flags) {
     Path dist = checkout().resolve("shim/target/dist");
     List<String> command =

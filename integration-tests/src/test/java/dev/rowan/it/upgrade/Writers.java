@@ -18,9 +18,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Two threads a member that write new keys through it, and record the acknowledged ones. */
+/**
+ * Writes new keys through every member, using two threads per member, and records which writes were
+ * acknowledged.
+ */
 final class Writers implements AutoCloseable {
-  /** Between the writes of a thread. It leaves the processors to members that start. */
+  /** The pause between a thread's writes, which leaves CPU time for members that are starting. */
   private static final Duration PAUSE = Duration.ofMillis(40);
 
   private static final String PREFIX = "/written/";
@@ -50,7 +53,7 @@ final class Writers implements AutoCloseable {
           long revision = client.kv().put(Requests.put(key, key).build()).getHeader().getRevision();
           acknowledged.put(key, revision);
         } catch (StatusRuntimeException e) {
-          // The write may or may not happen.
+          // The outcome of the write is unknown, so it isn't recorded.
           client.channel().resetConnectBackoff();
         }
       }
@@ -69,7 +72,10 @@ final class Writers implements AutoCloseable {
     return acknowledged.keySet().stream().filter(key -> key.startsWith(prefix(member))).count();
   }
 
-  /** Asserts that the member has each acknowledged key, written once and at its revision. */
+  /**
+   * Asserts that the member has every acknowledged key, written exactly once and at the
+   * acknowledged revision.
+   */
   void assertAllAt(Member member) {
     try (Client client = member.client()) {
       List<KeyValue> found =
@@ -84,7 +90,7 @@ final class Writers implements AutoCloseable {
     }
   }
 
-  /** Lets each thread finish its write. */
+  /** Stops the threads, and waits for their current writes to finish. */
   void stop() {
     stop.countDown();
     threads.close();

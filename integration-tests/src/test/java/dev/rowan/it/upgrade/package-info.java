@@ -1,4 +1,4 @@
-/** Today's version next to a real build of the released one. */
+/** Tests that run the current version together with a real build of the released version. */
 @NullMarked
 package dev.rowan.it.upgrade;
 
