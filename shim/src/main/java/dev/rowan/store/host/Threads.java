@@ -15,55 +15,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads that the parts of a store share. Each store has its own, so that a database which
- * doesn't answer holds up no other store. An idle store keeps only the timer's. Any thread.
+ * The thread pools that the components of a store share. Each store has its own pools, so that an
+ * unresponsive database doesn't block other stores. An idle store keeps only the timer thread.
+ * Thread-safe.
  */
 public final class Threads {
   private static final Logger log = LoggerFactory.getLogger(Threads.class);
 
-  /** Threads that read the history. A database server's pool has a connection for each. */
+  /**
+   * The number of threads that read the history. The connection pool for a database server has one
+   * connection for each of them.
+   */
   private static final int HISTORY_READERS = 2;
 
-  /** Reads that wait for a reader at most. */
+  /** The maximum number of reads that can be queued for a reader thread. */
   private static final int READS_WAITING_MAX = 10_000;
 
-  /** Reads of the history that wait for a thread at most. */
+  /** The maximum number of queued history reads. */
   private static final int HISTORY_WAITING_MAX = 1_000;
 
-  /** Logins and new passwords that wait for a hashing thread at most. */
+  /** The maximum number of logins and new passwords that can be queued for password hashing. */
   private static final int HASHES_WAITING_MAX = 1_000;
 
-  /** Snapshots at a time: each takes a file as large as the store. */
+  /** The maximum number of concurrent snapshots. Each needs a file as large as the store. */
   private static final int SNAPSHOTS_MAX = 2;
 
-  /** Time after which an idle thread ends. */
+  /** The time after which an idle thread exits. */
   private static final Duration IDLE_MAX = Duration.ofSeconds(30);
 
-  /** Runs tasks that never wait. */
+  /** Runs tasks that never block. */
   public final ScheduledThreadPoolExecutor timer;
 
-  /** Finds the rows for each step of pruning, and may wait for the disk. */
+  /** Finds the rows to delete in each pruning step, which may block on disk I/O. */
   public final ScheduledThreadPoolExecutor pruning;
 
-  /** Asks the database for what is not in memory. */
+  /** Runs database queries for data that is not in memory. */
   public final ThreadPoolExecutor readers;
 
   private final LimitedExecutor largeReads;
 
-  /** For reads of the history, which may take longer than those of readers. */
+  /** Runs history reads, which can take longer than ordinary reads. */
   public final ThreadPoolExecutor history;
 
   public final ThreadPoolExecutor hashing;
   public final ThreadPoolExecutor snapshots;
   public final ThreadPoolExecutor defragmenting;
 
-  /** Rejects late calls, on the timer thread. */
+  /** Rejects calls that have missed their deadline. Runs on the timer thread. */
   public final Deadlines deadlines = new Deadlines();
 
   private final Host host;
 
   /**
-   * @param readerThreads at least two
+   * Creates the thread pools.
+   *
+   * @param readerThreads the number of reader threads, which must be at least two
    */
   public Threads(Host host, int readerThreads) {
     this.host = host;
@@ -86,7 +92,7 @@ public final class Threads {
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),
             named("rowan-snapshot"));
-    // One defragmentation and one refresh of the size may wait.
+    // The queue has room for one defragmentation and one refresh of the store's size.
     defragmenting = pool(1, 2, named("rowan-defragment"));
   }
 
@@ -108,7 +114,7 @@ public final class Threads {
     return task -> host.named(name + "-" + made.incrementAndGet(), task);
   }
 
-  /** Runs a task periodically on the timer's thread, which it must not block. */
+  /** Runs a task periodically on the timer thread. The task must not block. */
   public void every(Duration period, Runnable task) {
     repeat(
         period,
@@ -119,10 +125,10 @@ public final class Threads {
   }
 
   /**
-   * Runs a task again and again on the timer thread.
+   * Runs a task repeatedly on the timer thread.
    *
-   * @param pause before the first run, and after one that failed
-   * @param task returns the pause before its next run
+   * @param pause the delay before the first run, and after a failed run
+   * @param task the task, which returns the delay before its next run
    */
   public void repeat(Duration pause, Supplier<Duration> task) {
     schedule(pause, pause, task);
@@ -132,7 +138,7 @@ public final class Threads {
     try {
       var _ = timer.schedule(() -> run(pause, task), next.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException e) {
-      log.trace("the store is closed, so a periodic task ends");
+      log.trace("stopping a periodic task because the store is closed");
     }
   }
 
@@ -148,19 +154,25 @@ public final class Threads {
     }
   }
 
-  /** Runs tasks on all {@link #readers} except one, which stays free for small reads. */
+  /**
+   * Returns the executor for large reads. It uses all {@link #readers} threads except one, which
+   * stays free for small reads.
+   */
   public Executor largeReads() {
     return largeReads;
   }
 
-  /** Runs reads on one of the pools, and rejects those that are late. */
+  /**
+   * Returns a {@code Readers} that runs reads on the given pool and rejects reads that exceed the
+   * timeout.
+   */
   public Readers readsOn(Executor pool, Duration timeout) {
     Readers reads = new Readers(pool, host.clock(), timeout);
     deadlines.add(reads::rejectLate);
     return reads;
   }
 
-  /** Makes a job of one step on a reader's thread. */
+  /** Creates a single-step job that runs on a reader thread. */
   public PacedJob onReader(Runnable task) {
     return new PacedJob(
         () -> {
@@ -171,7 +183,10 @@ public final class Threads {
         timer);
   }
 
-  /** Interrupts what still runs, except the timer and pruning, which end first. */
+  /**
+   * Interrupts all running tasks. The timer and the pruning thread are not included, because they
+   * are stopped earlier.
+   */
   public void close() {
     readers.shutdownNow();
     largeReads.clear();

@@ -7,8 +7,9 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 
 /**
- * A call that is answered exactly once: by its work, or by the timer when its time is over. The
- * first to {@link #claim} it answers, and the other's answer is dropped. Any thread.
+ * A call that gets exactly one response: either from the code that executes it, or from the timer
+ * when its deadline passes. The first thread to {@link #claim} the call sends its response, and the
+ * other response is dropped. Thread-safe.
  */
 public abstract class TimedCall {
   private static final VarHandle CLAIMED;
@@ -24,14 +25,14 @@ public abstract class TimedCall {
   private volatile long deadlineNanos;
   private final CallTrace trace;
 
-  @SuppressWarnings("UnusedVariable") // through CLAIMED
+  @SuppressWarnings("UnusedVariable") // Accessed through CLAIMED.
   private volatile boolean claimed;
 
   /**
-   * Starts the time of a call.
+   * Creates a call with a deadline.
    *
-   * @param deadlineNanos when its time is over, on the host's {@link Clock}
-   * @param trace follows the call until it is answered
+   * @param deadlineNanos the deadline, according to the host's {@link Clock}
+   * @param trace traces the call until its response is sent
    */
   protected TimedCall(long deadlineNanos, CallTrace trace) {
     this.deadlineNanos = deadlineNanos;
@@ -42,7 +43,7 @@ public abstract class TimedCall {
     return deadlineNanos;
   }
 
-  /** Gives the call more time. */
+  /** Extends the call's deadline. */
   protected final void extend(long deadlineNanos) {
     this.deadlineNanos = deadlineNanos;
   }
@@ -51,7 +52,9 @@ public abstract class TimedCall {
     return trace;
   }
 
-  /** Returns true once: to the one that answers. */
+  /**
+   * Claims the right to respond. Returns true only for the first caller, which must then respond.
+   */
   protected final boolean claim() {
     boolean first = CLAIMED.compareAndSet(this, false, true);
     if (first) {
@@ -64,7 +67,7 @@ public abstract class TimedCall {
     return (boolean) CLAIMED.getAcquire(this);
   }
 
-  /** Answers with an error, unless the call is answered already. */
+  /** Responds with an error, unless the call already has a response. */
   public final void fail(EtcdException error) {
     if (claim()) {
       answerError(error);
@@ -72,9 +75,10 @@ public abstract class TimedCall {
   }
 
   /**
-   * Answers "request timed out" if the call's time is over.
+   * Fails the call with "request timed out" if its deadline has passed.
    *
-   * @return nanoseconds until the deadline; {@link Deadlines#NONE} if the call is answered
+   * @return the nanoseconds until the deadline, or {@link Deadlines#NONE} if the call has a
+   *     response
    */
   private long failIfLate(long nowNanos) {
     long left = deadlineNanos - nowNanos;

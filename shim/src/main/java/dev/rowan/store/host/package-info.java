@@ -1,4 +1,7 @@
-/** What a store gets from its program: threads, memory, metrics and a failure handler. */
+/**
+ * The resources that the host process provides to a store: threads, memory, metrics and a failure
+ * handler.
+ */
 @NullMarked
 package dev.rowan.store.host;
 

@@ -4,11 +4,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows that compaction made unreadable: all those of some keys. They are deleted in steps, and the
- * index forgets them meanwhile. Nobody modifies the arrays.
+ * The rows that compaction has made unreadable, for a subset of the keys. The rows are deleted from
+ * the log in steps, and are removed from the index along the way. The arrays must not be modified.
  *
- * <p>If the rows move into a history, they come with their ends. Then the index forgets nothing
- * before all rows have moved, so that a reader finds each row in one of the two.
+ * <p>If the rows are moved into the history, their end revisions are included. In that case nothing
+ * is removed from the index until all rows have been moved, so that a reader always finds a row in
+ * either the index or the history.
  */
 public final class Garbage {
   private final long[] ids;
@@ -24,36 +25,39 @@ public final class Garbage {
   }
 
   /**
-   * Row ids, ascending. Rows that were written together lie together in the database, so deleting
-   * them in this order takes a fifth of the time of deleting them key by key.
+   * Returns the row ids in ascending order. Rows that were written together are adjacent in the
+   * database, so deleting them in this order is five times as fast as deleting them key by key.
    */
   public long[] ids() {
     return ids;
   }
 
-  /** The keys that the rows belong to, ascending. */
+  /** Returns the keys that the rows belong to, in ascending order. */
   public byte[][] keys() {
     return keys;
   }
 
-  /** The last key if there is more garbage after it, else null. */
+  /** Returns the last key if more garbage follows it, or null otherwise. */
   public byte @Nullable [] next() {
     return next;
   }
 
-  /** Units of work. A step takes some of them: rows to delete, and keys to forget. */
+  /**
+   * Returns the number of units of work, which are split among the steps. A unit is a row to delete
+   * or a key to clean up in the index.
+   */
   public int units() {
     return ends == null ? ids.length : ids.length + keys.length;
   }
 
-  /** The row ids of a step. */
+  /** Returns the ids of the rows that one step deletes. */
   public long[] ids(int from, int to) {
     return Arrays.copyOfRange(ids, Math.min(from, ids.length), Math.min(to, ids.length));
   }
 
   /**
-   * The ends of a step's rows, as a history takes them; 0 for rows that it doesn't keep. Null if
-   * there is no history.
+   * Returns the end revisions of one step's rows, in the form that the history expects: 0 marks a
+   * row that is not retained. Returns null if history is disabled.
    */
   public long @Nullable [] ends(int from, int to) {
     return ends == null
@@ -61,7 +65,10 @@ public final class Garbage {
         : Arrays.copyOfRange(ends, Math.min(from, ids.length), Math.min(to, ids.length));
   }
 
-  /** The keys to be forgotten after a step: as many as rows, so that no step has to forget all. */
+  /**
+   * Returns the keys to clean up in the index after one step. Their number is proportional to the
+   * step's size, so that no single step has to process all keys.
+   */
   public byte[][] keys(int from, int to) {
     if (ends == null) {
       long count = keys.length;

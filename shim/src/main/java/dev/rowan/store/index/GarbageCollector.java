@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the garbage of one key after the other, until there is enough. */
+/** Collects garbage rows key by key until it reaches a limit on the number of rows. */
 final class GarbageCollector {
   private final long compactRevision;
   private final int idsMax;
@@ -14,15 +14,15 @@ final class GarbageCollector {
   private final List<byte[]> keys = new ArrayList<>();
   private long[] ids = new long[64];
 
-  /** The end of each row. Stays empty without a history. */
+  /** The end revision of each row. Remains empty if history is disabled. */
   private long[] ends = {};
 
   private int size;
 
   /**
-   * Begins to collect.
+   * Creates a collector.
    *
-   * @param kept whether a history keeps a key's rows; null without a history
+   * @param kept tests whether the history retains a key's rows; null if history is disabled
    */
   GarbageCollector(long compactRevision, int idsMax, @Nullable Predicate<byte[]> kept) {
     this.compactRevision = compactRevision;
@@ -30,7 +30,10 @@ final class GarbageCollector {
     this.kept = kept;
   }
 
-  /** Collects the garbage of a subtree. Returns false if it stopped because there is enough. */
+  /**
+   * Collects the garbage in a subtree. Returns false if it stopped early because the limit was
+   * reached.
+   */
   boolean add(Node node, byte @Nullable [] from) {
     if (node.garbageFrom > compactRevision) {
       return true;

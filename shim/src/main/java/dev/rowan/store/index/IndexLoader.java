@@ -15,13 +15,13 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Builds a key index from a whole log with a merge sort, because inserting the rows in the log's
- * order would wait for memory at every level of the tree. The calling thread reads the log, while
- * another one sorts the rows that have arrived.
+ * Builds a key index from an entire log with a merge sort, because inserting the rows in log order
+ * would cause a cache miss at every level of the tree. The calling thread reads the log while
+ * another thread sorts the rows read so far.
  *
- * <p>Each chunk of rows is sorted into a run, which has one entry for each key. Runs are merged,
- * and the tree is built bottom-up from the last one. With chunks of three rows:
- *
+ * <p>Each chunk of rows is sorted into a run, which has one entry for each key. The runs are
+ * merged, and the tree is built bottom-up from the final run. For example, with chunks of three
+ * rows:
  * <pre>
  *  rows    c2 a3 c4     b5 a6 d7
  *  runs    a3 c2,4      a6 b5 d7
@@ -29,10 +29,16 @@ import java.util.function.Consumer;
  * </pre>
  */
 public final class IndexLoader implements CommitLog.LoadVisitor {
-  /** Bytes of keys and entries in a chunk, which is sorted within the processor's cache. */
+  /**
+   * The size of a chunk's keys and entries, in bytes. It is small enough for a chunk to be sorted
+   * within the CPU cache.
+   */
   private static final int CHUNK_BYTES = 2 << 20;
 
-  /** Chunks that may wait to be sorted, so that the scan continues during a large merge. */
+  /**
+   * The maximum number of chunks queued for sorting. The queue lets the scan continue during a
+   * large merge.
+   */
   private static final int WAITING_MAX = 4;
 
   /**
@@ -50,10 +56,10 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   private CompletableFuture<?> sorted = CompletableFuture.completedFuture(null);
   private final Queue<CompletableFuture<?>> waiting = new ArrayDeque<>();
 
-  /** The runs, oldest first. Only one task at a time uses them. */
+  /** The sorted runs, oldest first. Only one task accesses them at a time. */
   private final List<KeyEntry[]> runs = new ArrayList<>();
 
-  /** A published index, and the head that it is at. */
+  /** A published index and the log head that it corresponds to. */
   public record Loaded(KeyIndex index, Head head) {}
 
   IndexLoader(Consumer<MetaRow> meta, Executor sorter, int chunkBytesMax) {
@@ -63,7 +69,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   }
 
   /**
-   * Reads a log. A small one is sorted on the calling thread.
+   * Builds the index from a log. A small log is sorted on the calling thread.
    *
    * @param meta receives the meta rows, on the calling thread
    */
@@ -71,7 +77,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     return load(log, meta, task -> host.named("rowan-index", task).start());
   }
 
-  /** Reads the keys of a log, all on the calling thread. */
+  /** Builds the index from a log, entirely on the calling thread. */
   public static KeyIndex load(CommitLog log) throws LogException {
     return load(log, _ -> {}, Runnable::run).index();
   }
@@ -131,7 +137,10 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     return sort(rows, 0, rows.length);
   }
 
-  /** The JVM would take longer to compile the library's sort than to run this one. */
+  /**
+   * Sorts a slice of the rows. The JDK's sort is not used, because the JVM would take longer to
+   * compile it than to run this simple merge sort.
+   */
   private static KeyEntry[] sort(KeyEntry[] rows, int from, int to) {
     if (to - from <= 1) {
       return Arrays.copyOfRange(rows, from, to);

@@ -9,11 +9,15 @@ final class Inner extends Node {
   final Node[] children;
 
   /**
-   * {@code separators[i]} is greater than all keys of child i, and not greater than those of i + 1.
+   * {@code separators[i]} is greater than every key of child i, and less than or equal to every key
+   * of child i + 1.
    */
   private final byte[][] separators;
 
-  /** The children's live key counts. Counting reads them here, without loading the children. */
+  /**
+   * The number of live keys in each child. The counts are stored here so that counting doesn't have
+   * to load the children.
+   */
   private final int[] liveCounts;
 
   Inner(long batch) {
@@ -48,7 +52,7 @@ final class Inner extends Node {
     return separators[index];
   }
 
-  /** Index of the child for a key. */
+  /** Returns the index of the child that a key belongs in. */
   int slot(byte[] key) {
     int low = 0;
     int high = size - 1;
@@ -63,17 +67,17 @@ final class Inner extends Node {
     return low;
   }
 
-  /** Index of the first child that may hold keys from this one on. */
+  /** Returns the index of the first child that may contain keys at or after the given key. */
   int from(byte @Nullable [] key) {
     return key == null ? 0 : slot(key);
   }
 
-  /** Index of the last child that may hold keys below this one. */
+  /** Returns the index of the last child that may contain keys before the given key. */
   int to(byte @Nullable [] key) {
     return key == null ? size - 1 : slot(key);
   }
 
-  /** Number of live keys in the children before an index. */
+  /** Returns the number of live keys in the children that precede the given slot. */
   int liveBefore(int slot) {
     int before = 0;
     for (int i = 0; i < slot; i++) {
@@ -89,9 +93,9 @@ final class Inner extends Node {
   }
 
   /**
-   * Inserts a child at an index above 0.
+   * Inserts a child at the given index, which must be greater than 0.
    *
-   * @return the new right neighbour if this node was full and had to be split, else null
+   * @return the new right sibling if this node was full and had to be split, or null otherwise
    */
   @Nullable Inner insert(int at, Node child) {
     if (size < FANOUT) {
@@ -139,7 +143,10 @@ final class Inner extends Node {
     return right;
   }
 
-  /** Appends another node's children from an index on. The caller sets the separator between. */
+  /**
+   * Appends another node's children, starting at the given index. The caller must set the separator
+   * between the existing and the appended children.
+   */
   private void copyFrom(Inner other, int at) {
     int moved = other.size - at;
     System.arraycopy(other.children, at, children, size, moved);
@@ -148,7 +155,6 @@ final class Inner extends Node {
     size += moved;
   }
 
-  /** Removes a child. */
   void remove(int at) {
     live -= liveCounts[at];
     size--;
@@ -162,7 +168,10 @@ final class Inner extends Node {
     }
   }
 
-  /** Merges a child that became smaller with a neighbour, if both fit into one node easily. */
+  /**
+   * Merges a child that has shrunk with one of its siblings, if the two fit into one node with room
+   * to spare.
+   */
   void mergeAround(int slot) {
     if (slot > 0 && children[slot - 1].mergesWith(children[slot])) {
       mergeWithNext(slot - 1);

@@ -5,22 +5,25 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last creations and deletions of keys, in id order, from which the number of keys at an older
- * revision follows. Immutable for readers: newer histories share its chunks, and write only behind
- * its end.
+ * The most recent key creations and deletions, in id order, which are used to compute the number of
+ * keys at an older revision. An instance is immutable from a reader's point of view: newer
+ * instances share its chunks, but only write past its end.
  */
 final class KeyCountHistory {
   private static final int CHUNK = 1024;
 
-  /** Chunks to keep, for 65,536 changes. Beyond that, scanning the index costs hardly more. */
+  /**
+   * The maximum number of chunks, which is enough for 65,536 changes. With more changes than that,
+   * scanning the index is hardly more expensive.
+   */
   private static final int CHUNKS_MAX = 64;
 
   private final Chunk[] chunks;
 
-  /** Changes in the last chunk. */
+  /** The number of changes in the last chunk. */
   private final int used;
 
-  /** The history holds every change after this revision. */
+  /** The history contains every change after this revision. */
   private final long floorRevision;
 
   private KeyCountHistory(Chunk[] chunks, int used, long floorRevision) {
@@ -29,12 +32,15 @@ final class KeyCountHistory {
     this.floorRevision = floorRevision;
   }
 
-  /** An empty history that begins after a revision. */
+  /** Returns an empty history that starts after the given revision. */
   static KeyCountHistory after(long revision) {
     return new KeyCountHistory(new Chunk[0], CHUNK, revision);
   }
 
-  /** Adds a change. Only the writer calls it, on the newest history. */
+  /**
+   * Returns a history with one more change. Only the writer may call this method, and only on the
+   * latest instance.
+   */
   KeyCountHistory plus(long id, byte[] key, boolean created) {
     KeyCountHistory grown = used < CHUNK ? this : withRoom();
     grown.chunks[grown.chunks.length - 1].set(grown.used, created ? id : ~id, key);
@@ -48,7 +54,9 @@ final class KeyCountHistory {
     return new KeyCountHistory(next, 0, full ? chunks[0].revision(CHUNK - 1) : floorRevision);
   }
 
-  /** Number of changes after a revision; -1 if the history doesn't reach back that far. */
+  /**
+   * Returns the number of changes after a revision, or -1 if the history doesn't go back that far.
+   */
   int since(long revision) {
     if (revision < floorRevision) {
       return -1;
@@ -65,7 +73,10 @@ final class KeyCountHistory {
     return changes;
   }
 
-  /** Creations minus deletions in a range, among the newest changes. */
+  /**
+   * Returns the number of creations minus the number of deletions in a key range, considering only
+   * the last {@code newest} changes.
+   */
   long balance(byte[] from, byte @Nullable [] to, int newest) {
     long balance = 0;
     int left = newest;

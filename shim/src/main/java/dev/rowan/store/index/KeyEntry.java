@@ -4,15 +4,16 @@ import dev.rowan.dialects.RowId;
 import java.util.Arrays;
 
 /**
- * A key with all its kept changes, as of the newest one. Immutable, and safe for any thread.
+ * A key and all of its retained changes, up to its latest change. Immutable and thread-safe.
  *
- * <p>The entries of one key share an array of older rows. When a new entry supersedes the newest,
- * the latter's row is written into the slots behind its own history. No entry reads beyond its own
- * {@code count}, and the slots at an entry's count only ever hold that entry's row. So published
- * entries stay intact when a batch is rolled back and the key is changed again.
+ * <p>All entries for the same key share one array of older rows. When a new entry supersedes the
+ * latest entry, the superseded entry's row is written into the slots just past that entry's own
+ * history. No entry reads beyond its own {@code count}, and the slots at an entry's count only ever
+ * contain that entry's row. Published entries therefore stay intact when a batch is rolled back and
+ * the key is changed again.
  */
 public final class KeyEntry {
-  /** Approximate bytes of a row in the database, without its key and value. */
+  /** The approximate size of a row in the database, in bytes, excluding its key and value. */
   public static final int ROW_BYTES = 64;
 
   private static final long[] NO_HISTORY = {};
@@ -20,14 +21,14 @@ public final class KeyEntry {
   private final byte[] key;
 
   /**
-   * Two slots for each older row, in ascending order: its id, or {@code ~id} for a deletion, and
-   * the bytes of all rows up to it.
+   * The older rows in ascending order, with two slots for each row: its id ({@code ~id} for a
+   * deletion), and the cumulative size in bytes of all rows up to and including it.
    */
   private final long[] history;
 
   private final int count;
 
-  /** Bytes of the newest row. */
+  /** The size of the latest row, in bytes. */
   private final int bytes;
 
   private final long id;
@@ -54,12 +55,12 @@ public final class KeyEntry {
     this.leaseId = leaseId;
   }
 
-  /** The bytes that a row counts for. */
+  /** Returns the size that is accounted for a row, in bytes. */
   public static int rowBytes(int keyBytes, int valueBytes) {
     return ROW_BYTES + keyBytes + valueBytes;
   }
 
-  /** The entry of a single row. Version 0 is a deletion. */
+  /** Creates an entry for a single row. Version 0 marks a deletion. */
   static KeyEntry of(
       byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
     int bytes = rowBytes(key.length, valueBytes);
@@ -68,7 +69,10 @@ public final class KeyEntry {
         : new KeyEntry(key, NO_HISTORY, 0, bytes, id, createRevision, version, leaseId);
   }
 
-  /** Creates the entry after later changes. Only the writer calls it, on the newest entry. */
+  /**
+   * Returns a new entry that appends the changes in {@code later} to this entry's changes. Only the
+   * writer may call this method, and only on a key's latest entry.
+   */
   KeyEntry followedBy(KeyEntry later) {
     long nextId = unsigned(later.signed(0));
     if (nextId <= id) {
@@ -101,52 +105,56 @@ public final class KeyEntry {
     return length + (length >> 1) + 1;
   }
 
-  /** The key. Don't modify it. */
+  /** Returns the key, which the caller must not modify. */
   public byte[] key() {
     return key;
   }
 
-  /** Row id of the newest change. */
+  /** Returns the row id of the latest change. */
   public long id() {
     return id;
   }
 
-  /** Revision of the newest change. */
+  /** Returns the revision of the latest change. */
   public long modRevision() {
     return RowId.revision(id);
   }
 
-  /** Revision of the put that created the key; 0 if the newest change is a deletion. */
+  /**
+   * Returns the revision of the put that created the key, or 0 if the latest change is a deletion.
+   */
   public long createRevision() {
     return createRevision;
   }
 
-  /** Number of puts since the key was created; 0 if the newest change is a deletion. */
+  /**
+   * Returns the number of puts since the key was created, or 0 if the latest change is a deletion.
+   */
   public long version() {
     return version;
   }
 
-  /** Lease of the newest change, 0 if none. */
+  /** Returns the lease id of the latest change, or 0 if it has no lease. */
   public long leaseId() {
     return leaseId;
   }
 
-  /** Whether the newest change is a deletion. */
+  /** Returns whether the latest change is a deletion. */
   public boolean deleted() {
     return version == 0;
   }
 
-  /** Number of kept changes, at least 1. */
+  /** Returns the number of retained changes, which is at least 1. */
   public int changesKept() {
     return count + 1;
   }
 
-  /** Bytes of the newest row; 0 if that is a deletion. */
+  /** Returns the size of the latest row in bytes, or 0 if that row is a deletion. */
   public int liveBytes() {
     return deleted() ? 0 : bytes;
   }
 
-  /** Bytes of all kept rows. */
+  /** Returns the total size of all retained rows, in bytes. */
   public long keptBytes() {
     return oldestBytes(count) + bytes;
   }
@@ -155,18 +163,24 @@ public final class KeyEntry {
     return changes == 0 ? 0 : history[2 * changes - 1];
   }
 
-  /** Number of kept changes after one revision, up to and including another. */
+  /**
+   * Returns the number of retained changes between two revisions. The first bound is exclusive and
+   * the second is inclusive.
+   */
   public int changesBetween(long afterRevision, long throughRevision) {
     return lastThrough(throughRevision) - lastThrough(afterRevision);
   }
 
-  /** Row id of the put that is visible at a revision; 0 if the key doesn't exist there. */
+  /**
+   * Returns the row id of the put that is visible at a revision, or 0 if the key doesn't exist at
+   * that revision.
+   */
   public long idAt(long revision) {
     int at = lastThrough(revision);
     return at < 0 ? 0 : Math.max(signed(at), 0);
   }
 
-  /** Whether a row is among the kept changes. */
+  /** Returns whether the given row is one of the retained changes. */
   public boolean keeps(long rowId) {
     int at = lastThrough(RowId.revision(rowId));
     while (at >= 0 && unsigned(signed(at)) > rowId) {
@@ -175,7 +189,10 @@ public final class KeyEntry {
     return at >= 0 && unsigned(signed(at)) == rowId;
   }
 
-  /** The change at an index, from the oldest: its row id, or {@code ~id} for a deletion. */
+  /**
+   * Returns the row id of the change at an index, or {@code ~id} if the change is a deletion. Index
+   * 0 is the oldest change.
+   */
   private long signed(int index) {
     if (index < count) {
       return history[2 * index];
@@ -191,7 +208,7 @@ public final class KeyEntry {
     return signedId < 0 ? ~signedId : signedId;
   }
 
-  /** Index of the newest change up to a revision; -1 if there is none. */
+  /** Returns the index of the latest change at or before a revision, or -1 if there is none. */
   private int lastThrough(long revision) {
     if (modRevision() <= revision) {
       return count;
@@ -209,7 +226,7 @@ public final class KeyEntry {
     return low - 1;
   }
 
-  /** Visits the kept changes of these revisions, the oldest first. */
+  /** Visits the retained changes in the given range of revisions, oldest first. */
   void changes(long fromRevision, long throughRevision, KeyIndexView.ChangeVisitor visitor) {
     for (int i = lastThrough(fromRevision - 1) + 1; i <= count; i++) {
       long change = signed(i);
@@ -222,8 +239,8 @@ public final class KeyEntry {
   }
 
   /**
-   * The put that was visible one revision before a change; 0 if there was none, or if the change's
-   * own revision deleted the key before.
+   * Returns the row id of the put that was visible at the revision before a change. Returns 0 if
+   * there was no such put, or if the key was deleted earlier in the same revision as the change.
    */
   private long previousOf(int index) {
     int previous = index - 1;
@@ -237,9 +254,9 @@ public final class KeyEntry {
   }
 
   /**
-   * Number of changes, from the oldest, that a compaction makes unreadable. These are all changes
-   * before the newest one up to the compact revision, and that one too if it is a deletion at an
-   * older revision.
+   * Returns how many of the oldest changes a compaction makes unreadable. The last change at or
+   * before the compact revision stays readable, unless it is a deletion from before that revision.
+   * All earlier changes are unreadable.
    */
   int garbageCount(long compactRevision) {
     int at = lastThrough(compactRevision);
@@ -255,8 +272,9 @@ public final class KeyEntry {
   }
 
   /**
-   * Copies the ends of the oldest changes: the revision of the next change, and of a deletion its
-   * own. A put among them is always followed by another change.
+   * Copies the end revisions of the oldest changes. A put ends at the revision of the next change,
+   * and a deletion ends at its own revision. Every put among these changes is followed by another
+   * change.
    */
   void copyEnds(int changes, long[] target, int offset) {
     for (int i = 0; i < changes; i++) {
@@ -264,13 +282,15 @@ public final class KeyEntry {
     }
   }
 
-  /** The smallest compact revision at which this key has garbage. */
+  /** Returns the lowest compact revision at which this key has garbage. */
   long garbageFrom() {
     long superseded = count == 0 ? Long.MAX_VALUE : revisionOf(1);
     return signed(0) < 0 ? Math.min(revisionOf(0) + 1, superseded) : superseded;
   }
 
-  /** Creates an entry without the oldest changes. The newest change always stays. */
+  /**
+   * Returns a copy of this entry without its oldest changes. The latest change is always retained.
+   */
   KeyEntry withoutOldest(int changes) {
     long[] kept =
         changes == count ? NO_HISTORY : Arrays.copyOfRange(history, 2 * changes, 2 * count);

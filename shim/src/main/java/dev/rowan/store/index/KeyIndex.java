@@ -5,15 +5,15 @@ import dev.rowan.dialects.RowId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key index: a sorted in-memory map from each key to its kept changes.
+ * The key index: a sorted in-memory map from each key to its retained changes.
  *
- * <p>One thread writes. Any thread may call {@link #view}.
+ * <p>There is a single writer thread. Any thread may call {@link #view}.
  *
- * <h2>A key</h2>
+ * <h2>Key entries</h2>
  *
- * Below, a row id is written as revision/sub, and ~ marks a deletion. Key a is put at 2 and 3,
- * deleted at 4, and put again at 5 after key b. It has these entries, one after the other:
- *
+ * In this example, a row id is written as revision/sub, and ~ marks a deletion. Key a is put at
+ * revisions 2 and 3, deleted at 4, and put again at 5, after key b. These are its successive
+ * entries:
  * <pre>
  *  change      older rows        newest   create  version
  *  put a                         2/0      2       1
@@ -22,33 +22,38 @@ import org.jspecify.annotations.Nullable;
  *  put b, a    2/0 3/0 ~4/0      5/1      5       1
  * </pre>
  *
- * They share the array of older rows, and each reads its own part. The last entry answers for every
- * revision: at 3 the visible row is 3/0, at 4 there is none, and from 5 on it is 5/1. A compaction
- * at 3 makes 2/0 garbage. At 4, 2/0 and 3/0 are garbage, while the deletion stays for watches that
- * start at 4. At 5, all older rows are garbage; once they are deleted, {@link #forget} leaves only
- * 5/1. A deleted key disappears with a compaction after its deletion.
+ * The entries share the array of older rows, and each reads only its own part. The last entry can
+ * serve a read at any revision: at 3 the visible row is 3/0, at 4 there is none, and from 5 onwards
+ * it is 5/1. A compaction at 3 turns 2/0 into garbage. After a compaction at 4, 2/0 and 3/0 are
+ * garbage, but the deletion is retained for watches that start at 4. After a compaction at 5, all
+ * older rows are garbage; once they have been deleted, {@link #forget} leaves only 5/1. A deleted
+ * key disappears from the index after a compaction at a revision later than its deletion.
  *
  * <h2>The tree</h2>
  *
- * The entries are in a B+tree. Each node knows four things about its subtree: the number of live
- * keys, for counts and ranks in O(log n); the bytes of its rows, for the size of any range; its
- * newest revision, to find changes since a revision; and the lowest compact revision at which it
- * has garbage. The first change of a batch copies the nodes on its path, and later changes of the
- * batch write to the copies. {@link #publish} gives the new root to readers, and nobody changes its
- * nodes afterwards. {@link #discard} goes back to the published root.
+ * The entries are stored in a B+tree. Each node keeps four summaries of its subtree: the number of
+ * live keys, to compute counts and ranks in O(log n); the total size of its rows, to compute the
+ * size of any range; its latest revision, to find the changes since a revision; and the lowest
+ * compact revision at which it has garbage. The first change in a batch copies the nodes on its
+ * path, and later changes in the batch modify the copies. {@link #publish} makes the new root
+ * visible to readers, after which its nodes are never modified. {@link #discard} reverts to the
+ * published root.
  *
- * <p>The number of keys at an older revision is the present number, minus the keys created since,
- * plus those deleted since. In the example, a and b are live at 5 and both were created after 4, so
- * no key was live at 4. The index keeps the last 65,536 creations and deletions since it was
- * loaded. It scans the changed leaves instead if that is less work, or if the revision is too old.
+ * <p>The number of keys at an older revision is the current number, minus the keys created since
+ * then, plus the keys deleted since then. In the example, a and b are live at 5 and both were
+ * created after 4, so no key was live at 4. For this purpose the index records the last 65,536
+ * creations and deletions since it was loaded. It scans the changed leaves instead if that is
+ * cheaper, or if the revision is too old.
  *
- * <h2>Measured</h2>
+ * <h2>Measurements</h2>
  *
- * 1,000,000 random keys of 36 bytes, compact object headers, serial collector, one thread of a
- * shared 2.8 GHz Xeon, best of five rounds of {@code KeyIndexBenchmark}: 114 bytes a key with the
- * key's own 48, and 32 for a second kept change; inserting all 1.2 s; a put in batches of 64 3.4 µs
- * to a new and 3.8 µs to a present key, published singly 4.8 µs; a get 1.6 µs; a scan 0.03 µs a
- * row; a count of 100,000 keys 0.2 µs; garbage where there is none 3 ns.
+ * These figures are the best of five rounds of {@code KeyIndexBenchmark}, with 1,000,000 random
+ * keys of 36 bytes, compact object headers and the serial collector, on one thread of a shared 2.8
+ * GHz Xeon. A key uses 114 bytes, including 48 for the key itself, and a second retained change
+ * adds 32. Inserting all keys takes 1.2 s. In batches of 64, a put takes 3.4 µs for a new key and
+ * 3.8 µs for an existing key; a put that is published on its own takes 4.8 µs. A get takes 1.6 µs,
+ * a scan 0.03 µs per row, counting 100,000 keys 0.2 µs, and a search for garbage that finds none 3
+ * ns.
  */
 public final class KeyIndex {
   private final KeyTree tree = new KeyTree();
@@ -63,7 +68,7 @@ public final class KeyIndex {
     tree.beginBatch(tree.root());
   }
 
-  /** Creates an index that is published at a head, from entries in key order. */
+  /** Creates an index from entries in key order, and publishes it at the given log head. */
   KeyIndex(KeyEntry[] sorted, Head head) {
     tree.build(sorted);
     countHistory = KeyCountHistory.after(head.revision());
@@ -74,14 +79,14 @@ public final class KeyIndex {
     tree.beginBatch(tree.root());
   }
 
-  /** The published state. Safe for any thread. */
+  /** Returns the published state. May be called from any thread. */
   public KeyIndexView view() {
     return published;
   }
 
   /**
-   * The state with the unpublished changes, at the revision of the newest one. Only the writer may
-   * use it, until the next change.
+   * Returns a view that includes the unpublished changes, at the revision of the latest change.
+   * Only the writer may use the view, and only until the next change.
    */
   public KeyIndexView working() {
     KeyIndexView view = working;
@@ -95,12 +100,15 @@ public final class KeyIndex {
     return view;
   }
 
-  /** Finds a key's entry, unpublished changes included; null if no change of the key is kept. */
+  /**
+   * Returns a key's entry, including unpublished changes, or null if the index retains no change
+   * for the key.
+   */
   public @Nullable KeyEntry get(byte[] key) {
     return tree.find(key);
   }
 
-  /** Records a put. The index keeps the array. The ids of a key must ascend. */
+  /** Records a put. The key array is not copied. The row ids for each key must be ascending. */
   public KeyEntry put(byte[] key, long id, long leaseId, int valueBytes) {
     KeyEntry before = tree.find(key);
     return before == null || before.deleted()
@@ -119,8 +127,8 @@ public final class KeyIndex {
   }
 
   /**
-   * Records a row of the log. Older rows of the key may be missing because they were pruned.
-   * Version 0 is a deletion. The index keeps the array.
+   * Records a row that was read from the log. Older rows of the key may be missing because they
+   * were pruned. Version 0 marks a deletion. The key array is not copied.
    */
   public void load(
       byte[] key, long id, long createRevision, long version, long leaseId, int valueBytes) {
@@ -152,8 +160,9 @@ public final class KeyIndex {
   }
 
   /**
-   * Drops the garbage of a key at a compact revision, and the key itself if nothing else is left.
-   * The caller deletes the rows from the log, before or after.
+   * Removes the changes of a key that are garbage at the given compact revision, and removes the
+   * key itself if no changes remain. The caller deletes the rows from the log, either before or
+   * after this call.
    */
   public void forget(byte[] key, long compactRevision) {
     KeyEntry entry = tree.find(key);
@@ -170,15 +179,15 @@ public final class KeyIndex {
   }
 
   /**
-   * Publishes all changes since the last publication.
+   * Makes all unpublished changes visible to readers.
    *
-   * @param revision at least that of the newest change
-   * @param position of the log at this state
+   * @param revision the revision to publish, which must not be lower than that of the latest change
+   * @param position the log position that corresponds to this state
    */
   public void publish(long revision, long compactRevision, long position) {
     if (revision < newestRevision) {
       throw new IllegalArgumentException(
-          "published at " + revision + " with changes of " + newestRevision);
+          "cannot publish at revision " + revision + " because there are changes at revision " + newestRevision);
     }
     newestRevision = revision;
     working = null;
@@ -186,7 +195,7 @@ public final class KeyIndex {
     tree.beginBatch(tree.root());
   }
 
-  /** Undoes all changes since the last publication. */
+  /** Rolls back all unpublished changes. */
   public void discard() {
     KeyIndexView view = published;
     countHistory = view.countHistory();
@@ -195,7 +204,10 @@ public final class KeyIndex {
     tree.beginBatch(view.root());
   }
 
-  /** Replaces the state by the one that another index has published. Don't use that index again. */
+  /**
+   * Replaces this index's state with the published state of another index. The other index must not
+   * be used afterwards.
+   */
   public void replaceBy(KeyIndex other) {
     KeyIndexView view = other.published;
     countHistory = view.countHistory();

@@ -10,10 +10,11 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key index as of one revision. Immutable once published. Any thread reads it without locks.
+ * A snapshot of the key index at one revision. A view is immutable once it is published, so any
+ * thread can read it without locking.
  *
  * <p>Ranges include {@code from} and exclude {@code to}, in unsigned byte order. A null {@code to}
- * means no end. A range that ends before it starts is empty.
+ * means that the range has no upper bound. A range that ends before it starts is empty.
  */
 public final class KeyIndexView implements StoreView {
   private final Node root;
@@ -33,23 +34,25 @@ public final class KeyIndexView implements StoreView {
 
   /** Receives entries in key order. */
   public interface Visitor {
-    /** Returns whether to continue. */
+    /** Visits one entry, and returns whether the iteration should continue. */
     boolean visit(KeyEntry entry);
   }
 
   /** Receives the keys that exist at a revision, in key order. */
   public interface RowVisitor {
-    /** Receives a key and the id of its visible row. Returns whether to continue. */
+    /**
+     * Receives a key and the id of its visible row. Returns whether the iteration should continue.
+     */
     boolean visit(KeyEntry entry, long id);
   }
 
-  /** Receives changes, ordered by key, then ascending. */
+  /** Receives changes in key order. The changes of each key arrive oldest first. */
   public interface ChangeVisitor {
     /**
      * Receives one change.
      *
-     * @param previousId the put that was visible one revision before (W-8); 0 if there was none, if
-     *     it is not kept, or if this change creates the key
+     * @param previousId the row id of the put that was visible at the previous revision (W-8); 0 if
+     *     there was no such put, if it is not retained, or if this change creates the key
      */
     void visit(KeyEntry entry, long id, boolean deletion, long previousId);
   }
@@ -112,7 +115,10 @@ public final class KeyIndexView implements StoreView {
     return ids.build();
   }
 
-  /** Finds a key's entry, which may be deleted; null if no change of the key is kept. */
+  /**
+   * Returns a key's entry, whose latest change may be a deletion. Returns null if the index retains
+   * no change for the key.
+   */
   public @Nullable KeyEntry get(byte[] key) {
     Node node = root;
     while (node instanceof Inner inner) {
@@ -123,17 +129,20 @@ public final class KeyIndexView implements StoreView {
     return at < 0 ? null : leaf.entries[at];
   }
 
-  /** Visits the entries of a range, including deleted ones. */
+  /** Visits the entries in a range, including the entries of deleted keys. */
   public void forEach(byte[] from, byte @Nullable [] to, Visitor visitor) {
     visit(root, from, to, 0, visitor);
   }
 
-  /** Visits the keys of a range that are live at the newest revision. */
+  /** Visits the keys in a range that are live at the latest revision. */
   public void forEachLive(byte[] from, byte @Nullable [] to, RowVisitor visitor) {
     visit(root, from, to, 1, e -> e.deleted() || visitor.visit(e, e.id()));
   }
 
-  /** Visits the keys of a range that are live at a revision. It must not be compacted. */
+  /**
+   * Visits the keys in a range that are live at the given revision, which must not have been
+   * compacted.
+   */
   public void forEachAt(byte[] from, byte @Nullable [] to, long atRevision, RowVisitor visitor) {
     if (atRevision >= revision) {
       forEachLive(from, to, visitor);
@@ -147,7 +156,10 @@ public final class KeyIndexView implements StoreView {
     visit(root, from, to, 0, visible);
   }
 
-  /** Visits a range except subtrees with fewer live keys. Returns false if the visitor stopped. */
+  /**
+   * Visits the entries in a range, skipping subtrees that have fewer than {@code liveMin} live
+   * keys. Returns false if the visitor stopped the iteration.
+   */
   private static boolean visit(
       Node node, byte @Nullable [] from, byte @Nullable [] to, int liveMin, Visitor visitor) {
     if (node.live < liveMin) {
@@ -177,7 +189,7 @@ public final class KeyIndexView implements StoreView {
     return true;
   }
 
-  /** Counts the keys of a range that are live at the newest revision, in O(log n). */
+  /** Counts the keys in a range that are live at the latest revision, in O(log n) time. */
   public long count(byte[] from, byte @Nullable [] to) {
     long end = to == null ? root.live : liveBelow(to);
     return Math.max(0, end - liveBelow(from));
@@ -195,24 +207,25 @@ public final class KeyIndexView implements StoreView {
   }
 
   /**
-   * The bytes of some rows. Each row counts its key, its value and {@link KeyEntry#ROW_BYTES}.
+   * The size of a set of rows, in bytes. The size of a row is that of its key and value plus {@link
+   * KeyEntry#ROW_BYTES}.
    *
-   * @param live the newest rows of the live keys
-   * @param kept all rows that are not pruned
+   * @param live the size of the latest rows of the live keys
+   * @param kept the size of all rows that have not been pruned
    */
   public record Bytes(long live, long kept) {
-    /** The rows that a compaction at the newest revision would free. */
+    /** Returns the number of bytes that a compaction at the latest revision would free. */
     public long old() {
       return kept - live;
     }
   }
 
-  /** The bytes of the whole store. */
+  /** Returns the size of the whole store. */
   public Bytes bytes() {
     return new Bytes(root.liveBytes, root.keptBytes);
   }
 
-  /** Sums the rows of a range that is not empty, in O(log n). */
+  /** Returns the total size of the rows in a non-empty range, in O(log n) time. */
   public Bytes bytes(byte[] from, byte @Nullable [] to) {
     Bytes start = bytesBelow(from);
     Bytes end = to == null ? bytes() : bytesBelow(to);
@@ -240,9 +253,10 @@ public final class KeyIndexView implements StoreView {
   }
 
   /**
-   * Finds the key that holds one of the store's bytes, if all kept rows are laid out in key order.
+   * Returns the entry that would contain the given byte offset if all retained rows were laid out
+   * in key order.
    *
-   * @param offset less than the kept bytes of the whole store
+   * @param offset the byte offset, which must be less than the total size of the retained rows
    */
   public KeyEntry entryAtByte(long offset) {
     long left = offset;
@@ -263,9 +277,10 @@ public final class KeyIndexView implements StoreView {
   }
 
   /**
-   * Counts the keys of a range that are live at a revision, which must not be compacted. The cost
-   * is that of the range's leaves that have changed since, or of the creations and deletions since,
-   * whichever is less.
+   * Counts the keys in a range that are live at the given revision, which must not have been
+   * compacted. The cost is proportional to either the number of leaves in the range that have
+   * changed since that revision or the number of keys created and deleted since then, whichever is
+   * cheaper.
    */
   public long count(byte[] from, byte @Nullable [] to, long atRevision) {
     if (atRevision >= revision) {
@@ -280,8 +295,9 @@ public final class KeyIndexView implements StoreView {
   }
 
   /**
-   * Visits every kept change of a range with {@code fromRevision <= revision <= throughRevision}.
-   * The cost is that of the range's leaves that have changed since.
+   * Visits every retained change in a range with {@code fromRevision <= revision <=
+   * throughRevision}. The cost is proportional to the number of leaves in the range that have
+   * changed since {@code fromRevision}.
    */
   public void changes(
       byte[] from,
@@ -323,19 +339,20 @@ public final class KeyIndexView implements StoreView {
 
   /**
    * Collects the rows that a compaction makes unreadable, in key order. The cost depends on the
-   * garbage, not on the size of the index.
+   * amount of garbage, not on the size of the index.
    *
-   * @param after the key after which to start; null to start with the first key
-   * @param idsMax stops after this many rows, but completes the last key
+   * @param after the key after which to start, or null to start with the first key
+   * @param idsMax the number of rows after which to stop; the rows of the last key are always
+   *     collected in full
    */
   public Garbage garbage(long atCompactRevision, byte @Nullable [] after, int idsMax) {
     return garbage(atCompactRevision, after, idsMax, null);
   }
 
   /**
-   * Collects rows as the other method does, with their ends.
+   * Like the other overload, but also collects the end revision of each row.
    *
-   * @param kept whether a history keeps a key's rows; null without a history
+   * @param kept tests whether the history retains a key's rows; null if history is disabled
    */
   public Garbage garbage(
       long atCompactRevision,
@@ -348,13 +365,15 @@ public final class KeyIndexView implements StoreView {
     return collector.garbage(done);
   }
 
-  /** Counts the live keys of a range at an older revision, unless that takes too long. */
+  /**
+   * Counts the live keys in a range at an older revision, and gives up if that is too expensive.
+   */
   private static final class CountAt {
     private final long revision;
     private long budget;
     private long count;
 
-    /** Creates a count that gives up after visiting about {@code budget} entries and nodes. */
+    /** Creates a counter that gives up after visiting about {@code budget} entries and nodes. */
     CountAt(long revision, long budget) {
       this.revision = revision;
       this.budget = budget;
@@ -364,7 +383,10 @@ public final class KeyIndexView implements StoreView {
       return count;
     }
 
-    /** Adds the keys of a subtree. Returns false if it gave up; the count is useless then. */
+    /**
+     * Adds a subtree's keys to the count. Returns false if the budget ran out, in which case the
+     * count is invalid.
+     */
     boolean add(Node node, byte @Nullable [] from, byte @Nullable [] to) {
       if (from == null && to == null && node.newestRevision <= revision) {
         count += node.live;

@@ -5,13 +5,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writer's side of the tree. It finds a key, and changes copies of the nodes on the way to it.
- * Used by one thread.
+ * The writer's side of the copy-on-write tree. It looks up a key, and then modifies copies of the
+ * nodes on the path to that key. Not thread-safe.
  *
- * <p>Every change applies to the key of the last {@link #find}, and needs a find of its own.
+ * <p>Every modification applies to the key that was last passed to {@link #find}, so each
+ * modification must be preceded by its own lookup.
  */
 final class KeyTree {
-  /** The most inner nodes on a path. Half full, they hold 32^12 keys. */
+  /**
+   * The maximum number of inner nodes on a path. Even with half-full nodes, a tree of this depth
+   * has room for 32^12 keys.
+   */
   private static final int DEPTH_MAX = 12;
 
   private long batch = 1;
@@ -27,7 +31,7 @@ final class KeyTree {
     return root;
   }
 
-  /** Replaces the tree by one that is built bottom-up from entries in key order. */
+  /** Rebuilds the tree bottom-up from entries in key order, discarding its previous contents. */
   void build(KeyEntry[] sorted) {
     List<Node> level = new ArrayList<>();
     for (int from = 0; from < sorted.length; from += Node.FANOUT) {
@@ -44,7 +48,10 @@ final class KeyTree {
     root = level.isEmpty() ? new Leaf(batch) : level.getFirst();
   }
 
-  /** Starts a batch from a root. Its nodes are never changed again. */
+  /**
+   * Starts a new batch from the given root. The existing nodes under that root are never modified
+   * again.
+   */
   void beginBatch(Node frozen) {
     root = frozen;
     batch++;
@@ -52,12 +59,15 @@ final class KeyTree {
 
   /** Starts a batch from the root of another tree, which must not be used again. */
   void beginBatchFrom(KeyTree other) {
-    // A number above both trees' batches, so that this batch owns none of the nodes.
+    // The new batch number must exceed those of both trees, so that the new batch owns none of the
+    // existing nodes.
     batch = Math.max(batch, other.batch);
     beginBatch(other.root);
   }
 
-  /** Finds a key's entry, and remembers its place, or where to insert it. */
+  /**
+   * Looks up a key's entry and remembers its position, or the insertion point if the key is absent.
+   */
   @Nullable KeyEntry find(byte[] key) {
     depth = 0;
     Node node = root;
@@ -72,7 +82,7 @@ final class KeyTree {
     return position < 0 ? null : leaf.entries[position];
   }
 
-  /** Replaces the found entry by a newer one. */
+  /** Replaces the entry from the last lookup with a newer entry. */
   void replace(KeyEntry entry) {
     copyPath();
     replaceBytes(entry);
@@ -85,7 +95,7 @@ final class KeyTree {
     }
   }
 
-  /** Inserts the entry of the key that was not found. */
+  /** Inserts an entry for the key that the last lookup did not find. */
   void insert(KeyEntry entry) {
     copyPath();
     addBytes(entry.liveBytes(), entry.keptBytes());
@@ -103,7 +113,7 @@ final class KeyTree {
     }
   }
 
-  /** Sums the bytes of both halves if a node was split. Returns the right one. */
+  /** Recomputes the byte totals of both halves if a node was split. Returns the right half. */
   private static @Nullable Node divideBytes(Node left, @Nullable Node right) {
     if (right != null) {
       left.sumBytes();
@@ -117,7 +127,7 @@ final class KeyTree {
     addBytes(entry.liveBytes() - (long) found.liveBytes(), entry.keptBytes() - found.keptBytes());
   }
 
-  /** Adds bytes to the leaf and to each node on the way to it. */
+  /** Adds to the byte totals of the current leaf and of all its ancestors. */
   private void addBytes(long live, long kept) {
     leaf.addBytes(live, kept);
     for (int i = 0; i < depth; i++) {
@@ -126,7 +136,9 @@ final class KeyTree {
   }
 
   /**
-   * Splits a full leaf in half, or leaves it full if the key comes last, as with ascending keys.
+   * Inserts an entry into the current leaf, and returns the new right sibling if the leaf had to be
+   * split. A full leaf is split in half, unless the new key sorts last, as happens with ascending
+   * keys; in that case the old leaf stays full.
    */
   private @Nullable Leaf insertIntoLeaf(int at, KeyEntry entry) {
     if (leaf.size < Node.FANOUT) {
@@ -142,7 +154,7 @@ final class KeyTree {
     return right;
   }
 
-  /** Replaces the found entry by one with less history. */
+  /** Replaces the entry from the last lookup with an entry that retains fewer changes. */
   void shorten(KeyEntry entry) {
     copyPath();
     long before = leaf.entries[position].garbageFrom();
@@ -151,7 +163,7 @@ final class KeyTree {
     boundGarbage(before);
   }
 
-  /** Removes the found entry, and merges nodes that became small. */
+  /** Removes the entry from the last lookup, and merges nodes that have become small. */
   void remove() {
     copyPath();
     KeyEntry found = leaf.entries[position];
@@ -178,7 +190,10 @@ final class KeyTree {
     }
   }
 
-  /** Raises the lower bounds of garbage on the path, where the found entry had determined them. */
+  /**
+   * Recomputes {@code garbageFrom} for the nodes on the path whose bound came from the entry that
+   * was just shortened or removed.
+   */
   private void boundGarbage(long before) {
     if (leaf.garbageFrom < before) {
       return;

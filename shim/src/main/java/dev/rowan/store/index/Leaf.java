@@ -4,24 +4,31 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leaf: up to {@link Node#FANOUT} keys in order.
+ * A leaf node, which contains up to {@link Node#FANOUT} keys in sorted order.
  *
- * <p>A binary search that read the keys themselves would wait for memory twice a step. So the leaf
- * keeps the two bytes of each key behind the common prefix in one array, and reads a key only if
- * they are equal. This halves the time of a get, for 2 bytes a key.
+ * <p>A binary search over the keys themselves would incur two cache misses per step. The leaf
+ * therefore stores, in a single array, the two bytes of each key that follow the common prefix, and
+ * reads the full key only if those bytes match. This halves the time of a get, at a cost of 2 bytes
+ * per key.
  */
 final class Leaf extends Node {
   private static final byte[] NO_KEY = {};
 
   final KeyEntry[] entries;
 
-  /** The two bytes of each key behind the prefix; zero beyond the key's end. */
+  /**
+   * For each key, the two bytes that follow the common prefix, padded with zeros if the key is too
+   * short.
+   */
   private final char[] heads;
 
-  /** Any key that begins with the prefix. */
+  /** An arbitrary key that starts with the common prefix. */
   private byte[] sample = NO_KEY;
 
-  /** Length of a prefix that all keys share. Removals may have made a longer one possible. */
+  /**
+   * The length of a prefix that all keys share. After removals, it may not be the longest such
+   * prefix.
+   */
   private int prefix;
 
   Leaf(long batch) {
@@ -34,7 +41,7 @@ final class Leaf extends Node {
     this.heads = heads;
   }
 
-  /** Makes a leaf of a range of entries in key order. */
+  /** Creates a leaf from a slice of a sorted array of entries. */
   static Leaf of(long batch, KeyEntry[] sorted, int from, int to) {
     Leaf leaf = new Leaf(batch);
     leaf.size = to - from;
@@ -57,7 +64,10 @@ final class Leaf extends Node {
     return copy;
   }
 
-  /** Finds the index of a key, or {@code ~index} of where to insert it. */
+  /**
+   * Returns the index of a key. If the key is absent, returns {@code ~index} of its insertion
+   * point.
+   */
   int search(byte[] key) {
     int shared = Math.min(prefix, key.length);
     int beside = Arrays.compareUnsigned(key, 0, shared, sample, 0, prefix);
@@ -91,7 +101,10 @@ final class Leaf extends Node {
     return (char) (first << 8 | second);
   }
 
-  /** Shortens the prefix for a key that becomes the first or the last. */
+  /**
+   * Shortens the common prefix, if necessary, to cover a key that is inserted as the first or last
+   * key.
+   */
   private void shareWith(byte[] key) {
     int shared = Arrays.mismatch(key, 0, key.length, sample, 0, prefix);
     if (size == 0) {
@@ -103,7 +116,10 @@ final class Leaf extends Node {
     }
   }
 
-  /** Computes the prefix again. The keys are sorted, so the first and the last determine it. */
+  /**
+   * Recomputes the common prefix. Because the keys are sorted, the first and last keys determine
+   * it.
+   */
   private void readPrefix() {
     if (size > 0) {
       sample = entries[0].key();
@@ -121,13 +137,17 @@ final class Leaf extends Node {
   }
 
   /**
-   * Index of the first entry of a range that starts at this key; null starts at the first entry.
+   * Returns the index of the first entry in a range that starts at the given key. A null key means
+   * that there is no lower bound.
    */
   int from(byte @Nullable [] key) {
     return key == null ? 0 : notBelow(key);
   }
 
-  /** Index behind the last entry of a range that ends before this key; null has no end. */
+  /**
+   * Returns the index just past the last entry in a range that ends before the given key. A null
+   * key means that there is no upper bound.
+   */
   int to(byte @Nullable [] key) {
     return key == null ? size : notBelow(key);
   }
@@ -137,7 +157,7 @@ final class Leaf extends Node {
     return at < 0 ? ~at : at;
   }
 
-  /** Number of live keys below this one. */
+  /** Returns the number of live keys that sort before the given key. */
   int liveBelow(byte[] key) {
     int end = notBelow(key);
     if (live == size) {
@@ -167,7 +187,7 @@ final class Leaf extends Node {
     widen(entry.modRevision(), entry.garbageFrom());
   }
 
-  /** Replaces a key's entry by a newer one. */
+  /** Replaces a key's entry with a newer entry. */
   void replace(int at, KeyEntry entry) {
     live += alive(entry) - alive(entries[at]);
     entries[at] = entry;
@@ -182,7 +202,7 @@ final class Leaf extends Node {
     Arrays.fill(entries, size, size + 1, null);
   }
 
-  /** Moves the entries from an index on into a new leaf. */
+  /** Moves the entries at and after the given index into a new leaf, and returns that leaf. */
   Leaf split(int at) {
     Leaf right = new Leaf(batch);
     right.size = size - at;

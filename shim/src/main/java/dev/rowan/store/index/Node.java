@@ -1,61 +1,61 @@
 package dev.rowan.store.index;
 
 /**
- * A node of the {@link KeyTree}. Only the batch that created it may change it, and only before it
- * is published.
+ * A node of the {@link KeyTree}. Only the batch that created a node may modify it, and only until
+ * that batch is published.
  */
 abstract sealed class Node permits Leaf, Inner {
   /**
-   * The most entries of a leaf, and children of an inner node. Measured with 1,000,000 keys: with
-   * 32, puts are 6% faster, but a key takes 4 bytes more, and gets and scans a third more time.
-   * With 128, puts take a third more time.
+   * The maximum number of entries in a leaf, and of children in an inner node. In measurements with
+   * 1,000,000 keys, a fanout of 32 made puts 6% faster, but used 4 more bytes per key and made gets
+   * and scans take a third longer. A fanout of 128 made puts take a third longer.
    */
   static final int FANOUT = 64;
 
-  /** Two neighbours are merged if they have at most this size together. */
+  /** Two siblings are merged if their combined size doesn't exceed this limit. */
   private static final int MERGED_MAX = FANOUT * 3 / 4;
 
   /** The batch that created this node. */
   final long batch;
 
-  /** Entries or children. */
+  /** The number of entries in a leaf, or of children in an inner node. */
   int size;
 
-  /** Number of live keys in this subtree. */
+  /** The number of live keys in this subtree. */
   int live;
 
-  /** Bytes of the newest rows of the live keys in this subtree. */
+  /** The total size of the latest rows of the live keys in this subtree. */
   long liveBytes;
 
-  /** Bytes of all kept rows in this subtree. */
+  /** The total size of all retained rows in this subtree. */
   long keptBytes;
 
-  /** Upper bound of the revisions in this subtree. */
+  /** An upper bound on the revisions in this subtree. */
   long newestRevision;
 
-  /** Lower bound of the compact revisions at which this subtree has garbage. */
+  /** A lower bound on the compact revisions at which this subtree has garbage. */
   long garbageFrom = Long.MAX_VALUE;
 
   Node(long batch) {
     this.batch = batch;
   }
 
-  /** Returns this node if the batch owns it, else a copy for the batch. */
+  /** Returns this node if the given batch owns it, or otherwise a copy that the batch owns. */
   abstract Node ownedBy(long wanted);
 
-  /** The smallest key. The subtree must not be empty. */
+  /** Returns the smallest key in the subtree, which must not be empty. */
   abstract byte[] firstKey();
 
-  /** Appends the content of the next node on the same level. */
+  /** Appends the contents of this node's right sibling. */
   abstract void append(Node next);
 
-  /** Computes the live keys and the bounds from the content. */
+  /** Recomputes the live key count and the revision bounds from the node's contents. */
   abstract void summarize();
 
-  /** Computes the bytes from the content. */
+  /** Recomputes the byte totals from the node's contents. */
   abstract void sumBytes();
 
-  /** Computes the lower bound of garbage from the content. */
+  /** Recomputes {@code garbageFrom} from the node's contents. */
   abstract void boundGarbage();
 
   boolean mergesWith(Node neighbour) {

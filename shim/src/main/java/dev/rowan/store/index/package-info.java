@@ -1,6 +1,6 @@
 /**
- * The key index: all kept revisions of all keys, in an in-memory tree that readers use without
- * locks.
+ * The key index: all retained revisions of all keys, in an in-memory tree that can be read without
+ * locking.
  */
 @NullMarked
 package dev.rowan.store.index;

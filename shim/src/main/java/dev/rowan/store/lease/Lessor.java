@@ -17,14 +17,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All leases, with their keys and the times at which they expire. Used by the sequencer's thread
- * alone.
+ * Tracks all leases, with their attached keys and their expiry times. Only the sequencer thread
+ * uses this class.
  *
- * <p>{@link #rollback} undoes the changes since the last {@link #commit}. Renewals stay: they don't
- * change the store.
+ * <p>{@link #rollback} undoes the changes since the last {@link #commit}. Renewals are not rolled
+ * back, because they don't modify the store.
  */
 public final class Lessor {
-  /** The longest time to live, in seconds. etcd's (L-1). */
+  /** The maximum TTL in seconds, which is the same as etcd's (L-1). */
   public static final long TTL_SECONDS_MAX = 9_000_000_000L;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -33,7 +33,10 @@ public final class Lessor {
   private final Map<Long, Lease> leases = new HashMap<>();
   private final Deque<Runnable> undo = new ArrayDeque<>();
 
-  /** When to check each lease next. A renewal doesn't move the entry: the next check does. */
+  /**
+   * The time at which each lease is next checked for expiry. A renewal doesn't update this queue;
+   * the lease is rescheduled at its next check instead.
+   */
   private final PriorityQueue<Due> due =
       new PriorityQueue<>(Comparator.comparingLong(Due::relativeNanos));
 
@@ -78,7 +81,7 @@ public final class Lessor {
     return leases.get(id);
   }
 
-  /** Adds a lease that expires after its time to live and {@code extraSeconds}. */
+  /** Adds a lease that expires after its TTL plus {@code extraSeconds}. */
   public void grant(long id, long ttlSeconds, double extraSeconds) {
     Lease lease = new Lease(id, ttlSeconds);
     lease.endNanos = now() + (long) ((ttlSeconds + extraSeconds) * NANOS_PER_SECOND);
@@ -87,7 +90,7 @@ public final class Lessor {
     undo.push(() -> leases.remove(id));
   }
 
-  /** Adds a lease, or gives an existing one another time to live. It keeps its keys. */
+  /** Adds a lease, or changes the TTL of an existing lease while keeping its attached keys. */
   public void set(long id, long ttlSeconds) {
     Lease before = leases.get(id);
     if (before != null) {
@@ -99,7 +102,7 @@ public final class Lessor {
     }
   }
 
-  /** Removes a lease. The caller deletes its keys. */
+  /** Removes a lease. The caller is responsible for deleting its keys. */
   public void remove(Lease lease) {
     leases.remove(lease.id);
     undo.push(() -> {
@@ -108,7 +111,10 @@ public final class Lessor {
     });
   }
 
-  /** Attaches a key to a lease. Does nothing if there is no such lease; 0 stands for none. */
+  /**
+   * Attaches a key to a lease. Does nothing if the lease doesn't exist, or if the id is 0, which
+   * means no lease.
+   */
   public void attach(long leaseId, ByteString key) {
     Lease lease = leases.get(leaseId);
     if (lease != null && lease.keys.add(key)) {
@@ -123,7 +129,7 @@ public final class Lessor {
     }
   }
 
-  /** Restarts a lease's time to live. */
+  /** Resets a lease's remaining time to its full TTL. */
   public void renew(Lease lease) {
     lease.endNanos = endIfRenewed(lease);
   }
@@ -132,19 +138,25 @@ public final class Lessor {
     return now() + lease.ttlSeconds * NANOS_PER_SECOND;
   }
 
-  /** Restarts the time to live of every lease, unless more is left of it. */
+  /** Resets every lease's remaining time to its full TTL, unless that would shorten the lease. */
   public void renewAll() {
     for (Lease lease : leases.values()) {
       lease.endNanos = Math.max(lease.endNanos, endIfRenewed(lease));
     }
   }
 
-  /** Extends every lease, by a time in which clients couldn't renew any (L-8). */
+  /**
+   * Extends every lease to make up for a period during which clients couldn't renew their leases
+   * (L-8).
+   */
   public void extendAll(long nanos) {
     originNanos += nanos;
   }
 
-  /** Takes back the time that has passed so far, in which the store was still loading (L-8). */
+  /**
+   * Resets the lease clock, so that the time spent loading the store doesn't count against any
+   * lease (L-8).
+   */
   public void resetClock() {
     originNanos = nanoTime.getAsLong();
   }
@@ -153,12 +165,15 @@ public final class Lessor {
     return lease.endNanos <= now();
   }
 
-  /** Seconds until the lease expires, rounded down; negative afterwards. */
+  /**
+   * Returns the number of seconds until the lease expires, rounded down. The result is negative
+   * once the expiry time has passed.
+   */
   public long remainingSeconds(Lease lease) {
     return Math.floorDiv(lease.endNanos - now(), NANOS_PER_SECOND);
   }
 
-  /** Finds leases that expired at least this long ago, the earliest first. */
+  /** Returns the leases that expired at least {@code overdue} ago, earliest first. */
   public List<Lease> ended(int leasesMax, Duration overdue) {
     List<Lease> ended = new ArrayList<>();
     long now = now() - overdue.toNanos();
@@ -170,7 +185,8 @@ public final class Lessor {
         if (lease.endNanos <= now) {
           ended.add(lease);
         }
-        // Kept for another check even if the caller removes the lease: a rollback may restore it.
+        // The lease is rescheduled even if the caller is about to remove it, because a rollback may
+        // restore it.
         again.add(new Due(Math.max(lease.endNanos, now + 1), lease.id));
       }
     }
@@ -178,14 +194,14 @@ public final class Lessor {
     return ended;
   }
 
-  /** All leases, the first to expire in front. */
+  /** Returns all leases, ordered by expiry time with the earliest first. */
   public List<Lease> byRemainingTime() {
     List<Lease> all = new ArrayList<>(leases.values());
     all.sort(Comparator.comparingLong((Lease lease) -> lease.endNanos));
     return all;
   }
 
-  /** Forgets all leases. {@link #rollback} doesn't restore them. */
+  /** Removes all leases. {@link #rollback} doesn't restore them. */
   public void clear() {
     leases.clear();
     due.clear();

@@ -12,19 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The hashes of the last compactions (M-5). Each is computed before the compaction's garbage is
- * pruned, and kept in memory, as in etcd.
+ * The hashes of the most recent compactions (M-5). Each hash is computed before the compacted rows
+ * are pruned, and is kept in memory, as in etcd.
  *
- * <p>The sequencer's thread reports commits. Everything else is safe for any thread.
+ * <p>Commits must be reported from the sequencer thread. All other methods are thread-safe.
  */
 public final class CompactionHashes {
-  /** Number of hashes to keep. etcd's. */
+  /** The number of hashes to retain, which is the same as in etcd. */
   private static final int KEPT = 10;
 
   /**
-   * Compactions of larger stores are not hashed, in bytes in use. Hashing reads the whole store: 64
-   * MiB in rows of 512 B take about 0.3 s of one core, and kube-apiserver compacts every five
-   * minutes. A larger store answers as an etcd that has restarted since the compaction.
+   * The maximum store size, in bytes in use, for which compactions are hashed. Hashing reads the
+   * whole store: 64 MiB of 512-byte rows take about 0.3 s on one core, and kube-apiserver compacts
+   * every five minutes. A larger store responds like an etcd server that has been restarted since
+   * the compaction.
    */
   private static final long BYTES_MAX = 64L << 20;
 
@@ -35,19 +36,20 @@ public final class CompactionHashes {
   private final LongTasks tasks;
   private final Runnable hashed;
 
-  /** By revision. */
+  /** The retained hashes, ordered by revision. */
   private final TreeSet<KvHash> hashes = new TreeSet<>(Comparator.comparingLong(KvHash::revision));
 
-  /** Compact revision of the newest commit. Used by the sequencer's thread alone. */
+  /** The compact revision as of the latest commit. Only the sequencer thread uses this field. */
   private long compactRevision;
 
   private volatile long hashedTo;
 
   /**
-   * Creates an empty list for a store that was just loaded. Its last compaction is not hashed.
+   * Creates an empty set of hashes for a store that has just been loaded. The last compaction
+   * before the load is not hashed.
    *
-   * @param tasks runs the long queries
-   * @param hashed called when {@link #hashedTo} has grown
+   * @param tasks runs the long-running queries
+   * @param hashed called when {@link #hashedTo} has advanced
    */
   public CompactionHashes(
       RevisionLog revisionLog,
@@ -63,12 +65,18 @@ public final class CompactionHashes {
     this.hashed = hashed;
   }
 
-  /** The compact revision up to which rows may be pruned: no hash needs them. */
+  /**
+   * Returns the compact revision up to which rows may be pruned, because no pending hash needs
+   * them.
+   */
   public long hashedTo() {
     return hashedTo;
   }
 
-  /** Receives each commit, before the pruner does. */
+  /**
+   * Starts hashing if the commit contains a new compaction. Called for each commit, before the
+   * pruner is notified.
+   */
   public void committed(KeyIndexView view) {
     long previous = compactRevision;
     if (view.compactRevision() == previous) {
@@ -76,19 +84,23 @@ public final class CompactionHashes {
     }
     compactRevision = view.compactRevision();
     if (view.compactRevision() <= 0 || size.bytesInUse() > BYTES_MAX) {
-      // A request with revision 0 wants the newest revision, not a compaction at 0.
+      // A compaction at revision 0 is not hashed, because a request for revision 0 means the latest
+      // revision.
       allowPruning(view);
       return;
     }
     try {
       tasks.executeFirst(() -> hash(view, previous));
     } catch (RejectedExecutionException e) {
-      log.atDebug().log("the readers are busy; a compaction is not hashed");
+      log.atDebug().log("skipped hashing a compaction because the reader threads are busy");
       allowPruning(view);
     }
   }
 
-  /** Skips compactions of a log that was loaded again: their garbage may be pruned already. */
+  /**
+   * Skips hashing the compactions in a reloaded log, because their rows may already have been
+   * pruned.
+   */
   public void reloaded(KeyIndexView view) {
     compactRevision = view.compactRevision();
     allowPruning(view);
@@ -116,7 +128,7 @@ public final class CompactionHashes {
     }
   }
 
-  /** Finds the hash of the compaction at a revision. */
+  /** Returns the hash of the compaction at the given revision, if it is available. */
   synchronized Optional<KvHash> at(long revision) {
     return hashes.stream().filter(hash -> hash.revision() == revision).findFirst();
   }

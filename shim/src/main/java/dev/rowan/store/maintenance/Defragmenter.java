@@ -19,22 +19,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Defragments the log (M-3). If the log belongs to this instance alone, the sequencer does it in
- * short steps between batches; a shared log is defragmented at the same time as batches are
- * appended. The size is measured before the reply, so that a client can disarm the NOSPACE alarm
- * next.
+ * Defragments the log (M-3). If this instance has exclusive use of the log, the sequencer
+ * defragments it in short steps between batches; a shared log is defragmented concurrently with
+ * appends. The store's size is measured before the response is sent, so that the client can disarm
+ * the NOSPACE alarm immediately afterwards.
  *
- * <p>Defragmenting may take longer than a client waits, and the client then tries again. So all
- * requests that arrive during a run share the next run, which is skipped if all their clients have
- * gone. Safe for any thread; one thread does the work.
+ * <p>Defragmentation may take longer than a client is willing to wait, in which case the client
+ * retries. All requests that arrive during a run therefore share the next run, which is skipped if
+ * all of them have been cancelled. Thread-safe; a single thread does the work.
  */
 public final class Defragmenter {
-  /** The most requests that may wait for the next run. */
+  /** The maximum number of requests that can be queued for the next run. */
   private static final int WAITING_MAX = 100;
 
   private static final Duration PAUSE_MAX = Duration.ofMillis(20);
 
-  /** The first step of an old file rewrites all of it, so a request's timeout doesn't apply. */
+  /**
+   * The timeout for one step. The usual request timeout doesn't apply, because the first step on an
+   * old database file rewrites the entire file.
+   */
   private static final Duration STEP_MAX = Duration.ofDays(1);
 
   private static final Logger log = LoggerFactory.getLogger(Defragmenter.class);
@@ -46,7 +49,7 @@ public final class Defragmenter {
   private final List<StreamObserver<DefragmentResponse>> waiting = new ArrayList<>();
   private boolean running;
 
-  /** Takes one step, and returns whether there is more to do. */
+  /** Performs one defragmentation step, and returns whether more steps remain. */
   interface Work {
     boolean step() throws LogException, InterruptedException;
   }
@@ -54,7 +57,7 @@ public final class Defragmenter {
   /**
    * Creates a defragmenter.
    *
-   * @param thread a thread for this alone
+   * @param thread a dedicated thread for defragmentation
    */
   public Defragmenter(
       LogUpkeep revisionLog,
@@ -102,7 +105,7 @@ public final class Defragmenter {
     }
   }
 
-  /** Takes the waiting requests, except those whose clients have gone. */
+  /** Removes and returns the queued requests, dropping any that their clients have cancelled. */
   private synchronized List<StreamObserver<DefragmentResponse>> nextRound() {
     List<StreamObserver<DefragmentResponse>> next =
         waiting.stream().filter(reply -> !cancelled(reply)).toList();
@@ -120,8 +123,9 @@ public final class Defragmenter {
     metrics.defragmenting(true);
     try {
       for (long began = System.nanoTime(); work.step(); began = System.nanoTime()) {
-        // Writers get as much time as the step took. Without a pause, this thread would take the
-        // lock of a member's file again before a waiting thread has woken up.
+        // Pause for as long as the step took, to let writers run. Without a pause, this thread
+        // would reacquire the lock on a member's database file before a waiting thread had woken
+        // up.
         LockSupport.parkNanos(Math.min(System.nanoTime() - began, PAUSE_MAX.toNanos()));
       }
       metrics.defragmented(System.nanoTime() - started);
@@ -132,14 +136,14 @@ public final class Defragmenter {
           .log("defragmented the database");
       round.forEach(Defragmenter::answer);
     } catch (LogException e) {
-      log.atWarn().addKeyValue("error", e.getMessage()).log("the database was not defragmented");
+      log.atWarn().addKeyValue("error", e.getMessage()).log("could not defragment the database");
       fail(round, rejection(e).exception());
     } catch (EtcdException rejection) {
       fail(round, rejection);
     } catch (InterruptedException e) {
       fail(round, EtcdError.STOPPED.exception());
     } catch (RuntimeException e) {
-      log.atError().setCause(e).log("defragmenting failed");
+      log.atError().setCause(e).log("defragmentation failed");
       fail(round, EtcdError.INTERNAL.exception());
     } finally {
       metrics.defragmenting(false);
@@ -159,7 +163,7 @@ public final class Defragmenter {
       reply.onNext(DefragmentResponse.getDefaultInstance());
       reply.onCompleted();
     } catch (RuntimeException e) {
-      log.atDebug().setCause(e).log("a caller was gone before its answer");
+      log.atDebug().setCause(e).log("the client disconnected before the response was sent");
     }
   }
 

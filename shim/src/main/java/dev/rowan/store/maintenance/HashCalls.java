@@ -22,9 +22,11 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Answers Hash and HashKV (M-4, M-5), one at a time, on a reader thread. */
+/** Serves Hash and HashKV requests (M-4, M-5) one at a time, on a reader thread. */
 public final class HashCalls {
-  /** Pause before a retry, while the index lacks a compaction that the log has. */
+  /**
+   * The delay before a retry when the log contains a compaction that the index hasn't applied yet.
+   */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   private static final Logger log = LoggerFactory.getLogger(HashCalls.class);
@@ -38,9 +40,9 @@ public final class HashCalls {
   private final long timeoutNanos;
 
   /**
-   * Creates the calls.
+   * Creates the request handler.
    *
-   * @param timeout how long the index may stay behind the log
+   * @param timeout how long a request may wait for the index to catch up with the log
    */
   public HashCalls(
       Identity identity,
@@ -59,7 +61,7 @@ public final class HashCalls {
     this.timeoutNanos = timeout.toNanos();
   }
 
-  /** Hashes everything except the term, which changes with every start. */
+  /** Hashes the whole store except the term, which changes at every startup. */
   public void hash(StreamObserver<HashResponse> reply) {
     onTasks(
         () -> {

@@ -15,17 +15,17 @@ import dev.rowan.store.model.RowChecksum;
 import java.util.Optional;
 
 /**
- * Hashes the store (M-4, M-5). It reads every row once, in one snapshot of the log, while writes
- * and pruning go on. For any thread that may block.
+ * Hashes the store (M-4, M-5). It reads every row once, from a single snapshot of the log, while
+ * writes and pruning continue. It can be used from any thread that is allowed to block.
  *
- * <p>The key index decides which rows count, so it makes no difference how many rows are pruned
- * already. The history below is compacted at 4. The hash at 5 includes all rows after 4. Of the
- * older ones it includes a row only if that is still the live version of its key at 5.
- *
+ * <p>The key index determines which rows are included, so the hash doesn't depend on how many rows
+ * have already been pruned. The store in the example below is compacted at revision 4. The hash at
+ * revision 5 includes all rows after 4. It includes an older row only if that row is still the live
+ * version of its key at 5.
  * <pre>
  * revision   2     3     4     5       compacted at 4
  *            a=1   a=2   b=1   b=2
- * at 5             x           x       b=1 is no longer the newest at 5
+ * at 5             x           x       b=1 has been superseded at 5
  * at 4             x     x
  * </pre>
  */
@@ -39,9 +39,10 @@ public final class KvHasher {
   }
 
   /**
-   * Hashes the keys up to a revision that the view can read.
+   * Hashes the keys up to the given revision, which must be readable in the view.
    *
-   * @return empty if the log was compacted since the view was published: use a newer view
+   * @return the hash, or empty if the log has been compacted since the view was published, in which
+   *     case the caller should retry with a newer view
    */
   public Optional<KvHash> hash(KeyIndexView view, long revision) throws LogException {
     Scan scan = scan(view, revision);
@@ -49,7 +50,10 @@ public final class KvHasher {
     return scan.hash();
   }
 
-  /** Hashes the rows of a scan up to this revision, which the view can read. */
+  /**
+   * Returns a scan visitor that hashes the rows up to the given revision, which must be readable in
+   * the view.
+   */
   public static Scan scan(KeyIndexView view, long revision) {
     boolean empty = view.count(ALL.from(), ALL.to(), Math.max(0, revision)) == 0;
     Kept kept = new Kept(view, view.compactRevision(), empty ? view.compactRevision() : revision);
@@ -57,11 +61,11 @@ public final class KvHasher {
   }
 
   /**
-   * Hashes the keys as they were before a compaction, up to its revision: the rows that count are
-   * those of the compaction before.
+   * Hashes the keys up to a compaction's revision, as they were before that compaction. The
+   * previous compaction therefore determines which rows are included.
    *
-   * @param view with the compaction, none of whose garbage is pruned yet
-   * @return empty if another instance has pruned some of it
+   * @param view a view that includes the compaction, before any of its garbage has been pruned
+   * @return the hash, or empty if another instance has already pruned some of that garbage
    */
   Optional<KvHash> hashCompaction(KeyIndexView view, long previousCompactRevision)
       throws LogException {
@@ -73,7 +77,10 @@ public final class KvHasher {
     return scan.rows == kept.count(revision) ? scan.hash() : Optional.empty();
   }
 
-  /** Whether a compaction keeps any row: a live key, or a deletion at its own revision. */
+  /**
+   * Returns whether a compaction retains any row, that is, a live key or a deletion at the compact
+   * revision.
+   */
   private static boolean keepsAny(KeyIndexView view, long revision) {
     boolean[] deletion = {false};
     if (view.count(ALL.from(), ALL.to(), revision) == 0) {
@@ -88,14 +95,17 @@ public final class KvHasher {
     return true;
   }
 
-  /** The last id of a revision; -1 if that is negative, for which etcd hashes nothing. */
+  /**
+   * Returns the last row id of a revision, or -1 for a negative revision, for which etcd hashes
+   * nothing.
+   */
   private static long through(long revision) {
     return revision < 0 ? -1 : RowId.last(revision);
   }
 
   /**
-   * Computes a CRC-32C over all rows and all meta rows, except those of one bucket and of
-   * failovers.
+   * Computes a CRC-32C over all rows and meta rows, except the meta rows in the given bucket and in
+   * the failover bucket.
    */
   int hashAll(String bucketLeftOut) throws LogException {
     RowChecksum checksum = new RowChecksum();
@@ -123,10 +133,10 @@ public final class KvHasher {
   }
 
   /**
-   * Decides which rows count.
+   * Determines which rows are included in a hash.
    *
-   * @param compactRevision all later rows count
-   * @param keptAt the other rows count if they are visible at this revision
+   * @param compactRevision all rows after this revision are included
+   * @param keptAt older rows are included only if they are visible at this revision
    */
   private record Kept(KeyIndexView view, long compactRevision, long keptAt) {
     boolean contains(LogRow row) {
@@ -137,7 +147,7 @@ public final class KvHasher {
       return entry != null && entry.idAt(keptAt) == row.id();
     }
 
-    /** The number of rows that count up to a revision, from the index alone. */
+    /** Returns the number of included rows up to a revision, using only the index. */
     long count(long revision) {
       long[] count = {0};
       view.forEach(
@@ -153,9 +163,9 @@ public final class KvHasher {
     }
   }
 
-  /** Hashes the rows of one scan of the log. Not thread safe. */
+  /** Hashes the rows from one scan of the log. Not thread-safe. */
   public static final class Scan implements LogScans.ScanVisitor {
-    /** Accepts every compact revision of the log. */
+    /** A sentinel that matches any compact revision of the log. */
     private static final long ANY = Long.MIN_VALUE;
 
     private final RowChecksum checksum = new RowChecksum();
@@ -185,7 +195,7 @@ public final class KvHasher {
       }
     }
 
-    /** Empty if the log was not compacted where the view is. */
+    /** Returns the hash, or empty if the log's compact revision differs from the view's. */
     public Optional<KvHash> hash() {
       return current
           ? Optional.of(new KvHash(checksum.value(), kept.compactRevision, revision))

@@ -9,11 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs tasks that keep a reader thread busy for long, such as hashing the store. It runs one at a
- * time, so that the other reader threads stay free for clients. Safe for any thread.
+ * Runs tasks that occupy a reader thread for a long time, such as hashing the store. Only one task
+ * runs at a time, so that the other reader threads remain available to clients. Thread-safe.
  */
 public final class LongTasks implements Executor {
-  /** The most tasks that may wait in each queue. */
+  /** The maximum number of tasks in each queue. */
   private static final int WAITING_MAX = 100;
 
   private static final Logger log = LoggerFactory.getLogger(LongTasks.class);
@@ -30,7 +30,7 @@ public final class LongTasks implements Executor {
   /**
    * Runs a task on a reader thread.
    *
-   * @throws RejectedExecutionException if too many wait
+   * @throws RejectedExecutionException if the queue is full
    */
   @Override
   public void execute(Runnable task) {
@@ -38,9 +38,10 @@ public final class LongTasks implements Executor {
   }
 
   /**
-   * Runs a task before all those of {@link #execute}, because pruning waits for it.
+   * Runs a task ahead of all tasks queued by {@link #execute}. This is for tasks that pruning has
+   * to wait for.
    *
-   * @throws RejectedExecutionException if too many wait
+   * @throws RejectedExecutionException if the queue is full
    */
   void executeFirst(Runnable task) {
     add(task, urgent);
@@ -48,7 +49,7 @@ public final class LongTasks implements Executor {
 
   private synchronized void add(Runnable task, Queue<Runnable> queue) {
     if (queue.size() >= WAITING_MAX) {
-      throw new RejectedExecutionException("too many long tasks wait");
+      throw new RejectedExecutionException("too many long-running tasks are queued");
     }
     if (!running) {
       readers.execute(this::runAll);
@@ -62,8 +63,8 @@ public final class LongTasks implements Executor {
       try {
         task.run();
       } catch (RuntimeException | Error e) {
-        // Without this, the waiting tasks would never run.
-        log.atError().setCause(e).log("a long task failed");
+        // The failure must not escape this loop, or the queued tasks would never run.
+        log.atError().setCause(e).log("a long-running task failed");
       }
     }
   }

@@ -21,18 +21,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the size of the store (M-10). Every put, transaction and lease is checked, which costs two
- * reads of memory. With the fair policy, {@link FairQuota} decides instead. Safe for any thread.
+ * Limits the size of the store (M-10). Every put, transaction and lease grant is checked, at a cost
+ * of two memory reads. With the fair policy, {@link FairQuota} makes the decision instead.
+ * Thread-safe.
  *
- * <p>The quota applies to the space in use, because databases reuse freed space: a compaction makes
- * room without defragmenting. The measured size is a second old at most, and later commits are
- * added. Concurrent requests may exceed the quota together.
+ * <p>The quota applies to the space in use, because databases reuse freed space, so a compaction
+ * makes room even without defragmentation. The measured size is at most one second old, and later
+ * commits are added to it. Concurrent requests may together exceed the quota.
  */
 public final class Quota {
-  /** etcd's default. */
+  /** The default quota, which is the same as etcd's. */
   private static final long DEFAULT_BYTES = 2L << 30;
 
-  /** The size of a lease, as etcd counts it. */
+  /** The size that etcd charges against the quota for a lease. */
   private static final int LEASE_BYTES = 64;
 
   private static final Logger log = LoggerFactory.getLogger(Quota.class);
@@ -47,8 +48,9 @@ public final class Quota {
   /**
    * Creates a quota.
    *
-   * @param configuredBytes 0 for the default, negative for no limit
-   * @param raisesAlarm false with the fair policy
+   * @param configuredBytes the quota in bytes; 0 for the default, or negative for no limit
+   * @param raisesAlarm whether exceeding the quota raises the NOSPACE alarm; false with the fair
+   *     policy
    * @param memberId the member that raises the alarm
    */
   public Quota(
@@ -67,17 +69,17 @@ public final class Quota {
         AlarmMember.newBuilder().setMemberID(memberId).setAlarm(AlarmType.NOSPACE).build();
   }
 
-  /** The quota that a setting stands for; negative for no limit. */
+  /** Returns the effective quota for a configured value. A negative result means no limit. */
   public static long bytes(long configuredBytes) {
     return configuredBytes == 0 ? DEFAULT_BYTES : configuredBytes;
   }
 
-  /** The quota as Status reports it; negative for no limit. */
+  /** Returns the quota that the Status RPC reports. A negative result means no limit. */
   public long bytes() {
     return configuredBytes;
   }
 
-  /** Whether four fifths of the quota are in use. */
+  /** Returns whether at least 80% of the quota is in use. */
   public boolean isNear() {
     return !fits(Math.max(1, configuredBytes / 5));
   }
@@ -103,8 +105,9 @@ public final class Quota {
   }
 
   /**
-   * Disarms the NOSPACE alarms of a store that raises none itself. An earlier version or an import
-   * may have left one, which would reject writes indefinitely.
+   * Disarms any NOSPACE alarms if this store's policy never raises them. An earlier version or an
+   * import may have left such an alarm behind, which would cause writes to be rejected
+   * indefinitely.
    */
   public void disarmUnwanted(Consumer<Command<?>> submit) {
     if (raisesAlarm) {
@@ -126,7 +129,7 @@ public final class Quota {
             .build());
   }
 
-  /** Rejects a request that doesn't fit. The alarm is raised first. */
+  /** Raises the NOSPACE alarm, and then rejects a request that would exceed the quota. */
   public void reject(StreamObserver<?> reply) {
     EtcdException rejection = EtcdError.NO_SPACE.exception();
     if (alarms.committed().contains(ownAlarm)) {

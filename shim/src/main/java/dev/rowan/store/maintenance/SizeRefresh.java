@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the store's size show a pruning without delay. Safe for any thread. */
+/** Refreshes the store's reported size immediately after pruning. Thread-safe. */
 public final class SizeRefresh {
   private static final Logger log = LoggerFactory.getLogger(SizeRefresh.class);
 
@@ -17,14 +17,16 @@ public final class SizeRefresh {
   private final StoreSize size;
   private final Executor thread;
 
-  /** Prunings that the size doesn't show yet. */
+  /** The number of pruning runs that the reported size doesn't reflect yet. */
   private final AtomicInteger pending = new AtomicInteger();
 
-  /** Those of them that have ended since the last refresh began. */
+  /** The number of pending pruning runs that have finished since the last refresh started. */
   private final AtomicInteger ended = new AtomicInteger();
 
   /**
-   * @param thread may block for as long as a VACUUM takes
+   * Creates the refresher.
+   *
+   * @param thread an executor that may be blocked for the duration of a VACUUM
    */
   public SizeRefresh(LogUpkeep revisionLog, StoreSize size, Executor thread) {
     this.revisionLog = revisionLog;
@@ -32,7 +34,10 @@ public final class SizeRefresh {
     this.thread = thread;
   }
 
-  /** Prunes all compacted rows, runs an action, and then measures the store. Never waits. */
+  /**
+   * Prunes all compacted rows, runs the given action, and then measures the store's size. This
+   * method doesn't block.
+   */
   public void prune(Pruner pruner, Runnable whenPruned) {
     pending.incrementAndGet();
     pruner.whenPruned(() -> {
@@ -47,7 +52,10 @@ public final class SizeRefresh {
     });
   }
 
-  /** Whether the size still includes rows that are being pruned, or have been. */
+  /**
+   * Returns whether the reported size still includes rows that have been pruned or are being
+   * pruned.
+   */
   public boolean isPending() {
     return pending.get() > 0;
   }
@@ -67,7 +75,7 @@ public final class SizeRefresh {
       try {
         var _ = revisionLog.defragment();
       } catch (LogException e) {
-        log.atDebug().setCause(e).log("the database frees the pruned rows later");
+        log.atDebug().setCause(e).log("could not vacuum; the database will free the pruned rows later");
       }
     }
   }

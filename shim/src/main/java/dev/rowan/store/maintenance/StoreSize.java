@@ -14,20 +14,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last measured size of the store, so that no request has to query the database for it. Safe
- * for any thread.
+ * Caches the last measured size of the store, so that requests don't have to query the database for
+ * it. Thread-safe.
  *
- * <p>The size is measured once a second during writes, and every {@link #IDLE_PERIOD} otherwise.
- * Commits add their bytes at once; space that was freed shows at the next measurement. While the
- * database is unavailable, the last size stays.
+ * <p>The size is measured once per second while there are writes, and every {@link #IDLE_PERIOD}
+ * otherwise. The size of each commit is added immediately, whereas freed space only shows up in the
+ * next measurement. While the database is unavailable, the last known size is used.
  */
 public final class StoreSize {
-  /** The longest delay until changes by pruning and by other instances show. */
+  /** The maximum delay before the size reflects pruning and the writes of other instances. */
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
 
   /**
-   * SQLite merges pages that are less than a third full. The fair policy doesn't count smaller
-   * gaps, because they belong to no owner and no compaction frees them.
+   * SQLite merges pages that are less than one third full. The fair policy ignores the unused space
+   * in pages that are fuller than that, because it belongs to no owner and compaction doesn't free
+   * it.
    */
   public static final int SPARSEST_PAGES = 3;
 
@@ -40,10 +41,10 @@ public final class StoreSize {
   private volatile long measuredNanos = System.nanoTime();
 
   /**
-   * Measures the size for the first time.
+   * Takes the initial measurement.
    *
-   * @param rowBytes the bytes of the rows in the index, which the fair quota policy counts instead
-   *     of the database's figure; null for that figure alone
+   * @param rowBytes supplies the total size of the rows in the index, which the fair quota policy
+   *     uses instead of the size that the database reports; null to use only the database's figure
    */
   public StoreSize(LogUpkeep revisionLog, @Nullable LongSupplier rowBytes) throws LogException {
     this.revisionLog = revisionLog;
@@ -51,14 +52,14 @@ public final class StoreSize {
     this.measured = revisionLog.size();
   }
 
-  /** As last measured. */
+  /** Returns the most recently measured size. */
   public LogSize measured() {
     LogSize last = measured;
     long inUse = corrected(last.bytesInUse());
     return new LogSize(Math.max(last.bytes(), inUse), inUse);
   }
 
-  /** The measured bytes in use plus the commits since. */
+  /** Returns the bytes in use at the last measurement, plus the bytes committed since then. */
   public long bytesInUse() {
     return corrected(measured.bytesInUse() + bytesSince.get());
   }
@@ -74,7 +75,7 @@ public final class StoreSize {
     };
   }
 
-  /** Adds the bytes of a commit. */
+  /** Adds the size of a commit to the running total. */
   public void committed(List<Change> changes) {
     long bytes = 0;
     for (Change change : changes) {
@@ -91,16 +92,19 @@ public final class StoreSize {
       measuredNanos = System.nanoTime();
       bytesSince.addAndGet(-counted);
     } catch (LogException e) {
-      log.atDebug().setCause(e).log("the size of the database stays the last known");
+      log.atDebug().setCause(e).log("could not measure the size of the database; using the last known size");
     }
   }
 
-  /** Whether to {@link #measure}: something was committed, or the last measurement is old. */
+  /**
+   * Returns whether it is time to call {@link #measure}, either because something has been
+   * committed or because the last measurement is stale.
+   */
   public boolean isDue() {
     return bytesSince.get() != 0 || System.nanoTime() - measuredNanos >= IDLE_PERIOD.toNanos();
   }
 
-  /** Exports the size. Called once. */
+  /** Registers the size metrics. Must be called only once. */
   public void register(Registrar register) {
     register.gauge(
         "Size of the database in bytes.",

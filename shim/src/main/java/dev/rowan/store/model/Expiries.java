@@ -6,18 +6,18 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The newest revisions in a row that one instance has made by expiring leases. All other revisions
- * count as clients' writes.
+ * The latest range of consecutive revisions that one instance created by expiring leases. All other
+ * revisions are treated as client writes.
  *
- * @param after the revision before the first of them
- * @param through the last of them
+ * @param after the revision just before the range
+ * @param through the last revision in the range
  */
 public record Expiries(long after, long through) {
   public static final Expiries NONE = new Expiries(0, 0);
 
   private static final ByteString ID = ByteString.copyFromUtf8("expiries");
 
-  /** Finds the stored expiries among the rows of their bucket. */
+  /** Decodes the stored range from the rows of its meta bucket. */
   public static Expiries in(List<MetaRow> rows) {
     for (MetaRow row : rows) {
       ByteString blob = row.blob();
@@ -34,7 +34,10 @@ public record Expiries(long after, long through) {
     return new MetaRow(bucket, ID, ByteString.copyFrom(numbers.flip()));
   }
 
-  /** Adds later revisions. They replace these unless they follow at once. */
+  /**
+   * Adds a later range of revisions. The later range replaces this range unless the two are
+   * adjacent.
+   */
   public Expiries plus(Expiries later) {
     if (later.after == later.through) {
       return this;
@@ -42,7 +45,10 @@ public record Expiries(long after, long through) {
     return later.after == through ? new Expiries(after, later.through) : later;
   }
 
-  /** Whether no client has written after one revision, up to and including another. */
+  /**
+   * Returns whether there was no client write after revision {@code from}, up to and including
+   * revision {@code to}.
+   */
   public boolean cover(long from, long to) {
     return to <= from || (after <= from && to <= through);
   }

@@ -4,15 +4,18 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * What a store does when its database changes servers or loses writes.
+ * Configures how a store reacts when its database fails over to another server or loses writes.
  *
- * @param stops whether the store stops if writes may be lost, instead of skipping revisions
- * @param replays whether it appends the batches that a promoted standby lacks
- * @param reportWait how long it waits for the other instances
- * @param applyWait how long the log of a replica that may still be applying writes must stand still
- * @param outageMax after a longer time without the database, nothing is replayed
- * @param gapMax nor if the oldest missing batch is older than this when the outage begins
- * @param nanoTime measures these times
+ * @param stops whether the store shuts down, instead of skipping revisions, if writes may have been
+ *     lost
+ * @param replays whether the store replays the batches that a promoted standby is missing
+ * @param reportWait how long the store waits for the other instances to report
+ * @param applyWait how long the log must remain unchanged on a replica that may still be applying
+ *     writes
+ * @param outageMax the longest database outage after which batches are still replayed
+ * @param gapMax the maximum age of the oldest missing batch when the outage starts; if that batch
+ *     is older, nothing is replayed
+ * @param nanoTime the clock that measures these durations
  */
 public record FailoverConfig(
     boolean stops,
@@ -23,8 +26,9 @@ public record FailoverConfig(
     Duration gapMax,
     LongSupplier nanoTime) {
   /**
-   * An instance needs up to 5 s to give up a server that doesn't answer. Patroni promotes a standby
-   * after 30 to 40 s, and Amazon RDS within two minutes.
+   * The default settings. They allow for an instance taking up to 5 s to give up on an unresponsive
+   * server, for Patroni promoting a standby after 30 to 40 s, and for Amazon RDS doing so within
+   * two minutes.
    */
   public static final FailoverConfig DEFAULTS =
       new FailoverConfig(

@@ -12,31 +12,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meta rows of a store that follows or has followed another one: its {@link Ownership}, and
- * notes that its instances exchange. Snapshots, copies and archives leave them out.
+ * The meta rows of a current or former mirror: its {@link Ownership}, and the notes that its
+ * instances exchange. These rows are excluded from snapshots, copies and archives.
  */
 public final class FollowRows {
-  /** The meta bucket of these rows. */
+  /** The meta bucket that contains these rows. */
   public static final String BUCKET = "follow";
 
-  /** The id of the ownership's row. */
+  /** The id of the row that stores the ownership. */
   public static final ByteString OWNERSHIP = ByteString.copyFromUtf8("ownership");
 
-  /** The id of the row with the {@link CopyGaps}. */
+  /** The id of the row that stores the {@link CopyGaps}. */
   public static final ByteString GAPS = ByteString.copyFromUtf8("gaps");
 
   private FollowRows() {}
 
   /**
-   * Decodes the gaps, the oldest first.
+   * Decodes the list of gaps, oldest first.
    *
-   * @param blob null if the store has no such row
+   * @param blob the row's content, or null if the store has no such row
    */
   public static List<CopyGap> gaps(@Nullable ByteString blob) {
     try {
       return blob == null ? List.of() : CopyGaps.parseFrom(blob).getGapsList();
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the row of the copy's gaps in the meta table is damaged", e);
+      throw new IllegalStateException("the meta row that records the mirror's gaps is damaged", e);
     }
   }
 
@@ -47,33 +47,40 @@ public final class FollowRows {
   /**
    * Decodes the ownership.
    *
-   * @throws IllegalStateException if the content is something else: the store is damaged
+   * @throws IllegalStateException if the content can't be parsed, which means that the store is
+   *     corrupt
    */
   public static Ownership ownership(ByteString blob) {
     try {
       return Ownership.parseFrom(blob);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("the ownership's row in the meta table is damaged", e);
+      throw new IllegalStateException("the ownership row in the meta table is damaged", e);
     }
   }
 
-  /** Whether the source decides the writes. */
+  /** Returns whether the source is the store that accepts writes. */
   public static boolean follows(Ownership ownership) {
     return ownership.getPhase() == Ownership.Phase.FOLLOWING
         || ownership.getPhase() == Ownership.Phase.SWITCHING;
   }
 
-  /** Whether this store decides its writes. */
+  /** Returns whether this store accepts writes itself. */
   public static boolean owns(Ownership ownership) {
     return ownership.getPhase() == Ownership.Phase.OWN;
   }
 
-  /** Whether the source serves the reads, because it was compacted past the copy. */
+  /**
+   * Returns whether reads are served by the source, because the source was compacted past the
+   * mirror's revision.
+   */
   public static boolean isOvertaken(Ownership ownership) {
     return follows(ownership) && ownership.getOvertakenAt() != 0;
   }
 
-  /** Whether an alarm of the source is the fence of a switch that can no longer succeed. */
+  /**
+   * Returns whether an alarm on the source is a write fence left by a switch that has been
+   * abandoned.
+   */
   public static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
     return alarm.getAlarm() == AlarmType.CORRUPT
         && ownership.getAbandonedList().contains(alarm.getMemberID());

@@ -10,22 +10,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which keys the history retains.
+ * Determines which keys the history retains.
  *
- * @param excluded the history excludes keys with these prefixes
+ * @param excluded the key prefixes that are excluded from the history
  */
 public record HistoryExclusions(List<ByteString> excluded) {
   public HistoryExclusions {
     excluded = List.copyOf(excluded);
   }
 
-  /** Reads the exclusions of a store's history. Without a history, all keys are excluded. */
+  /** Reads the exclusions from a store's history. If history is disabled, all keys are excluded. */
   public static HistoryExclusions of(@Nullable History history) throws LogException {
     return new HistoryExclusions(
         history == null ? List.of(ByteString.EMPTY) : history.state().excluded());
   }
 
-  /** Whether the history retains the rows of a key. */
+  /** Returns whether the history retains the rows of the given key. */
   public boolean keeps(byte[] key) {
     if (key.length > History.KEY_BYTES_MAX) {
       return false;
@@ -38,7 +38,7 @@ public record HistoryExclusions(List<ByteString> excluded) {
     return true;
   }
 
-  /** Whether the history excludes every key of a range. */
+  /** Returns whether the history excludes every key in a range. */
   public boolean excludes(KeyRange range) {
     byte[] from = range.from();
     int tooLong = History.KEY_BYTES_MAX + 1;
@@ -60,7 +60,8 @@ public record HistoryExclusions(List<ByteString> excluded) {
       return false;
     }
     for (int i = length - 1; i >= 0; i--) {
-      // Kubernetes keys differ most at the end of the prefix.
+      // Compare backwards, because Kubernetes keys are most likely to differ at the end of the
+      // prefix.
       if (key[i] != prefix.byteAt(i)) {
         return false;
       }

@@ -4,41 +4,41 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
 /**
- * Rejects a request to the history. The text says how to correct the request. gRPC sends the status
- * unchanged.
+ * The error for a rejected history request. Its message explains how to correct the request, and
+ * gRPC passes its status to the client unchanged.
  */
 public final class HistoryRejection extends StatusRuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** Begins the texts of Rowan's own rejections. */
+  /** The prefix of error messages that are specific to Rowan. */
   public static final String OWN = "rowan: ";
 
   private HistoryRejection(Status.Code code, String text) {
     super(code.toStatus().withDescription(OWN + text));
   }
 
-  /** The text of a rejection for the command line, without the prefix. */
+  /** Returns a rejection's message without the prefix, for display on the command line. */
   public static String textOf(StatusRuntimeException rejection) {
     String text = String.valueOf(rejection.getStatus().getDescription());
     return text.startsWith(OWN) ? text.substring(OWN.length()) : text;
   }
 
-  /** The history doesn't cover the request. */
+  /** Returns an error for a request that is outside the range that the history covers. */
   public static HistoryRejection outOfRange(String text) {
     return new HistoryRejection(Status.Code.OUT_OF_RANGE, text);
   }
 
-  /** The request is invalid. */
+  /** Returns an error for an invalid request. */
   public static HistoryRejection invalid(String text) {
     return new HistoryRejection(Status.Code.INVALID_ARGUMENT, text);
   }
 
-  /** The response would be too large. */
+  /** Returns an error for a request whose response would be too large. */
   public static HistoryRejection tooMuch(String text) {
     return new HistoryRejection(Status.Code.RESOURCE_EXHAUSTED, text);
   }
 
-  /** Skips the stack trace, as for etcd's errors. */
+  /** Omits the stack trace, as the exceptions for etcd errors do. */
   @Override
   public synchronized Throwable fillInStackTrace() {
     return this;

@@ -5,29 +5,32 @@ import dev.rowan.telemetry.metrics.Registrar;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The leader and this member's progress, for etcd's Status, the metrics and the HTTP pages. Safe
- * for any thread; never blocks.
+ * Reports the current leader and this member's progress, for etcd's Status RPC, the metrics and the
+ * HTTP pages. All methods are thread-safe and non-blocking.
  */
 public interface Leadership {
 
-  /** This member's current term, leader and progress. */
+  /** Returns this member's current term, leader and progress. */
   Place place();
 
-  /** Whether this member leads. */
+  /** Returns whether this member is the leader. */
   boolean leads();
 
-  /** Counters since the process started. */
+  /** Returns the event counts since the process started. */
   Seen seen();
 
   /**
    * Transfers leadership to another member (M-7).
    *
-   * @return completes when this member sees the new leader, or fails with the {@link
-   *     dev.rowan.base.etcd.EtcdException} to answer
+   * @return a future that completes when this member sees the new leader, or fails with the {@link
+   *     dev.rowan.base.etcd.EtcdException} to return to the client
    */
   CompletableFuture<Void> moveTo(long memberId);
 
-  /** Exports who leads, and which changes are committed and applied. Called once. */
+  /**
+   * Registers the metrics for leadership and for the committed and applied indexes. Must be called
+   * only once.
+   */
   default void register(Metrics metrics) {
     metrics.leaderKnown(() -> place().leaderKnown());
     Registrar register = metrics.register();
@@ -56,12 +59,13 @@ public interface Leadership {
   }
 
   /**
-   * The progress of a member.
+   * A member's leadership status and replication progress.
    *
-   * @param leaderId 0 while no leader is known
+   * @param leaderId the leader's member id, or 0 while no leader is known
    * @param learner whether the member is a learner
-   * @param index the newest entry that the member knows to be committed
-   * @param appliedIndex the newest entry that the member has applied, at most {@code index}
+   * @param index the latest entry that the member knows to be committed
+   * @param appliedIndex the latest entry that the member has applied, which is at most {@code
+   *     index}
    */
   record Place(long term, long leaderId, boolean learner, long index, long appliedIndex) {
     public boolean leaderKnown() {
@@ -70,10 +74,10 @@ public interface Leadership {
   }
 
   /**
-   * Counters of one member.
+   * The leadership events that one member has observed.
    *
-   * @param leaderChanges how often a leader appeared
-   * @param promotions learners that were promoted while this member led
+   * @param leaderChanges the number of times the member has seen a new leader
+   * @param promotions the number of learners that were promoted while this member was the leader
    */
   record Seen(long leaderChanges, long promotions) {}
 }

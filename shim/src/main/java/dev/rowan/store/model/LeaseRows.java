@@ -13,21 +13,25 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * How a lease is stored: as a meta row with its id and the time to live with which it was granted.
+ * Encodes and decodes leases. A lease is stored as a meta row that contains its id and its granted
+ * TTL.
  */
 public final class LeaseRows {
-  /** The meta bucket of leases. */
+  /** The meta bucket that contains the leases. */
   public static final String BUCKET = "lease";
 
-  /** Leases in one notice. PostgreSQL indexes ids of up to 2,700 bytes. */
+  /**
+   * The maximum number of leases in one renewal notice. PostgreSQL can only index ids of up to
+   * 2,700 bytes.
+   */
   private static final int RENEWALS_MAX = 256;
 
   private LeaseRows() {}
 
   /**
-   * Encodes the renewals of a batch as notices, whose ids hold its position and the leases. A
-   * renewal that updates the lease's own row gets slower with each old version of that row, and
-   * PostgreSQL keeps them all while a transaction stays open.
+   * Encodes a batch's lease renewals as notice rows, whose ids contain the batch's position and the
+   * lease ids. Updating each lease's own row instead would get slower with every old version of
+   * that row, and PostgreSQL retains all old versions while any transaction stays open.
    */
   public static List<MetaRow> renewals(long position, Collection<Long> leaseIds) {
     List<MetaRow> rows = new ArrayList<>();
@@ -39,7 +43,7 @@ public final class LeaseRows {
     return rows;
   }
 
-  /** Decodes the leases of a notice. */
+  /** Decodes the ids of the renewed leases from a notice's id. */
   public static long[] renewed(ByteString id) {
     LongBuffer numbers = id.substring(Long.BYTES).asReadOnlyByteBuffer().asLongBuffer();
     long[] leaseIds = new long[numbers.remaining()];
@@ -47,7 +51,7 @@ public final class LeaseRows {
     return leaseIds;
   }
 
-  /** Encodes the row's id: the lease's, as eight bytes in big endian. */
+  /** Returns the row id for a lease, which is the lease id as eight big-endian bytes. */
   public static ByteString id(long leaseId) {
     return ByteString.copyFrom(ByteBuffer.allocate(Long.BYTES).putLong(0, leaseId));
   }
@@ -56,21 +60,25 @@ public final class LeaseRows {
     return id.asReadOnlyByteBuffer().getLong();
   }
 
-  /** Encodes the row's content: the request that granted the lease, as etcd's message. */
+  /**
+   * Returns the content of a lease row, which is the serialized etcd request that granted the
+   * lease.
+   */
   public static ByteString blob(long leaseId, long ttlSeconds) {
     return LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(ttlSeconds).build().toByteString();
   }
 
   /**
-   * Reads the time to live from a row's content.
+   * Reads the TTL from the content of a lease row.
    *
-   * @throws IllegalStateException if the content isn't a lease: the store is damaged
+   * @throws IllegalStateException if the content isn't a valid lease, which means that the store is
+   *     corrupt
    */
   public static long ttlSeconds(ByteString blob) {
     try {
       return LeaseGrantRequest.parseFrom(blob).getTTL();
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("a lease's row in the meta table is damaged", e);
+      throw new IllegalStateException("a lease row in the meta table is damaged", e);
     }
   }
 }

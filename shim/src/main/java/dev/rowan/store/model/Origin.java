@@ -8,15 +8,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The etcd or kine whose data a store was imported from. The store keeps it in a meta row, which
- * versions that don't know the bucket ignore.
+ * Identifies the etcd or kine server from which a store's data was imported. It is stored in a meta
+ * row, which is ignored by Rowan versions that don't know its bucket.
  *
- * @param revision newest revision of the imported data
- * @param imported newest revision of the store after the import
- * @param place the etcd's directory or the kine's file; empty if kine used a database server
+ * @param revision the latest revision of the imported data
+ * @param imported the store's latest revision just after the import
+ * @param place etcd's data directory or kine's database file; empty if kine used a database server
  */
 public record Origin(Program program, long revision, long imported, String place) {
-  /** The meta bucket of the origin. */
+  /** The meta bucket that contains the origin row. */
   public static final String BUCKET = "origin";
 
   private static final ByteString ID = ByteString.copyFromUtf8("import");
@@ -24,25 +24,25 @@ public record Origin(Program program, long revision, long imported, String place
   private static final Pattern CONTENT =
       Pattern.compile("(?s)(etcd|kine) ([0-9]{1,18}) ([0-9]{1,18}) (.*)");
 
-  /** A program that Rowan replaces. */
+  /** The kind of server that Rowan replaces. */
   public enum Program {
     ETCD,
     KINE;
 
-    /** The name as in messages, and as it is stored. */
+    /** Returns the lower-case name, which is used both in messages and in the stored row. */
     @Override
     public String toString() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
-  /** Encodes the origin, such as {@code etcd 42 42 /var/lib/etcd}. */
+  /** Encodes the origin as a meta row, with content such as {@code etcd 42 42 /var/lib/etcd}. */
   public MetaRow row() {
     String content = program + " " + revision + " " + imported + " " + place;
     return new MetaRow(BUCKET, ID, ByteString.copyFromUtf8(content));
   }
 
-  /** Decodes a row's content; null if it has a form that this version doesn't know. */
+  /** Decodes a row's content. Returns null if this version doesn't recognize the format. */
   public static @Nullable Origin decode(ByteString content) {
     Matcher parts = CONTENT.matcher(content.toStringUtf8());
     if (!parts.matches()) {

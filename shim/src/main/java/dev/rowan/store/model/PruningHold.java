@@ -1,21 +1,30 @@
 package dev.rowan.store.model;
 
-/** Delays pruning by this instance. Other instances of a shared log don't know it. Any thread. */
+/**
+ * A hold that delays pruning on this instance. Other instances that share the log are unaware of
+ * it. Thread-safe.
+ */
 public interface PruningHold extends AutoCloseable {
-  /** Whether the rows are still kept. */
+  /** Returns whether the hold still protects its rows from pruning. */
   boolean isHeld();
 
-  /** Moves the hold to a later revision, and starts its time again. An ended hold stays ended. */
+  /**
+   * Moves the hold to a later revision and restarts its timeout. Has no effect on a hold that has
+   * already expired or been released.
+   */
   void advance(long later);
 
   /**
-   * Lets urgent pruning shorten this hold. Pruning is urgent while a client waits for it.
+   * Allows urgent pruning to shorten this hold. Pruning is urgent while a client is waiting for it.
    *
-   * @param moveOn asks the holder to advance within two seconds. Must not block
+   * @param moveOn a callback that asks the holder to advance within two seconds; it must not block
    */
   void yieldTo(Runnable moveOn);
 
-  /** Gives a hold that {@linkplain #yieldTo yields} two seconds, if it delays a compaction. */
+  /**
+   * Makes the hold expire in two seconds, if it {@linkplain #yieldTo yields} and is delaying the
+   * pruning of compacted rows.
+   */
   void shorten();
 
   @Override

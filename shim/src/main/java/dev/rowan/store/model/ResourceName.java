@@ -21,20 +21,26 @@ public final class ResourceName {
   private static final ByteString REGISTRY = ByteString.copyFromUtf8("/registry/");
   private static final ByteString SERVICES = ByteString.copyFromUtf8("services/");
 
-  /** Most resources that are counted as a whole once there are too many parts. */
+  /**
+   * The maximum number of additional resources that are tracked as a whole once the limit on parts
+   * has been reached.
+   */
   static final int WHOLE_MAX = 1_000;
 
   private ResourceName() {}
 
-  /** Length of the resource's prefix, with its last slash; 0 if the key has no path. */
+  /**
+   * Returns the length of a key's resource prefix, including the trailing slash, or 0 if the key is
+   * not a path.
+   */
   public static int length(ByteString key) {
     return key.startsWith(REGISTRY) ? lengthBelow(key, REGISTRY.size()) : afterSlash(key, 1);
   }
 
   /**
-   * The same for a key of a Kubernetes cluster.
+   * Returns the length of the resource prefix for a key that belongs to a Kubernetes cluster.
    *
-   * @param root the length of kube-apiserver's {@code --etcd-prefix}, with its last slash
+   * @param root the length of kube-apiserver's {@code --etcd-prefix}, including the trailing slash
    */
   public static int lengthBelow(ByteString key, int root) {
     int end = afterSlash(key, root);
@@ -44,17 +50,20 @@ public final class ResourceName {
     return within > 0 ? within : end > 0 ? end : root;
   }
 
-  /** Length of the prefix of the resource's part, such as a namespace; the resource's if none. */
+  /**
+   * Returns the length of the prefix that identifies a key's part of its resource, such as a
+   * namespace. If there is no such part, returns the length of the resource prefix.
+   */
   public static int partLength(ByteString key, int resource) {
     return resource == 0 ? 0 : Math.max(resource, afterSlash(key, resource));
   }
 
   /**
-   * The prefix under which a key is counted: its part if there is room, else its resource, else the
-   * empty prefix.
+   * Returns the prefix under which a key is counted. This is the key's part (such as its namespace)
+   * if the limit allows, otherwise its resource, and as a last resort the empty prefix.
    *
-   * @param known the prefixes that are counted
-   * @param max most prefixes. Resources may add {@link #WHOLE_MAX} more
+   * @param known the prefixes that are already being counted
+   * @param max the maximum number of prefixes; whole resources may add {@link #WHOLE_MAX} more
    */
   public static ByteString counted(ByteString key, Set<ByteString> known, int max) {
     int resource = length(key);
@@ -66,7 +75,10 @@ public final class ResourceName {
     return known.size() < max + WHOLE_MAX || known.contains(whole) ? whole : ByteString.EMPTY;
   }
 
-  /** The end of the path's element that begins at an index, with its slash; 0 if there is none. */
+  /**
+   * Returns the index just past the first slash at or after {@code from}, or 0 if there is no such
+   * slash.
+   */
   public static int afterSlash(ByteString key, int from) {
     for (int i = from; i < key.size(); i++) {
       if (key.byteAt(i) == '/') {

@@ -2,22 +2,22 @@ package dev.rowan.store.model;
 
 import java.time.Duration;
 
-/** How many old revisions auto-compaction keeps (CFG-3). */
+/** Specifies how many old revisions auto-compaction retains (CFG-3). */
 public sealed interface Retention {
-  /** Keeps all revisions. */
+  /** Retains all revisions. */
   record Everything() implements Retention {}
 
   /**
-   * Keeps the revisions of a period.
+   * Retains revisions for a period of time.
    *
-   * @param period at least a tenth of a second
+   * @param period the retention period, which is at least a tenth of a second
    */
   record Period(Duration period) implements Retention {}
 
   /**
-   * Keeps a number of the newest revisions.
+   * Retains a fixed number of the most recent revisions.
    *
-   * @param revisions above 0
+   * @param revisions the number of revisions, which is positive
    */
   record Revisions(long revisions) implements Retention {}
 }

@@ -6,39 +6,43 @@ import dev.rowan.dialects.failover.RewindableLog;
 import java.time.Duration;
 
 /**
- * The meta row about the last time that a store raised its revision because writes may have been
- * lost. Clients that knew an earlier revision had to read everything again.
+ * The meta row that records the last time the store bumped its revision because writes may have
+ * been lost. The bump forced clients that knew an earlier revision to reload all their data.
  *
- * @param from the revision before
- * @param to the revision afterwards, at which the store was compacted
- * @param timeMillis since 1970
+ * @param from the revision before the skip
+ * @param to the revision after the skip, at which the store was also compacted
+ * @param timeMillis the time of the skip, in milliseconds since the Unix epoch
  */
 public record RevisionSkip(long from, long to, long timeMillis, Cause cause) {
   public static final ByteString ID = ByteString.copyFromUtf8("skip");
 
   private static final long AMOUNT_MIN = 1_000_000;
 
-  /** Revisions per millisecond that no store reaches, and that none sustains. */
+  /**
+   * A rate, in revisions per millisecond, that no store reaches even briefly. {@code STEADY_RATE}
+   * is a rate that no store can sustain.
+   */
   private static final long PEAK_RATE = 100;
 
   private static final long STEADY_RATE = 5;
   private static final Duration PEAK_MAX = Duration.ofHours(1);
 
-  /** Why revisions were skipped. The names are stored. */
+  /** The reason why revisions were skipped. The constant names are stored in the database. */
   public enum Cause {
     /** A standby was promoted. */
     FAILOVER,
-    /** An earlier state of the store was put back. */
+    /** The store was restored to an earlier state. */
     RESTORE,
     /** An operator ran {@code rowan bump}. */
     COMMAND
   }
 
   /**
-   * The number of revisions to skip. Clients may have seen every revision that the store could
-   * reach in this time. A fixed billion would use up the revisions in 2,200 skips.
+   * Returns the number of revisions to skip. The skip must cover every revision that the store
+   * could have reached in the elapsed time, because clients may have seen any of them. Always
+   * skipping a billion would exhaust the available revisions after 2,200 skips.
    *
-   * @param age of the state that the store continues from
+   * @param age the age of the state from which the store continues
    */
   public static long amount(Duration age) {
     long millis = Math.max(0, age.toMillis());

@@ -10,19 +10,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * A CRC-32C over rows in etcd's encoding. For the same history, etcd computes the same one (M-5).
- * Not thread safe.
+ * A CRC-32C over rows in etcd's encoding. Given the same sequence of writes, etcd computes the same
+ * checksum (M-5). Not thread-safe.
  *
- * <p>Row 1 of revision 6 puts d=D as the key's second version. It is encoded as below. For a
- * deletion, a t follows the 17 bytes of the row's key, and the message holds the key alone.
- *
+ * <p>The example below shows the encoding of row 1 of revision 6, which puts d=D as the key's
+ * second version. For a deletion, the letter t follows the 17 bytes of the row's key, and the
+ * message contains only the key.
  * <pre>
  * 00 00 00 00 00 00 00 06  _  00 00 00 00 00 00 00 01     the row's key
  * KeyValue{key: d, create_revision: 4, mod_revision: 6, version: 2, value: D}
  * </pre>
  */
 public final class RowChecksum {
-  /** The name of etcd's bucket of keys. The checksum begins with it. */
+  /**
+   * The name of the bucket in which etcd stores its keys. It is the first input to the checksum.
+   */
   private static final String BUCKET = "key";
 
   private static final int ROW_KEY_BYTES = 2 * Long.BYTES + 2;
@@ -34,7 +36,7 @@ public final class RowChecksum {
     crc.update(BUCKET.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** Adds a row. Rows must come in the log's order. */
+  /** Adds a row. Rows must be added in log order. */
   public void add(LogRow row) {
     rowKey.clear();
     rowKey.putLong(row.revision()).put((byte) '_').putLong(RowId.sub(row.id()));
@@ -45,7 +47,7 @@ public final class RowChecksum {
     crc.update(stored(row).toByteArray());
   }
 
-  /** Adds a meta row, in an encoding of Rowan's own (M-4). */
+  /** Adds a meta row, using an encoding that is specific to Rowan (M-4). */
   public void add(MetaRow row) {
     crc.update(row.bucket().getBytes(StandardCharsets.UTF_8));
     crc.update(row.id().asReadOnlyByteBuffer());

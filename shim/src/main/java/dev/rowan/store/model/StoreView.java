@@ -4,29 +4,31 @@ import com.google.protobuf.ByteString;
 import java.util.function.ObjLongConsumer;
 import java.util.stream.LongStream;
 
-/** Which rows of the log hold the store's keys, up to one revision. Immutable. */
+/**
+ * An immutable view that maps the store's keys to their rows in the log, up to a fixed revision.
+ */
 public interface StoreView {
-  /** The newest revision. */
+  /** Returns the latest revision in this view. */
   long revision();
 
-  /** The oldest readable revision; -1 before the first compaction. */
+  /** Returns the oldest readable revision, or -1 before the first compaction. */
   long compactRevision();
 
-  /** Whether the log still has rows that a compaction has made unreadable. */
+  /** Returns whether the log still contains rows that a compaction has made unreadable. */
   boolean awaitsPruning();
 
-  /** The number of batches in the log. */
+  /** Returns the number of batches in the log. */
   long position();
 
   /**
-   * The id of the row that a read of a key returns; 0 if the key didn't exist then, and -1 if no
-   * change of it is kept.
+   * Returns the id of the row that a read of the key at the given revision would return. The result
+   * is 0 if the key didn't exist at that revision, and -1 if no change to the key is retained.
    */
   long rowAt(ByteString key, long atRevision);
 
-  /** The ids of the rows of all live keys. */
+  /** Returns the row ids of all live keys. */
   LongStream liveRows();
 
-  /** Visits the live keys in their order, each with the id of its row. */
+  /** Visits each live key and its row id, in key order. */
   void forEachKey(ObjLongConsumer<ByteString> visitor);
 }

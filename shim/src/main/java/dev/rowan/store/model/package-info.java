@@ -1,4 +1,4 @@
-/** What a store shows of itself, and how its meta rows are encoded. */
+/** The types through which a store exposes its state, and the encodings of its meta rows. */
 @NullMarked
 package dev.rowan.store.model;
 

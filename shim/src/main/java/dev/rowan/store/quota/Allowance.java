@@ -3,26 +3,30 @@ package dev.rowan.store.quota;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far each kind of write may fill the store. Whatever can accumulate ends below {@link
- * Level#WRITES_END} for an offender, so that the other owners keep their reserve.
+ * Defines how full the store may be for each kind of write to be admitted. Any write that lets an
+ * offender keep growing is cut off below {@link Level#WRITES_END}, so that the reserve remains
+ * available to the other owners.
  */
 enum Allowance {
-  /** A write without an exemption, by an owner that is not refused. */
+  /** A non-exempt write by an owner whose writes are not being refused. */
   ORDINARY(Level.WRITES_END, Level.WRITES_END),
 
-  /** The same by an owner whose offence the next compaction will end. */
+  /** A non-exempt write by an offender whose excess will be freed by the next compaction. */
   CHURN(Level.CROWDED, Level.WRITES_END),
 
-  /** An exempt update whose growth may stay, by an owner with too many live bytes. */
+  /**
+   * An exempt update that may use additional space permanently, by an owner that already has too
+   * much live data.
+   */
   OFFENDER_GROWS(Level.CROWDED, Level.OFFENDER_GROWTH_ENDS),
 
   /** Any other exempt update. */
   CLEANUP(Level.CROWDED, Level.CLEANUP_ENDS),
 
-  /** The renewal of a Lease object, if renewals are a flood. */
+  /** The renewal of a Kubernetes Lease object while such renewals are flooding the store. */
   OFFENDER_RENEWS(Level.CROWDED, Level.FULL),
 
-  /** Any other write of a Lease object. */
+  /** Any other write to a Kubernetes Lease object. */
   LEASE(Level.FULL, Level.FULL);
 
   private final Level whileCompacting;
@@ -34,8 +38,11 @@ enum Allowance {
   }
 
   /**
-   * @param blame the reason for which an ordinary write would be refused; null if there is none
-   * @param offence null unless the owner has filled the store. It may be over a limit too
+   * Returns the allowance that applies to a write.
+   *
+   * @param blame the reason why a non-exempt write would be refused, or null if it would not be
+   * @param offence non-null if the owner has filled the store; the owner may also be over a prefix
+   *     limit
    */
   static Allowance of(
       Exemption exemption, Refusals.@Nullable Reason blame, Refusals.@Nullable Offence offence) {
@@ -49,9 +56,9 @@ enum Allowance {
   }
 
   /**
-   * The level from which such a write waits or is refused.
+   * Returns the level at which this kind of write starts to be delayed or refused.
    *
-   * @param compacting whether an urgent compaction can make room
+   * @param compacting whether an urgent compaction can free space
    */
   Level end(boolean compacting) {
     return compacting ? whileCompacting : otherwise;

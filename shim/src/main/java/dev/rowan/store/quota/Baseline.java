@@ -7,11 +7,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The sizes of the owners when the store came near its quota. A meta row holds them, so that all
- * instances and later starts measure growth from the same sizes. Used by the sequencer's thread
- * alone, except {@link #committed}.
+ * The size of each owner at the time when the store approached its quota. The sizes are stored in a
+ * meta row, so that all instances measure growth from the same baseline, even after a restart. Only
+ * the sequencer thread uses this class, except for {@link #committed}.
  *
- * <p>{@link #rollback} undoes a change since the last {@link #commit}.
+ * <p>{@link #rollback} undoes any change since the last {@link #commit}.
  */
 public final class Baseline {
   public static final String BUCKET = "quota";
@@ -23,7 +23,7 @@ public final class Baseline {
   private @Nullable Usage usage;
   private volatile @Nullable Usage committed;
 
-  /** Null while the store has enough room. */
+  /** Returns the current baseline, or null while the store has plenty of free space. */
   @Nullable Usage current() {
     return usage;
   }
@@ -32,12 +32,15 @@ public final class Baseline {
     return committed;
   }
 
-  /** Takes the content of the meta row; null if it is removed. */
+  /**
+   * Sets the baseline from the content of its meta row. A null content means that the row was
+   * removed.
+   */
   public void set(@Nullable ByteString blob) {
     try {
       usage = blob == null ? null : Usage.decode(blob);
     } catch (InvalidProtocolBufferException e) {
-      log.warn("the quota's baseline is unreadable, and is recorded again");
+      log.warn("the stored quota baseline is unreadable; a new one will be recorded");
       usage = null;
     }
   }

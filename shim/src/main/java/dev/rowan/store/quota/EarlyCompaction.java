@@ -15,21 +15,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts a store that is near its quota, without waiting for kube-apiserver or an operator. The
- * deletion of an object with a finalizer writes the object again, so no reserve could hold the
- * cleanup of a flood. The timer thread calls {@link #step}.
+ * Compacts a store that is near its quota, without waiting for kube-apiserver or an operator to do
+ * so. This is necessary because deleting an object that has a finalizer rewrites the object, so no
+ * reserve would be large enough for the cleanup after a flood of writes. The timer thread calls
+ * {@link #step}.
  */
 public final class EarlyCompaction {
-  /** The revisions that {@link Level#NEAR} keeps: as many as kube-apiserver does at least. */
+  /**
+   * How long revisions are retained at {@link Level#NEAR}. This matches the minimum that
+   * kube-apiserver retains.
+   */
   private static final Duration KEPT = Duration.ofMinutes(5);
 
-  /** Time between two compactions that keep so much. */
+  /** The minimum interval between two non-urgent compactions. */
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
-  /** The revisions that {@link Level#URGENT} keeps, for watchers that are slightly behind. */
+  /**
+   * How long revisions are retained at {@link Level#URGENT}, for the benefit of watchers that lag
+   * slightly.
+   */
   private static final Duration URGENT_KEPT = Duration.ofSeconds(1);
 
-  /** Time between two steps, and the same near the quota, where writes may wait for them. */
+  /**
+   * The interval between steps. {@code NEAR_PERIOD} applies instead near the quota, where writes
+   * may be waiting for a compaction.
+   */
   private static final Duration PERIOD = Duration.ofSeconds(1);
 
   private static final Duration NEAR_PERIOD = Duration.ofMillis(100);
@@ -42,7 +52,10 @@ public final class EarlyCompaction {
   private final Consumer<Runnable> prune;
   private final Clock clock;
 
-  /** When each revision was first seen, the oldest first. At most one is older than KEPT. */
+  /**
+   * The time at which each revision was first seen, oldest first. At most one element is older than
+   * {@code KEPT}.
+   */
   private final Deque<Seen> seen = new ArrayDeque<>();
 
   private final AtomicLong count = new AtomicLong();
@@ -55,7 +68,9 @@ public final class EarlyCompaction {
   private record Seen(long revision, long nanos) {}
 
   /**
-   * @param prune prunes all compacted rows without delay, and then runs an action
+   * Creates the compactor.
+   *
+   * @param prune prunes all compacted rows immediately, and then runs the action passed to it
    */
   public EarlyCompaction(
       FairQuota quota,
@@ -72,15 +87,18 @@ public final class EarlyCompaction {
   }
 
   /**
-   * Starts a compaction or its pruning, if one is due. Returns the pause before the next step.
+   * Starts a compaction or the pruning that follows it, if either is due. Returns the delay before
+   * the next step.
    *
-   * @param leads whether this instance compacts. Every instance prunes
+   * @param leads whether this instance is responsible for compacting; every instance prunes
+   *     regardless
    */
   public Duration step(boolean leads) {
     KeyIndexView view = index.view();
     note(view);
     boolean near = quota.hasReached(Level.NEAR);
-    // A limit causes no compaction, but its rows count until this instance has pruned them.
+    // Approaching a prefix limit doesn't trigger a compaction. It does trigger pruning, because
+    // compacted rows count towards the limit until this instance has pruned them.
     if (!busy && (near || quota.isNearALimit(view))) {
       makeRoom(view, near && leads);
     }
@@ -117,7 +135,7 @@ public final class EarlyCompaction {
     seen.addFirst(oldest);
   }
 
-  /** Returns -1 if no compaction is due. */
+  /** Returns the revision to compact at, or -1 if no compaction is due. */
   private long dueRevision() {
     boolean urgent = quota.hasReached(Level.URGENT);
     if (urgent || isOlder(compactedNanos, INTERVAL)) {
@@ -152,7 +170,10 @@ public final class EarlyCompaction {
             });
   }
 
-  /** The compactions of this instance. Any thread. */
+  /**
+   * Returns the number of early compactions that this instance has performed. May be called from
+   * any thread.
+   */
   public long count() {
     return count.get();
   }

@@ -11,55 +11,71 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a put may use the reserve, or pass although its owner is refused. Kubernetes deletes most
- * objects with a few updates, and keeps nodes and controllers alive by updating leases. A loop
- * sends the same kind of updates, so each exemption ends after a number of the key's revisions.
+ * The reason why a put may use the quota's reserve, or is admitted even though its owner's writes
+ * are being refused. Kubernetes needs a few updates to delete most objects, and it keeps nodes and
+ * controllers alive by updating leases. Because a runaway loop sends the same kinds of update, each
+ * exemption stops applying once the key has too many revisions.
  */
 enum Exemption {
   NONE,
 
-  /** The update makes an object smaller, as the removal of a finalizer does. */
+  /** The update makes an object smaller, for example by removing a finalizer. */
   SHRINKS,
 
   /**
-   * The update is a step in the deletion of an object without finalizers, which Kubernetes then
-   * removes by itself. Every pod is deleted this way.
+   * The update is a step in deleting an object that has no finalizers, which Kubernetes then
+   * removes automatically. Every pod is deleted this way.
    */
   DELETES,
 
   /**
-   * Any other update that sets an object's deletion timestamp, or changes an object that has one.
+   * Any other update that sets an object's deletion timestamp, or modifies an object that already
+   * has one.
    */
   TERMINATES,
 
-  /** The update of an encrypted object may be cleanup, as far as its size shows. */
+  /**
+   * The update is to an encrypted object, and its size suggests that it may be part of a cleanup.
+   */
   ENCRYPTED,
 
-  /** The put writes a small Kubernetes lease. */
+  /** The put writes a small Kubernetes Lease object. */
   LEASE;
 
-  /** A key with more revisions is taken for that of a loop. A pod gets about ten in its life. */
+  /**
+   * A key with more revisions than this is assumed to be written by a runaway loop. A pod gets
+   * about ten revisions during its lifetime.
+   */
   static final int REVISIONS_MAX = 16;
 
-  /** Leases have a few hundred bytes. */
+  /** The maximum size of an exempt Lease object. A typical Lease is a few hundred bytes. */
   private static final int LEASE_BYTES_MAX = 4096;
 
-  /** A leader election writes 300 revisions in the ten minutes that kube-apiserver keeps. */
+  /**
+   * The maximum number of revisions of an exempt Lease object. Leader election writes 300 revisions
+   * during the ten minutes that kube-apiserver retains.
+   */
   private static final int LEASE_REVISIONS_MAX = 1_000;
 
-  /** A terminating object gets new conditions and finalizers, each with its managed fields. */
+  /**
+   * The maximum growth of a terminating object in one update. Such an object gains conditions and
+   * finalizers, each with its own managed fields.
+   */
   private static final int TERMINATING_GROWTH_BYTES_MAX = 4096;
 
-  /** A deletion timestamp adds 90 bytes. In an encrypted object, only that growth shows. */
+  /**
+   * The maximum growth that is attributed to a deletion timestamp, which adds 90 bytes. For an
+   * encrypted object, this growth is the only evidence of the timestamp.
+   */
   private static final int TIMESTAMP_BYTES_MAX = 256;
 
-  /** The resources of leases, below any {@code --etcd-prefix}. */
+  /** Matches the keys of lease resources under any {@code --etcd-prefix}. */
   private static final Pattern LEASES = Pattern.compile("/(|master|peerserver)leases/");
 
   /**
-   * Classifies a put.
+   * Returns the exemption that applies to a put.
    *
-   * @param before the key's entry; null if the put creates the key
+   * @param before the key's current entry, or null if the put creates the key
    */
   static Exemption of(PutRequest put, @Nullable KeyEntry before, FairQuota.Batch batch)
       throws LogException {
@@ -74,7 +90,7 @@ enum Exemption {
         && LEASES.matcher(put.getKey().toStringUtf8()).find();
   }
 
-  /** The resource of a put for which {@link #isLease} is true. */
+  /** Returns the lease resource that a put writes to. {@link #isLease} must be true for the put. */
   static KeyOwner leasesOf(PutRequest put) {
     Matcher resource = LEASES.matcher(put.getKey().toString(StandardCharsets.ISO_8859_1));
     return new KeyOwner(put.getKey().substring(0, resource.find() ? resource.end() : 0), false);

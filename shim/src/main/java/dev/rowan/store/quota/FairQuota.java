@@ -21,37 +21,47 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which writes a store with {@code --quota-policy fair} refuses. The applier asks it for
- * each command, so the decision includes all earlier writes of every instance. Runs on the
- * sequencer's thread, unless a method says otherwise.
+ * Decides which writes to refuse under {@code --quota-policy fair}. The applier consults it for
+ * each command, so each decision takes into account all earlier writes from every instance. Methods
+ * run on the sequencer thread unless documented otherwise.
  *
- * <p>The owners' bytes come from the key index. So does the store's size, of which the {@link
- * Level}s are shares, unless the database compresses values.
+ * <p>The size of each owner comes from the key index. So does the size of the store, which is
+ * compared with each {@link Level}, unless the database compresses values.
  */
 public final class FairQuota {
-  /** kube-apiserver compacts only after it has written this key. */
+  /** The key that kube-apiserver must write before it can compact. */
   private static final ByteString COMPACTOR_KEY = ByteString.copyFromUtf8("compact_rev_key");
 
-  /** The compactor writes a revision in decimal. */
+  /** The maximum size of the compactor key's value, which is a revision in decimal. */
   private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
 
-  /** The offenders are determined again when this part of the quota was written or freed. */
+  /**
+   * The offenders are recomputed each time 1/{@code RESOLUTION} of the quota has been written or
+   * freed.
+   */
   private static final int RESOLUTION = 512;
 
   /**
-   * A store that shrinks to this part of its baseline gets a new one, so that no credit remains.
+   * A new baseline is recorded when the store shrinks below this fraction of its baseline size, so
+   * that an owner can't regrow into the freed space unnoticed.
    */
   private static final double SHRUNK = 0.97;
 
-  /** An owner whose old revisions need urgent compactions more often than this is a flood. */
+  /**
+   * An owner is considered to be flooding the store if its old revisions require more than one
+   * urgent compaction in this interval.
+   */
   private static final Duration URGENT_INTERVAL = Duration.ofMinutes(1);
 
-  /** Leases are a flood once they take this part of the quota, which is the size of the reserve. */
+  /**
+   * Leases are considered to be flooding the store once they use more than the quota divided by
+   * this number, which is the size of the reserve.
+   */
   private static final int LEASE_FLOOD_DIVISOR = 20;
 
   /**
-   * The multiple of its limit that a prefix reaches if each object gets a deletion timestamp and
-   * then loses one of its finalizers.
+   * The factor by which a prefix can exceed its limit during cleanup, when each object is rewritten
+   * once to set a deletion timestamp and once to remove a finalizer.
    */
   private static final int CLEANUP_FACTOR = 3;
 
@@ -64,10 +74,10 @@ public final class FairQuota {
   private final Refusals refusals;
   private final Clock clock;
 
-  /** When the pruning of the last urgent compaction ended. */
+  /** The time at which pruning finished after the last urgent compaction. */
   private volatile long urgentNanos;
 
-  /** Null if the offenders must be determined again. */
+  /** The cached offenders, or null if they must be recomputed. */
   private @Nullable Verdict verdict;
 
   private long admittedBytes;
@@ -75,24 +85,26 @@ public final class FairQuota {
 
   /** The batch that a command is applied to. */
   public interface Batch {
-    /** The index with the batch's changes. */
+    /** Returns a view of the index that includes the batch's changes. */
     KeyIndexView view();
 
-    /** The newest value of a live key. May read the log. */
+    /** Returns the current value of a live key. This may read from the log. */
     ByteString value(KeyEntry entry) throws LogException;
 
     void setMeta(String bucket, ByteString id, @Nullable ByteString blob);
   }
 
-  /** The offenders, and the state from which they follow. */
+  /** The offenders, and the state from which they were computed. */
   private record Verdict(
       Map<KeyOwner, Long> offenders, Usage baseline, long usedBytes, long keptBytes) {}
 
   /**
-   * @param quotaBytes negative for no quota
-   * @param limits the most bytes below each prefix
-   * @param bytesInUse the size of the store, including all published commits
-   * @param shrinking whether that size doesn't show the last compaction yet
+   * Creates the fair quota policy.
+   *
+   * @param quotaBytes the quota in bytes, or a negative number for no quota
+   * @param limits the maximum number of bytes under each prefix
+   * @param bytesInUse supplies the size of the store, including all published commits
+   * @param shrinking returns true while that size doesn't reflect the last compaction yet
    */
   public FairQuota(
       long quotaBytes,
@@ -114,14 +126,14 @@ public final class FairQuota {
     this.refusals = new Refusals(quotaBytes, clock);
   }
 
-  /** The bytes of the row that a put writes. */
+  /** Returns the size of the row that a put writes. */
   static long bytes(PutRequest put, @Nullable KeyEntry before) {
     return put.getIgnoreValue() && before != null
         ? before.liveBytes()
         : KeyEntry.rowBytes(put.getKey().size(), put.getValue().size());
   }
 
-  /** Admits the puts of one command, or throws the refusal. */
+  /** Admits the puts of one command, or throws an exception to refuse them. */
   public void admit(List<PutRequest> puts, Batch batch) throws LogException {
     if (puts.isEmpty() || isOfCompactor(puts)) {
       return;
@@ -150,9 +162,10 @@ public final class FairQuota {
   }
 
   /**
-   * Admits a new etcd lease, or throws the refusal. kube-apiserver needs one every ten seconds.
+   * Admits a new etcd lease, or throws an exception to refuse it. kube-apiserver needs a new lease
+   * every ten seconds.
    *
-   * @param leases the number of existing ones
+   * @param leases the number of existing leases
    */
   public void admitLease(int leases, Batch batch) {
     long usedBytes = usedBytes(batch.view());
@@ -183,7 +196,7 @@ public final class FairQuota {
     return bytesInUse.getAsLong() + pending.bytes().kept() - index.view().bytes().kept();
   }
 
-  /** Records, renews or removes the baseline. */
+  /** Records, replaces or removes the baseline, depending on the size of the store. */
   private void moveBaseline(long usedBytes, Batch batch) {
     KeyIndexView view = batch.view();
     boolean compacted = view.compactRevision() != compactRevision;
@@ -203,7 +216,10 @@ public final class FairQuota {
   }
 
   /**
-   * @param added the bytes of the command's earlier puts below each limit
+   * Returns the reason to refuse a put that would exceed a prefix limit, or null if no limit
+   * prevents the put.
+   *
+   * @param added the bytes that the command's earlier puts have added under each limited prefix
    */
   private Refusals.@Nullable Reason overLimit(
       PutRequest put, long costBytes, Map<KeyOwner, Long> added, KeyIndexView view) {
@@ -220,7 +236,11 @@ public final class FairQuota {
     return null;
   }
 
-  /** A tenant needs its nodes and controllers to clean up, also if that has exceeded its limit. */
+  /**
+   * Returns whether a put is a Lease update that is admitted in spite of a limit. A tenant needs
+   * working nodes and controllers in order to clean up, even if the cleanup has pushed it over its
+   * limit.
+   */
   private static boolean isNeededLease(PutRequest put, long excess, long limit, KeyIndexView view) {
     return Exemption.isLease(put)
         && excess / CLEANUP_FACTOR <= limit
@@ -236,7 +256,8 @@ public final class FairQuota {
     if (offenders.containsKey(KeyOwner.STORE)
         && owners.getLast().bytes(view).kept() == 0
         && !Exemption.isLease(put)) {
-      // A flood may invent a resource for each key.
+      // A flood may use a new resource prefix for every key, so a write to an empty resource is
+      // charged to the store as a whole.
       owners.add(KeyOwner.STORE);
     }
     for (KeyOwner owner : owners) {
@@ -273,17 +294,17 @@ public final class FairQuota {
     long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
     boolean crowded = usedBytes >= Level.CROWDED.of(quotaBytes);
-    // A flood that has come this far may not compress like an earlier one.
+    // A flood that has filled the store this far may not compress as well as earlier data did.
     double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
     return Offenders.find(now, since, (long) (roomBytes * compression), crowded);
   }
 
   /**
-   * Throws the refusal of a put that an ordinary write would get, unless the put is exempt.
+   * Refuses a put that the quota would not normally admit, unless an exemption applies to it.
    *
-   * @param reason null if the store as a whole lacks room
-   * @param offence null unless the owner has filled the store, whatever the reason says
-   * @param usedBytes the size after the put
+   * @param reason the reason for the refusal, or null if the store as a whole is out of space
+   * @param offence non-null if the owner has filled the store, regardless of {@code reason}
+   * @param usedBytes the size of the store after the put
    */
   private void requireExemption(
       PutRequest put,
@@ -309,8 +330,8 @@ public final class FairQuota {
     }
     Allowance allowance = Allowance.of(exemption, blame, offence);
     boolean expectsRoom = expectsRoom(batch.view());
-    // The rows of a large deletion can exceed the quota, and take longer to prune than a lease
-    // lasts.
+    // Lease writes can't wait for space to be freed: the rows written by a large deletion can
+    // exceed the quota, and pruning them can take longer than a lease lasts.
     boolean cannotWait = allowance == Allowance.LEASE && expectsRoom;
     if (usedBytes >= allowance.end(compacts).of(quotaBytes) && !cannotWait) {
       throw refusals.refuse(
@@ -322,8 +343,8 @@ public final class FairQuota {
   }
 
   /**
-   * Whether an offence is no more than the usual renewals of leases. These exceed the remaining
-   * room as soon as another owner has left little of it.
+   * Returns whether an offence amounts to no more than normal lease renewals. Even normal renewals
+   * exceed the remaining space once another owner has used up most of it.
    */
   private boolean isMinor(Refusals.@Nullable Reason reason, @Nullable KeyEntry before) {
     Usage since = baseline.current();
@@ -334,20 +355,26 @@ public final class FairQuota {
   }
 
   /**
-   * Whether a write may be ordinary churn, like that of pods in a store that a slow leak has
-   * filled. It passes, and an urgent compaction then frees its owner's old revisions.
+   * Returns whether a write may be ordinary churn, such as pod updates in a store that a slow leak
+   * has filled. Such a write is admitted, and an urgent compaction then frees its owner's old
+   * revisions.
    */
   private boolean isChurn(@Nullable KeyEntry before) {
     return (before == null || before.changesKept() <= Exemption.REVISIONS_MAX)
         && clock.since(urgentNanos).compareTo(URGENT_INTERVAL) >= 0;
   }
 
-  /** Notes that an urgent compaction has been pruned. Any thread. */
+  /**
+   * Records that pruning has finished after an urgent compaction. May be called from any thread.
+   */
   void prunedUrgently() {
     urgentNanos = clock.nanoTime();
   }
 
-  /** Whether a compaction would free enough to be worth its cost. Any thread. */
+  /**
+   * Returns whether a compaction would free enough space to be worth its cost. May be called from
+   * any thread.
+   */
   boolean canMakeRoom(KeyIndexView view) {
     return view.bytes().old() > quotaBytes / 64;
   }
@@ -356,18 +383,24 @@ public final class FairQuota {
     return canMakeRoom(view) || shrinking.getAsBoolean();
   }
 
-  /** Whether a prefix is near its limit. Any thread. */
+  /** Returns whether any prefix is near its limit. May be called from any thread. */
   boolean isNearALimit(KeyIndexView view) {
     return limits.entrySet().stream()
         .anyMatch(limit -> limit.getKey().bytes(view).kept() >= Level.NEAR.of(limit.getValue()));
   }
 
-  /** Whether the published store has reached a level. Any thread. */
+  /**
+   * Returns whether the store's committed size has reached the given level. May be called from any
+   * thread.
+   */
   boolean hasReached(Level level) {
     return bytesInUse.getAsLong() >= level.of(quotaBytes);
   }
 
-  /** Adds the limits and the refused owners of the published store to a report. Any thread. */
+  /**
+   * Adds the prefix limits and the owners whose writes are being refused to a report, based on the
+   * published state. May be called from any thread.
+   */
   void report(Usage now, QuotaState.Builder state) {
     KeyIndexView view = index.view();
     Usage since = baseline.committed();
@@ -376,7 +409,8 @@ public final class FairQuota {
       offenders(now, since)
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
-            // Ordinary churn passes, or only waits for a compaction.
+            // Owners with only ordinary churn are not reported, because their writes are admitted
+            // or merely wait for a compaction.
             if (bytes.old() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
               state.addRefused(owner.message(bytes.kept()));
             }
@@ -392,12 +426,15 @@ public final class FairQuota {
     });
   }
 
-  /** Counts and logs a refusal that a client of this instance gets. Any thread. */
+  /**
+   * Counts and logs a refusal that is returned to a client of this instance. May be called from any
+   * thread.
+   */
   public void noteRefusal(EtcdException refusal) {
     refusals.note(refusal);
   }
 
-  /** Commands that were refused. Any thread. */
+  /** Returns the number of refused commands. May be called from any thread. */
   long refused() {
     return refusals.count();
   }

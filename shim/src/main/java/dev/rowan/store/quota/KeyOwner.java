@@ -8,26 +8,36 @@ import dev.rowan.store.model.ResourceName;
 import java.util.List;
 
 /**
- * The keys to which bytes are charged: a resource, one of its namespaces, or a single key.
+ * A set of keys to which storage usage is charged: a resource, a namespace within a resource, or a
+ * single key.
  *
- * @param prefix empty for the whole store
+ * @param prefix the common prefix of the keys, which is empty for the whole store
  */
 record KeyOwner(ByteString prefix, boolean singleKey) {
   static final KeyOwner STORE = new KeyOwner(ByteString.EMPTY, false);
 
   private static final ByteString DIRECTORY = ByteString.copyFromUtf8("a/");
 
-  /** Bytes of a prefix in a message. gRPC limits the size of a status. */
+  /**
+   * The maximum number of prefix bytes shown in a message, because gRPC limits the size of a
+   * status.
+   */
   private static final int SHOWN_BYTES_MAX = 300;
 
-  /** Every Kubernetes cluster has this key below its {@code --etcd-prefix}. */
+  /** A key that every Kubernetes cluster has under its {@code --etcd-prefix}. */
   private static final ByteString CLUSTER_MARKER =
       ByteString.copyFromUtf8("namespaces/kube-system");
 
-  /** Path elements of an {@code --etcd-prefix} that is recognised. */
+  /**
+   * The maximum number of path elements that an {@code --etcd-prefix} can have and still be
+   * recognised.
+   */
   private static final int ROOT_DEPTH_MAX = 3;
 
-  /** The owners of a key, the widest first. A key without a resource belongs to {@link #STORE}. */
+  /**
+   * Returns the owners of a key, from broadest to narrowest. A key that is not in any resource
+   * belongs to {@link #STORE}.
+   */
   static List<KeyOwner> of(ByteString key, KeyIndexView view) {
     int root = rootLength(key, view);
     int resource = resourceLength(key, root);
@@ -37,12 +47,16 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
     if (namespace > resource) {
       return List.of(widest, new KeyOwner(key.substring(0, namespace), false), single);
     }
-    // A key such as /registry/health has a prefix that contains other resources.
+    // The prefix of a key such as /registry/health also contains other resources, so it can't serve
+    // as an owner.
     boolean containsOthers = resourceLength(widest.prefix.concat(DIRECTORY), root) > resource;
     return List.of(containsOthers ? STORE : widest, single);
   }
 
-  /** The length of the prefix of the Kubernetes cluster that has a key; 0 if there is none. */
+  /**
+   * Returns the length of the prefix of the Kubernetes cluster that a key belongs to, or 0 if there
+   * is no such cluster.
+   */
   private static int rootLength(ByteString key, KeyIndexView view) {
     int end = ResourceName.afterSlash(key, 1);
     for (int depth = 0; depth < ROOT_DEPTH_MAX && end > 0; depth++) {
@@ -68,7 +82,7 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
     return QuotaOwner.newBuilder().setPrefix(prefix).setSingleKey(singleKey).setBytes(bytes);
   }
 
-  /** The name in errors and log lines. */
+  /** Returns the owner's name for use in errors and log lines. */
   String text() {
     if (equals(STORE)) {
       return "keys outside of the larger resources";

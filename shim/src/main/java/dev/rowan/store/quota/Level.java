@@ -1,43 +1,57 @@
 package dev.rowan.store.quota;
 
-/** The shares of the quota at which the fair policy acts, in ascending order. */
+/**
+ * The thresholds at which the fair policy takes action, as fractions of the quota in ascending
+ * order.
+ */
 enum Level {
-  /** Below it, the baseline is removed. The gap to the next level absorbs errors of measurement. */
+  /**
+   * Below this level, the baseline is removed. The gap between this level and the next absorbs
+   * measurement errors.
+   */
   RELAXED(0.68),
 
-  /** The owners' sizes are recorded as the baseline. */
+  /** At this level, the size of each owner is recorded as the baseline. */
   BASELINE(0.7),
 
   /**
-   * Below it, each compaction renews the baseline, so that a slow shift is not taken for a flood.
+   * Below this level, each compaction records a new baseline, so that a gradual shift in usage is
+   * not mistaken for a flood.
    */
   BASELINE_STAYS(0.75),
 
-  /** Offenders are refused, and revisions older than five minutes are compacted. */
+  /**
+   * At this level, writes by offenders are refused, and revisions older than five minutes are
+   * compacted.
+   */
   NEAR(0.8),
 
-  /** All but the newest revisions are compacted. A single flood stops before, at 82 to 85 %. */
+  /**
+   * At this level, all but the most recent revisions are compacted. A single flood is stopped
+   * earlier, at 82% to 85%.
+   */
   URGENT(0.875),
 
   /**
-   * Many resources that grow together are refused. Cleanup waits if a compaction can make room, so
-   * that it leaves the rest to other writes.
+   * At this level, writes are also refused when many resources are growing together. Cleanup writes
+   * wait if a compaction can free space, so that the remaining space is left for other writes.
    */
   CROWDED(0.9),
 
   /**
-   * An offender's objects with finalizers get no more deletion timestamps, until some of them are
-   * gone. The distance to the next level exceeds the old revisions for which a compaction waits.
+   * At this level, an offender can't set deletion timestamps on any more objects with finalizers
+   * until some of those objects have been removed. The gap to the next level is larger than the
+   * amount of old revisions that must accumulate before a compaction runs.
    */
   OFFENDER_GROWTH_ENDS(0.93),
 
-  /** Ordinary writes are refused. */
+  /** At this level, ordinary writes are refused. */
   WRITES_END(0.95),
 
-  /** Cleanup and new etcd leases are refused. */
+  /** At this level, cleanup writes and new etcd leases are refused. */
   CLEANUP_ENDS(0.98),
 
-  /** Kubernetes' leases are refused. */
+  /** At this level, even writes to Kubernetes Lease objects are refused. */
   FULL(1);
 
   private final double share;
@@ -46,7 +60,10 @@ enum Level {
     this.share = share;
   }
 
-  /** The level in bytes. Without a quota, which is negative, no level is ever reached. */
+  /**
+   * Returns this level in bytes. A negative quota means no limit, in which case no level is ever
+   * reached.
+   */
   long of(long quotaBytes) {
     return quotaBytes < 0 ? Long.MAX_VALUE : (long) (share * quotaBytes);
   }

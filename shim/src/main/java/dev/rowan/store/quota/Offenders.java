@@ -7,21 +7,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the owners whose growth has filled the store: those that have grown, since the baseline, by
- * more than the room that is left. Used by one thread.
- *
+ * Finds the owners whose growth has filled the store. An offender is an owner that has grown, since
+ * the baseline, by more than the space that remains. Not thread-safe.
  * <pre>
  * percent of the quota      baseline   now   growth
  * secrets                      50       50      0     large, but not the cause
  * pods                          8       10      2
- * reports                      12       24     12     more than the room of 95 - 84 = 11
- *   reports/team-a             11       23     12     explains that growth, and is the offender
+ * reports                      12       24     12     exceeds the remaining 95 - 84 = 11
+ *   reports/team-a             11       23     12     accounts for that growth: the offender
  * </pre>
  *
- * <p>The first flood therefore takes half of the room, and the next one half of the rest.
+ * <p>The first flood can therefore use half of the available space, and the next flood half of the
+ * remainder.
  */
 final class Offenders {
-  /** Growth that is spread over more namespaces or keys is charged to the owner above them. */
+  /**
+   * If growth is spread over more namespaces or keys than this, it is charged to their parent
+   * owner.
+   */
   private static final int CULPRITS_MAX = 4;
 
   private final Map<KeyOwner, Long> growth = new HashMap<>();
@@ -34,10 +37,11 @@ final class Offenders {
   }
 
   /**
-   * Returns the offenders, each with the bytes by which its resource has grown beyond the room.
+   * Returns the offenders, each mapped to the number of bytes by which its resource's growth
+   * exceeds the remaining space.
    *
-   * @param roomBytes in the bytes of the index
-   * @param crowded whether resources are also charged for what they have grown together
+   * @param roomBytes the remaining space, in bytes as the index counts them
+   * @param crowded whether resources are also charged for their combined growth
    */
   static Map<KeyOwner, Long> find(Usage now, Usage baseline, long roomBytes, boolean crowded) {
     var offenders = new Offenders(roomBytes);
@@ -61,9 +65,10 @@ final class Offenders {
   }
 
   /**
-   * If the other resources together have grown by more than the room, charges those with at least
-   * half of the typical growth: that of the resource that holds the middle one of the new bytes. A
-   * large resource is spared if its share of the growth is less than half its share of the store.
+   * Charges the resources that are not offenders individually, if their combined growth exceeds the
+   * remaining space. A resource is charged if it has grown by at least half of the typical growth,
+   * which is the median growth weighted by bytes. A large resource is spared if its share of the
+   * growth is less than half of its share of the store.
    */
   private void chargeTogether(List<KeyOwner> resources, Usage now) {
     List<KeyOwner> growing =
@@ -87,7 +92,7 @@ final class Offenders {
     }
   }
 
-  /** The bytes outside of the large resources. */
+  /** Returns the number of bytes that don't belong to any of the large resources. */
   private static long remainder(Usage usage) {
     long bytes = usage.bytes(KeyOwner.STORE);
     for (KeyOwner owner : usage.owners().keySet()) {
@@ -98,8 +103,9 @@ final class Offenders {
   }
 
   /**
-   * Charges an owner's growth to the few owners below it that explain it, or else to itself. If the
-   * rest of its growth still exceeds the room, that is charged in the same way.
+   * Charges an owner's growth to the few child owners that account for it, or to the owner itself
+   * if the growth is spread widely. If the rest of the growth still exceeds the remaining space, it
+   * is charged in the same way.
    */
   private void charge(KeyOwner owner, long excess) {
     List<KeyOwner> others = new ArrayList<>(childrenOf(owner));

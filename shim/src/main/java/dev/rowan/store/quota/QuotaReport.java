@@ -19,14 +19,15 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the fastest-growing owner and the refused ones, for the metrics and the console. Safe for
- * any thread.
+ * Reports the fastest-growing owner and the owners whose writes are being refused, for the metrics
+ * and the console. Thread-safe.
  *
- * <p>A busy owner grows after each compaction, and shrinks at the next one. So growth counts only
- * beyond an owner's largest size of the last ten minutes, which span two compactions.
+ * <p>A busy owner grows after each compaction and shrinks again at the next one. Growth is
+ * therefore measured relative to the owner's peak size in the last ten minutes, a period that spans
+ * two compactions.
  */
 public final class QuotaReport {
-  /** Interval between two calls of {@link #sample}. */
+  /** The interval between calls to {@link #sample}. */
   public static final Duration PERIOD = Duration.ofSeconds(30);
 
   private static final int SAMPLES_MAX = 22;
@@ -44,10 +45,10 @@ public final class QuotaReport {
   private record Sample(Usage usage, long nanos) {}
 
   /**
-   * Takes the first sample.
+   * Creates the report and takes the first sample.
    *
-   * @param fair null with another policy
-   * @param enforced false while another store decides the writes
+   * @param fair the fair policy, or null if a different policy is configured
+   * @param enforced returns false while this store is a mirror and its source accepts the writes
    */
   public QuotaReport(
       long quotaBytes,
@@ -76,7 +77,7 @@ public final class QuotaReport {
     }
   }
 
-  /** The state with all owners. */
+  /** Returns the quota state, including all owners. */
   public QuotaState state() {
     QuotaState.Builder state = QuotaState.newBuilder();
     Usage now = usage();
@@ -91,9 +92,9 @@ public final class QuotaReport {
   }
 
   /**
-   * The state without the owners that a caller may not see.
+   * Returns the quota state, omitting the owners that the caller is not allowed to see.
    *
-   * @param readable whether the caller may read all keys with a prefix
+   * @param readable tests whether the caller may read all keys with a given prefix
    */
   public QuotaState state(Predicate<ByteString> readable) {
     QuotaState all = state();
@@ -105,7 +106,7 @@ public final class QuotaReport {
         .build();
   }
 
-  /** Commands that this instance has refused. */
+  /** Returns the number of commands that this instance has refused. */
   public long refused() {
     return fair == null ? 0 : fair.refused();
   }
@@ -130,13 +131,14 @@ public final class QuotaReport {
     }
   }
 
-  /** The samples without the newest, which may be too recent to give a rate. */
+  /** Returns all samples except the latest, which may be too recent to yield a meaningful rate. */
   private synchronized List<Sample> earlier() {
     return List.copyOf(samples).subList(0, Math.max(1, samples.size() - 1));
   }
 
   /**
-   * Starts at the resource that grows most, and descends while one owner has most of the growth.
+   * Returns the fastest-growing owner. The search starts at the resource that has grown most, and
+   * descends as long as a single child accounts for most of the growth.
    */
   private static KeyOwner fastest(Usage now, ToLongFunction<KeyOwner> growth) {
     KeyOwner found = KeyOwner.STORE;

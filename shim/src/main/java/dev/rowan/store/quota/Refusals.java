@@ -13,14 +13,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Words, logs and counts the refusals of the fair policy. An error names only an owner of the
- * refused key, so it tells a client nothing about the keys of others. Safe for any thread.
+ * Builds the error messages for writes that the fair policy refuses, and logs and counts those
+ * refusals. An error only names an owner of the refused key, so it reveals nothing about other
+ * clients' keys. Thread-safe.
  */
 final class Refusals {
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
 
   private static final String REMEDY =
-      "Stop the client that writes there, and delete what isn't needed. Writes resume by themselves after the next compaction";
+      "Stop the client that is writing there, and delete unneeded data. Writes resume "
+          + "automatically after the next compaction";
 
   private static final Logger log = LoggerFactory.getLogger(FairQuota.class);
 
@@ -29,27 +31,28 @@ final class Refusals {
   private final Throttle logged = new Throttle(LOG_INTERVAL);
   private final AtomicLong count = new AtomicLong();
 
-  /** The last refusal of each owner that was refused lately. */
+  /** The latest refusal for each owner that has been refused recently. */
   private final Map<KeyOwner, Last> recent = new ConcurrentHashMap<>();
 
-  /** Why a write is refused. */
+  /** The reason why a write is refused. */
   sealed interface Reason {}
 
   /**
    * The owner's growth has filled the store.
    *
-   * @param inOldRevisions whether a compaction would end the offence
+   * @param inOldRevisions whether the excess is in old revisions, so that a compaction would free
+   *     it
    */
   record Offence(KeyOwner owner, long bytes, long storeBytes, boolean inOldRevisions)
       implements Reason {}
 
-  /** The write would exceed a limit of {@code --quota-limits}. */
+  /** The write would exceed a limit set by {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
-  /** An offender's exempt updates have used up their part of the room. */
+  /** An offender's exempt updates have used up the space that is allowed for them. */
   record Cleanup(KeyOwner owner) implements Reason {}
 
-  /** etcd leases, which have no owner, have filled the store. */
+  /** The store has been filled by etcd leases, which have no owner. */
   record Leases(int count) implements Reason {}
 
   /** The store has no room for this kind of write. */
@@ -63,7 +66,9 @@ final class Refusals {
   }
 
   /**
-   * @param temporary whether the command is tried again, because a compaction is making room
+   * Returns the exception with which to refuse a write.
+   *
+   * @param temporary whether the command will be retried, because a compaction is freeing space
    */
   EtcdException refuse(Reason reason, boolean temporary) {
     if (reason instanceof OverLimit over) {
@@ -84,7 +89,7 @@ final class Refusals {
     return clock.since(last.nanos).compareTo(LOG_INTERVAL) <= 0;
   }
 
-  /** Whether this instance has refused an owner in the last minute. */
+  /** Returns whether this instance has refused a write by the given owner in the last minute. */
   boolean wasRefused(KeyOwner owner) {
     Last last = recent.get(owner);
     return last != null && isRecent(last);
@@ -135,7 +140,10 @@ final class Refusals {
     return count.get();
   }
 
-  /** The size at which a limit refused a write in the last minute; the greatest number if none. */
+  /**
+   * Returns the size that a limited prefix had when a write to it was refused in the last minute,
+   * or {@code Long.MAX_VALUE} if no write was refused.
+   */
   long refusedAtBytes(KeyOwner limited) {
     Last last = recent.get(limited);
     return last != null && isRecent(last) ? last.bytes : Long.MAX_VALUE;

@@ -11,13 +11,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes of the store and of its large owners at one moment. Immutable.
+ * The sizes of the store and of its large owners at one point in time. Immutable.
  *
- * <p>If all rows are laid out in key order, an owner is one stretch of bytes. An owner with at
- * least 1/256 of the store therefore holds one of 256 evenly spaced bytes, and the index finds
- * these in about a millisecond, however many owners there are.
+ * <p>If all rows were laid out in key order, each owner would occupy one contiguous range of bytes.
+ * An owner that uses at least 1/256 of the store must therefore contain one of 256 evenly spaced
+ * offsets. The index can look up those offsets in about a millisecond, regardless of the number of
+ * owners.
  *
- * @param usedBytes the size that counts against the quota
+ * @param usedBytes the size that counts towards the quota
  */
 record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
   private static final int PROBES = 256;
@@ -38,12 +39,12 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
     return new Usage(Map.copyOf(owners), usedBytes);
   }
 
-  /** The bytes of an owner; 0 if it is small. */
+  /** Returns an owner's size in bytes, or 0 if the owner is too small to be tracked. */
   long bytes(KeyOwner owner) {
     return owners.getOrDefault(owner, 0L);
   }
 
-  /** The next wider owner; null for a resource and for the store. */
+  /** Returns the enclosing owner, or null if the given owner is a resource or the whole store. */
   @Nullable KeyOwner parent(KeyOwner owner) {
     ByteString prefix = owner.prefix();
     for (int end = prefix.size() - (owner.singleKey() ? 0 : 1); end > 0; end--) {
@@ -58,8 +59,9 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
   }
 
   /**
-   * The bytes of the index for each byte of the quota. PostgreSQL compresses large values. A flood
-   * may compress worse than the rest, so the ratio of the growth counts too.
+   * Returns the compression ratio, that is, the number of bytes in the index for each byte that
+   * counts towards the quota. PostgreSQL compresses large values. Because a flood may compress less
+   * well than the existing data, the ratio for the recent growth is also taken into account.
    */
   double compressionSince(Usage earlier) {
     double whole = (double) bytes(KeyOwner.STORE) / Math.max(1, usedBytes);

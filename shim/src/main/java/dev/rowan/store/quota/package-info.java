@@ -1,4 +1,7 @@
-/** The fair quota policy: who owns the store's bytes, who is refused, and how room is made. */
+/**
+ * The fair quota policy, which attributes storage to owners, decides which writes to refuse, and
+ * frees space by compacting early.
+ */
 @NullMarked
 package dev.rowan.store.quota;
 

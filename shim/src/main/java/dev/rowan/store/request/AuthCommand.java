@@ -37,17 +37,19 @@ import dev.rowan.proto.etcdserverpb.AuthUserRevokeRoleResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 
 /**
- * A command on the auth store. It has its place in the order of all commands.
+ * A command that reads or modifies the auth store. It is ordered together with all other commands.
  *
- * @param <R> the response
+ * @param <R> the response type
  */
 public sealed interface AuthCommand<R> {
-  /** The memory that the command takes while it waits, in bytes. */
+  /** Returns the memory that the command uses while it is queued, in bytes. */
   default int sizeBytes() {
     return this instanceof OfClient<?> call ? call.request().getSerializedSize() : 0;
   }
 
-  /** A request to the Auth service. It may hold the hash of a password, but never the password. */
+  /**
+   * A request to the Auth service. It may contain a password hash, but never a plaintext password.
+   */
   sealed interface OfClient<R> extends AuthCommand<R> {
     Message request();
   }
@@ -90,25 +92,27 @@ public sealed interface AuthCommand<R> {
       implements OfClient<AuthRoleRevokePermissionResponse> {}
 
   /**
-   * Logs in a user whose password was right.
+   * Logs in a user whose password has been verified.
    *
-   * @param hash with which the password was checked. The login does nothing if the user has another
-   *     one by now
-   * @param letters of the new simple token; empty if tokens aren't simple
+   * @param hash the hash against which the password was checked; the login has no effect if the
+   *     user's hash has changed since
+   * @param letters the random prefix of the new simple token, or empty if simple tokens are not in
+   *     use
    */
   record Login(String user, ByteString hash, String letters) implements AuthCommand<LoggedIn> {}
 
   /**
-   * The outcome of a login.
+   * The result of a login.
    *
-   * @param again whether the password has changed since: check it again
-   * @param token the simple token, empty if tokens aren't simple
+   * @param again true if the password has changed since it was verified, so that it must be
+   *     verified again
+   * @param token the simple token, or empty if simple tokens are not in use
    */
   record LoggedIn(ResponseHeader header, boolean again, long authRevision, String token) {}
 
-  /** Extends a token on all instances, because it is in use. */
+  /** Extends the lifetime of a token that is in use, on all instances. */
   record RenewToken(ByteString digest) implements AuthCommand<Boolean> {}
 
-  /** Removes expired tokens. The response is their number. */
+  /** Removes expired tokens. The response is the number of tokens removed. */
   record EndTokens() implements AuthCommand<Integer> {}
 }

@@ -2,34 +2,42 @@ package dev.rowan.store.request;
 
 import com.google.protobuf.ByteString;
 
-/** On whose behalf the server acts: a user, nobody, or the server itself. */
+/**
+ * The identity on whose behalf a request is executed: a user, an anonymous client, or the server
+ * itself.
+ */
 public sealed interface Caller {
-  /** No user: the client sent no credentials, or auth is disabled. */
+  /** An anonymous caller: either the client sent no credentials, or auth is disabled. */
   Caller NOBODY = Unnamed.NOBODY;
 
-  /** The server itself, which may do everything. No request of a client leads to it. */
+  /**
+   * The server itself, which has all permissions. A client request never resolves to this caller.
+   */
   Caller INTERNAL = Unnamed.INTERNAL;
 
   /**
    * An authenticated user.
    *
-   * @param authRevision the auth revision for which the proof holds (A-9, A-10)
-   * @param proof may become invalid while the request waits
+   * @param authRevision the auth revision for which the proof is valid (A-9, A-10)
+   * @param proof how the user was authenticated; it may become invalid while the request is queued
    */
   record Named(String name, long authRevision, Proof proof) implements Caller {}
 
-  /** How a user was authenticated, which decides how long that holds. */
+  /**
+   * The way in which a user was authenticated, which determines how long the authentication remains
+   * valid.
+   */
   sealed interface Proof {
-    /** A client certificate. Changes of the auth store don't invalidate it. */
+    /** A client certificate. Changes to the auth store don't invalidate it. */
     Proof CERTIFICATE = Stateless.CERTIFICATE;
 
-    /** A JSON web token. It holds for one auth revision. */
+    /** A JSON web token, which is valid for only one auth revision. */
     Proof SIGNED = Stateless.SIGNED;
 
     /**
-     * A simple token. It holds until it expires or is removed (A-9).
+     * A simple token, which is valid until it expires or is removed (A-9).
      *
-     * @param digest the token's
+     * @param digest the digest of the token
      */
     record Token(ByteString digest) implements Proof {}
 
@@ -40,7 +48,7 @@ public sealed interface Caller {
     }
   }
 
-  /** Callers without a name. */
+  /** Callers that have no user name. */
   enum Unnamed implements Caller {
     NOBODY,
     INTERNAL

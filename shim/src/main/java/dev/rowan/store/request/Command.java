@@ -34,33 +34,36 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write, or another step that needs a place in the one order. The sequencer orders commands and
- * the applier applies them.
+ * A write, or any other operation that must be part of the store's total order. The sequencer
+ * orders commands, and the applier applies them.
  *
- * @param <R> the response
+ * @param <R> the response type
  */
 public sealed interface Command<R> {
-  /** Bytes that a command takes in the queue in addition to its request. */
+  /** The number of bytes that a queued command uses in addition to its request. */
   int OVERHEAD_BYTES = 128;
 
-  /** Bytes that the command counts for while it waits. */
+  /** Returns the number of bytes that the command counts towards the queue's size limit. */
   default int sizeBytes() {
     return OVERHEAD_BYTES;
   }
 
-  /** Whether a command renews a lease or a token. Over a shared log, that is a write. */
+  /**
+   * Returns whether a command renews a lease or a token. On a shared log, a renewal requires a
+   * write.
+   */
   static boolean renews(Command<?> command) {
     return command instanceof LeaseKeepAlive
         || (command instanceof Auth<?>(var renewal) && renewal instanceof AuthCommand.RenewToken);
   }
 
-  /** Whether a command changes nothing. */
+  /** Returns whether a command is read-only. */
   static boolean reads(Command<?> command) {
     return repeatable(command) && !renews(command);
   }
 
   /**
-   * Whether carrying out a command twice has the same effect as once: it reads, or it renews a
+   * Returns whether a command is idempotent, which is the case if it only reads, or if it renews a
    * lease or a token.
    */
   static boolean repeatable(Command<?> command) {
@@ -82,7 +85,7 @@ public sealed interface Command<R> {
     };
   }
 
-  /** A client's request. */
+  /** A command that wraps a client request. */
   sealed interface OfClient<R> extends Command<R> {
     Message request();
 
@@ -100,7 +103,7 @@ public sealed interface Command<R> {
 
   record Compact(CompactionRequest request) implements OfClient<CompactionResponse> {}
 
-  /** The request's id is set. */
+  /** Grants a lease. The lease id in the request has already been assigned. */
   record LeaseGrant(LeaseGrantRequest request) implements OfClient<LeaseGrantResponse> {}
 
   record LeaseRevoke(LeaseRevokeRequest request) implements OfClient<LeaseRevokeResponse> {}
@@ -113,13 +116,13 @@ public sealed interface Command<R> {
 
   record LeaseLeases(LeaseLeasesRequest request) implements OfClient<LeaseLeasesResponse> {}
 
-  /** Lists, raises or disarms alarms; the action is a known one. */
+  /** Lists, raises or disarms alarms. The request's action has already been validated. */
   record Alarm(AlarmRequest request) implements OfClient<AlarmResponse> {}
 
   /**
-   * Checks, begins or cancels a downgrade.
+   * Validates, starts or cancels a downgrade.
    *
-   * @param target the version to go down to; null to cancel
+   * @param target the version to downgrade to, or null to cancel
    */
   record Downgrade(DowngradeAction action, @Nullable String target)
       implements Command<DowngradeResponse> {}
@@ -133,12 +136,13 @@ public sealed interface Command<R> {
   }
 
   /**
-   * Revokes expired leases. Returns how many.
+   * Revokes expired leases, and returns the number revoked.
    *
-   * @param leasesMax leases revoked at most. The others follow next time
-   * @param overdue how long a lease must have been expired
-   * @param newLeader whether this member has just become the quorum's leader. Then each lease first
-   *     gets its whole time again, as in etcd, because renewals may have found no leader (L-8)
+   * @param leasesMax the maximum number of leases to revoke; the rest are left for the next run
+   * @param overdue how long ago a lease must have expired in order to be revoked
+   * @param newLeader whether this member has just become the quorum's leader. If so, every lease is
+   *     first reset to its full TTL, as in etcd, because renewals may have failed while there was
+   *     no leader (L-8)
    */
   record ExpireLeases(int leasesMax, Duration overdue, boolean newLeader)
       implements Command<Integer> {
@@ -147,21 +151,23 @@ public sealed interface Command<R> {
     }
   }
 
-  /** A command of a store that follows another one. */
+  /** A command that only a mirror uses. */
   sealed interface OfFollower<R> extends Command<R> {}
 
   /**
-   * Copies changes of the source, in the order of the parameters. Returns the leases that the
-   * events name and the store lacks; if there are any, nothing was copied.
+   * Applies changes from the source to the mirror, in the order of the parameters below. Returns
+   * the leases that the events refer to but that are missing from the store; if there are any,
+   * nothing is copied.
    *
-   * <p>It is rejected with OWNER_CHANGED unless the store still follows, and with CORRUPT if the
-   * events don't continue the store.
+   * <p>The command is rejected with OWNER_CHANGED if the store has stopped following its source,
+   * and with CORRUPT if the events don't follow on from the store's current state.
    *
-   * @param takeovers that of the ownership under which the changes were read
-   * @param granted the times to live of leases by their ids, in seconds
-   * @param events whole revisions. Known ones are skipped, except that the first is compared
-   * @param ended leases that are removed unless they have keys
-   * @param compactRevision -1 for none
+   * @param takeovers the ownership's takeover count at the time when the changes were read
+   * @param granted the TTLs of the granted leases in seconds, by lease id
+   * @param events the events of complete revisions. Revisions that the store already has are
+   *     skipped, except that the first is compared with the stored data
+   * @param ended the leases to remove, unless they still have keys attached
+   * @param compactRevision the revision to compact at, or -1 for no compaction
    */
   record Copy(
       long takeovers,
@@ -177,21 +183,22 @@ public sealed interface Command<R> {
     }
   }
 
-  /** Returns the times to live of all leases by their ids, in seconds. */
+  /** Returns the TTLs of all leases in seconds, by lease id. */
   record ListLeases() implements OfFollower<Map<Long, Long>> {}
 
   /**
-   * Replaces the ownership if it is still {@code from}, and returns the stored one. It is rejected
-   * with OWNER_CHANGED otherwise.
+   * Replaces the ownership if it still equals {@code from}, and returns the stored ownership.
+   * Otherwise the command is rejected with OWNER_CHANGED.
    *
-   * @param leases replace the store's in the same step; null to keep those
+   * @param leases the leases that atomically replace the store's leases, or null to keep the
+   *     existing leases
    */
   record MoveOwnership(Ownership from, Ownership to, @Nullable Map<Long, Long> leases)
       implements OfFollower<Ownership> {}
 
-  /** Stores a meta row that no command interprets, and returns it. */
+  /** Stores an opaque meta row, which no command interprets, and returns the row. */
   record PutMeta(MetaRow row) implements Command<MetaRow> {}
 
-  /** Stores the term of an instance that has just opened the store, and returns it. */
+  /** Stores and returns the term of an instance that has just opened the store. */
   record BeginTerm(long term) implements Command<Long> {}
 }

@@ -6,43 +6,49 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** The sequencer as the store's cluster uses it. Any thread; nothing waits. */
+/**
+ * The sequencer's interface for the store's cluster layer. All methods are thread-safe and
+ * non-blocking.
+ */
 public interface CommandQueue {
   /**
-   * Queues a command of the server itself.
+   * Queues a command on behalf of the server itself.
    *
-   * @return the response, or the rejection as an {@link EtcdException}. Dependent stages run on the
-   *     sequencer's thread and must not block
+   * @return a future that completes with the response, or fails with an {@link EtcdException}.
+   *     Dependent stages run on the sequencer thread and must not block
    */
   <R> CompletableFuture<R> submit(Command<R> command);
 
-  /** Forwards commands to a leader. Called before the start. */
+  /**
+   * Configures how commands are forwarded to the leader. Must be called before the sequencer
+   * starts.
+   */
   void forwardTo(Forwarding there);
 
   /**
-   * Queues a command that another instance forwarded, and never forwards it again.
+   * Queues a command that another instance has forwarded. The command is never forwarded again.
    *
-   * @param atMost time until the command is rejected
+   * @param atMost the timeout after which the command is rejected
    */
   <R> void submitHere(Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost);
 
-  /** Queues the command here, even if it was first meant for the leader. */
+  /** Queues a command locally, even if it was originally meant for the leader. */
   void queue(QueuedCommand<?> queued);
 
   /**
-   * Reads what other instances appended, at least up to a position.
+   * Reads the batches that other instances have appended, at least up to the given position.
    *
-   * @param certain whether the log is known to reach that far
+   * @param certain whether the log is known to have reached that position
    * @return the position reached
    */
   CompletableFuture<Long> sync(long position, boolean certain);
 
-  /** Whether commands have waited for a request's time without any progress. */
+  /** Returns whether commands have been queued for a full request timeout without any progress. */
   boolean isStalled();
 
-  /** Whether owners take turns in the queue. */
+  /** Returns whether the queue schedules commands fairly among owners. */
   boolean isFair();
 
-  /** The head that the index is at, or is just being published at. */
+  /** Returns the log head that the index has reached, or that is currently being published. */
   Head head();
 }

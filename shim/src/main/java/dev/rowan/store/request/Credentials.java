@@ -5,17 +5,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What identifies the caller of a call: a token, else the verified certificate of its connection
- * (A-12), else nothing. The store finds the user when it is needed, because a stream may outlive
- * its token. Immutable.
+ * The credentials that identify a caller: a token if there is one, otherwise the connection's
+ * verified client certificate (A-12), or else nothing. The store resolves them to a user each time
+ * it needs one, because a stream may outlive its token. Immutable.
  *
- * <p>The gRPC context of a call holds its credentials. A service's methods and request observers
- * run in that context, and may call {@link #current}.
+ * <p>A call's credentials are stored in its gRPC context. Service methods and request observers run
+ * in that context, so they can call {@link #current}.
  */
 public final class Credentials {
   public static final Credentials NONE = new Credentials(null, null);
 
-  /** The server itself, in calls within the process. No client's request can hold this object. */
+  /**
+   * The credentials of the server itself, for in-process calls. A client request can never carry
+   * this object.
+   */
   public static final Credentials SERVER = new Credentials(null, null);
 
   private static final Context.Key<Credentials> KEY = Context.key("credentials");
@@ -32,25 +35,25 @@ public final class Credentials {
     return new Credentials(token, null);
   }
 
-  /** Credentials of a TLS connection whose client presented a certificate that was verified. */
+  /** Returns the credentials of a TLS connection with a verified client certificate. */
   public static Credentials ofCertificate(Supplier<@Nullable String> commonName) {
     return new Credentials(null, commonName);
   }
 
-  /** The credentials of the current call. */
+  /** Returns the credentials of the current call. */
   public static Credentials current() {
     Credentials carried = KEY.get();
     return carried == null ? NONE : carried;
   }
 
-  /** The current context with these credentials. */
+  /** Returns a copy of the current context that carries these credentials. */
   public Context inContext() {
     return Context.current().withValue(KEY, this);
   }
 
   /**
-   * A context in which calls within the process are made by the server itself. It undoes changes of
-   * clients whose token may have expired.
+   * Returns a context in which in-process calls run as the server itself. The server uses it to
+   * undo the changes of a client whose token may have expired.
    */
   public static Context ofServer(Context context) {
     return context.withValue(KEY, SERVER);
@@ -64,12 +67,12 @@ public final class Credentials {
     return token;
   }
 
-  /** The common name of the client's certificate, or null without a certificate. */
+  /** Returns the common name in the client certificate, or null if there is no certificate. */
   public @Nullable String commonName() {
     return commonName == null ? null : commonName.get();
   }
 
-  /** Doesn't reveal the token. */
+  /** Describes the kind of credentials without revealing the token. */
   @Override
   public String toString() {
     return token != null

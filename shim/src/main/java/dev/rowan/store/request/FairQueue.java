@@ -14,26 +14,33 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded queue in which resources take turns by bytes, and so do the namespaces of a resource
- * (self-clocked fair queueing). The work of one namespace stays in order. Not thread-safe.
- *
+ * A bounded queue that shares throughput, measured in bytes, fairly among resources and among the
+ * namespaces of each resource (self-clocked fair queueing). The items of one namespace stay in
+ * order. Not thread-safe.
  * <pre>
- * waiting   reports/team-a: 600 puts of 100 kB      leases/kube-node-lease: 5 puts of 500 bytes
- * taken     the 5 leases, because they are complete before the first report; then reports
- * full      the newest report is rejected, even if a lease was added last
+ * queued    reports/team-a: 600 puts of 100 kB      leases/kube-node-lease: 5 puts of 500 bytes
+ * order     the 5 leases first, because together they cost less than one report; then the reports
+ * if full   the newest report is rejected, even if a lease was added last
  * </pre>
  *
- * <p>Only requests that are unanswered at the same time change their order, and etcd promises no
- * order for those. Without fairness, all work is in one flow: first in, first out.
+ * <p>Only requests that are in flight at the same time are reordered, and etcd guarantees no order
+ * for such requests. If fairness is disabled, all items belong to a single first-in, first-out
+ * flow.
  */
 public final class FairQueue<T extends Queued> {
-  /** Bytes that each item counts for in addition, so that a flood of tiny items takes turns too. */
+  /**
+   * A fixed cost in bytes that is added to each item, so that a flood of tiny items is also limited
+   * to its fair share.
+   */
   private static final int ITEM_BYTES = 1024;
 
-  /** The queue is contended until this many consecutive writes were of one owner. */
+  /**
+   * The queue is considered contended until this many consecutive writes have come from a single
+   * owner.
+   */
   private static final int CONTENDED_WRITES = 1024;
 
-  // Neither ends with a slash, so neither is a resource.
+  // These flow names can't collide with a resource prefix, because they don't end with a slash.
   private static final ByteString WITHOUT_KEY = ByteString.copyFromUtf8("server");
   private static final ByteString FORWARDED = ByteString.copyFromUtf8("forwarded");
 
@@ -47,7 +54,10 @@ public final class FairQueue<T extends Queued> {
   private @Nullable ByteString lastOwner;
   private int contended;
 
-  /** The work below a name. A namespace has items, and the others have child flows. */
+  /**
+   * The queued work under one name. A namespace's flow contains items; the root flow and the
+   * resource flows contain child flows.
+   */
   private final class Flow {
     final ByteString name;
     final long arrival = flows++;
@@ -58,13 +68,13 @@ public final class FairQueue<T extends Queued> {
             Comparator.<Flow>comparingLong(flow -> flow.due)
                 .thenComparingLong(flow -> flow.arrival));
 
-    /** The cost of the waiting items. */
+    /** The total cost of the queued items. */
     long cost;
 
-    /** The parent's virtual time at which this flow has its next turn. */
+    /** The time, on the parent's virtual clock, at which this flow is next served. */
     long due;
 
-    /** The virtual time of the last turn of a child. */
+    /** The virtual time at which a child flow was last served. */
     long now;
 
     Flow(ByteString name, long due) {
@@ -103,7 +113,7 @@ public final class FairQueue<T extends Queued> {
       return item;
     }
 
-    /** Removes the newest item of the costliest namespace of the costliest resource. */
+    /** Removes the newest item from the costliest namespace within the costliest resource. */
     T removeCostliest() {
       Flow child = turns.stream().max(Comparator.comparingLong(flow -> flow.cost)).orElse(null);
       T item = child == null ? items.removeLast() : child.removeCostliest();
@@ -132,7 +142,10 @@ public final class FairQueue<T extends Queued> {
   }
 
   /**
-   * @param bytesMax a single larger item is accepted if no other bytes wait
+   * Creates an empty queue.
+   *
+   * @param bytesMax the maximum total size of the queued items; a single larger item is accepted if
+   *     no other bytes are queued
    */
   public FairQueue(int itemsMax, long bytesMax, boolean fair) {
     this.itemsMax = itemsMax;
@@ -144,7 +157,10 @@ public final class FairQueue<T extends Queued> {
     return (long) ITEM_BYTES + item.sizeBytes();
   }
 
-  /** Adds an item. Returns the items for which there is no room, which may include this one. */
+  /**
+   * Adds an item, and returns the items that were evicted to stay within the limits. These may
+   * include the new item.
+   */
   public List<T> offer(T item) {
     long limit = bytes == 0 ? Long.MAX_VALUE : bytesMax;
     flowOf(item).items.addLast(item);
@@ -157,12 +173,12 @@ public final class FairQueue<T extends Queued> {
     return rejected;
   }
 
-  /** Puts an item back in front of the others of its owner, even if the queue is full. */
+  /** Requeues an item ahead of the other items of the same owner, even if the queue is full. */
   public void putBack(T item) {
     flowOf(item).items.addFirst(item);
   }
 
-  /** Counts a new item, and returns the flow to add it to. */
+  /** Adds a new item's size to the totals, and returns the flow that the item belongs in. */
   private Flow flowOf(T item) {
     size++;
     bytes += item.sizeBytes();
@@ -179,7 +195,8 @@ public final class FairQueue<T extends Queued> {
       lastOwner = namespace;
     }
     if (fair && item.isForwarded()) {
-      // The follower has ordered them, and gets one reply for all: none may wait behind a flood.
+      // Forwarded commands share one flow. The follower has already ordered them and gets a single
+      // response for all of them, so none of them may be stuck behind a flood.
       resource = FORWARDED;
       namespace = FORWARDED;
     }
@@ -194,12 +211,12 @@ public final class FairQueue<T extends Queued> {
     return true;
   }
 
-  /** The item whose turn it is; null if none waits. */
+  /** Returns the next item to be served, or null if the queue is empty. */
   public @Nullable T peek() {
     return size == 0 ? null : root.first();
   }
 
-  /** Removes the item whose turn it is; null if none waits. */
+  /** Removes and returns the next item to be served, or returns null if the queue is empty. */
   public @Nullable T poll() {
     if (size == 0) {
       return null;
@@ -209,14 +226,14 @@ public final class FairQueue<T extends Queued> {
     return item;
   }
 
-  /** Removes items, and returns whether there were any. */
+  /** Removes the matching items, and returns whether there were any. */
   public boolean removeIf(Predicate<T> which) {
     int before = size;
     root.removeIf(which);
     return size < before;
   }
 
-  /** Removes all items. Those of one owner are in order. */
+  /** Removes and returns all items. The items of each owner stay in order. */
   public List<T> drain() {
     List<T> all = toList();
     removeIf(_ -> true);
@@ -229,7 +246,10 @@ public final class FairQueue<T extends Queued> {
     return all;
   }
 
-  /** Whether several owners have written lately, so that a large batch would delay another one. */
+  /**
+   * Returns whether several owners have written recently, in which case a large batch from one
+   * owner would delay the rest.
+   */
   public boolean isContended() {
     return contended > 0;
   }

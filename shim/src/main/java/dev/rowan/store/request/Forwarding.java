@@ -4,11 +4,11 @@ import dev.rowan.store.host.Deadlines;
 import java.util.List;
 
 /**
- * Forwards commands to the quorum's leader, so that members' batches don't conflict. Any thread
- * unless a method says otherwise. Must not block.
+ * Forwards commands to the quorum's leader, so that batches from different members don't conflict.
+ * Methods may be called from any thread unless documented otherwise, and must not block.
  */
 public interface Forwarding {
-  /** Forwards nothing: this instance orders every command. */
+  /** An implementation that forwards nothing, so that this instance orders every command itself. */
   Forwarding NONE =
       new Forwarding() {
         @Override
@@ -41,31 +41,35 @@ public interface Forwarding {
         public void close() {}
       };
 
-  /** Whether this instance appends its own batches. */
+  /** Returns whether this instance appends its own batches to the log. */
   boolean appendsHere();
 
   /**
-   * Accepts the command and answers it later, or declines it.
+   * Offers a command for forwarding. If the command is accepted, its response is sent later.
    *
-   * @return whether it was accepted
+   * @return whether the command was accepted
    */
   boolean take(QueuedCommand<?> queued);
 
   /**
-   * Takes commands that this instance could not append because another one leads by now. Removes
-   * them from the list; the sequencer tries again what it keeps. On the sequencer's thread.
+   * Offers commands that this instance could not append because another member has become the
+   * leader. Accepted commands are removed from the list, and the sequencer retries the rest. Called
+   * on the sequencer thread.
    */
   void takeBack(List<QueuedCommand<?>> batch);
 
-  /** The index is published at a position of the log. On the sequencer's thread. */
+  /** Called on the sequencer thread when the index has been published at the given log position. */
   void published(long position);
 
-  /** Rejects expired commands, as {@link Deadlines.WaitingCalls}. */
+  /**
+   * Rejects commands that have missed their deadline, as described in {@link
+   * Deadlines.WaitingCalls}.
+   */
   long rejectLate(long nowNanos);
 
-  /** Commands that were accepted and aren't answered yet. */
+  /** Returns the number of accepted commands that don't have a response yet. */
   int waiting();
 
-  /** Answers "server stopped" to all accepted commands, and declines new ones. */
+  /** Fails all accepted commands with "server stopped", and declines any further commands. */
   void close();
 }

@@ -4,12 +4,15 @@ import dev.rowan.base.etcd.EtcdException;
 import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 
-/** A read that waits until the store has every acknowledged write. Neither method may block. */
+/**
+ * A read that must wait until the store has applied every acknowledged write. Neither method may
+ * block.
+ */
 public interface LinearizableRead {
-  /** Reads: the index is current enough. */
+  /** Performs the read. Called once the index has caught up. */
   void run();
 
-  /** Answers that the index could not be made current in time. */
+  /** Fails the read because the index could not catch up in time. */
   void reject(EtcdException rejection);
 
   static LinearizableRead of(Runnable run, Consumer<EtcdException> reject) {
@@ -26,7 +29,10 @@ public interface LinearizableRead {
     };
   }
 
-  /** A read whose call also receives the rejection that the read throws. */
+  /**
+   * Returns a read that reports all errors to the given call, including any rejection that {@code
+   * run} throws.
+   */
   static LinearizableRead answering(StreamObserver<?> call, Runnable run) {
     return of(
         () -> {

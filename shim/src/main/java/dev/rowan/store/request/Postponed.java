@@ -6,11 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The commands that wait for a compaction to make room. They had no effect, and are submitted
- * again. Safe for any thread.
+ * The commands that are waiting for a compaction to free space. They have had no effect so far, and
+ * are resubmitted later. Thread-safe.
  */
 public final class Postponed {
-  /** Several compactions of a shared database, and less than kube-apiserver waits for a write. */
+  /**
+   * The maximum time for which a command is postponed. It is long enough for several compactions of
+   * a shared database, but shorter than kube-apiserver's timeout for a write.
+   */
   private static final Duration WAIT_MAX = Duration.ofSeconds(15);
 
   private final long bytesMax;
@@ -27,7 +30,10 @@ public final class Postponed {
     this.clock = clock;
   }
 
-  /** Returns false if the command has waited too long, or if too many wait. */
+  /**
+   * Postpones a command. Returns false if the command has already waited too long, or if the queue
+   * is full.
+   */
   synchronized boolean add(QueuedCommand<?> queued) {
     long now = clock.nanoTime();
     if (queued.postponedFor(now).compareTo(WAIT_MAX) > 0 || bytes + queued.sizeBytes() > bytesMax) {
@@ -37,7 +43,7 @@ public final class Postponed {
     return commands.add(queued);
   }
 
-  /** Removes all commands, and gives each the time of a new request. */
+  /** Removes and returns all commands, and restarts the request timeout of each. */
   public synchronized List<QueuedCommand<?>> take() {
     List<QueuedCommand<?>> taken = commands;
     commands = new ArrayList<>();

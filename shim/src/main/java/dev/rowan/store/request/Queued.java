@@ -5,25 +5,28 @@ import dev.rowan.store.host.TimedCall;
 import dev.rowan.telemetry.tracing.CallTrace;
 import org.jspecify.annotations.Nullable;
 
-/** Work that waits for the sequencer. */
+/** A unit of work that is queued for the sequencer. */
 public abstract class Queued extends TimedCall {
   protected Queued(long deadlineNanos, CallTrace trace) {
     super(deadlineNanos, trace);
   }
 
-  /** Bytes that it counts for while it waits. */
+  /** Returns the number of bytes that this work counts towards the queue's size limit. */
   public abstract int sizeBytes();
 
-  /** The first key that it changes, which names its owner; null if it changes none. */
+  /**
+   * Returns the first key that this work modifies, which determines its owner, or null if it
+   * modifies no key.
+   */
   @Nullable ByteString key() {
     return null;
   }
 
-  /** Whether a follower has forwarded it. */
+  /** Returns whether a follower forwarded this work. */
   boolean isForwarded() {
     return false;
   }
 
-  /** Whether nobody waits for the response any more. */
+  /** Returns whether the caller has stopped waiting for a response. */
   public abstract boolean closed();
 }

@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A command that waits for its place in the order, with the client that waits for its answer. */
+/**
+ * A command that is queued for the sequencer, together with the client call that is waiting for its
+ * response.
+ */
 public final class QueuedCommand<R> extends Queued {
   private static final Logger log = LoggerFactory.getLogger(QueuedCommand.class);
 
@@ -28,15 +31,15 @@ public final class QueuedCommand<R> extends Queued {
   /** Null if the command was never postponed. Guarded by the lock of {@link Postponed}. */
   private @Nullable Long postponedNanos;
 
-  /** Who has sent a command. */
+  /** The origin of a command. */
   public sealed interface Sender {
-    /** A follower has forwarded the command, and tries it again after a temporary rejection. */
+    /** The command was forwarded by a follower, which retries it after a temporary rejection. */
     record Follower() implements Sender {}
 
     /**
-     * A client of this instance, or the instance itself, has sent the command.
+     * The command came from a client of this instance, or from the instance itself.
      *
-     * @param refused receives the final refusals of the fair quota policy
+     * @param refused receives the fair quota policy's refusals, once they are final
      */
     record Local(Postponed postponed, Consumer<EtcdException> refused) implements Sender {}
   }
@@ -63,7 +66,9 @@ public final class QueuedCommand<R> extends Queued {
     return caller;
   }
 
-  /** Whether nobody waits for the answer: it was given, or the client has cancelled the call. */
+  /**
+   * Returns true if the response has already been sent, or if the client has cancelled the call.
+   */
   @Override
   public boolean closed() {
     return claimed() || (reply instanceof ServerCallStreamObserver<R> call && call.isCancelled());
@@ -111,7 +116,10 @@ public final class QueuedCommand<R> extends Queued {
     return sender instanceof Sender.Follower;
   }
 
-  /** Answers with a rejection of the applier, or postpones the command if that is temporary. */
+  /**
+   * Fails the command with a rejection from the applier, or postpones the command if the rejection
+   * is temporary.
+   */
   public void reject(EtcdException rejection) {
     if (!rejection.detail().isEmpty()
         && sender instanceof Sender.Local(var postponed, var refused)) {
@@ -123,7 +131,9 @@ public final class QueuedCommand<R> extends Queued {
     fail(rejection);
   }
 
-  /** The time since the first call. */
+  /**
+   * Returns how long the command has been postponed, measured from the first call to this method.
+   */
   Duration postponedFor(long nowNanos) {
     if (postponedNanos == null) {
       postponedNanos = nowNanos;
@@ -135,7 +145,7 @@ public final class QueuedCommand<R> extends Queued {
     extend(deadlineNanos);
   }
 
-  /** Gives the response, unless the command has timed out. */
+  /** Sends the response, unless the command has timed out. */
   public void respond(R response) {
     if (claim()) {
       toClient(() -> Replies.answer(reply, response));
@@ -146,7 +156,7 @@ public final class QueuedCommand<R> extends Queued {
     try {
       reply.run();
     } catch (RuntimeException e) {
-      log.atDebug().setCause(e).log("a caller was gone before its answer");
+      log.atDebug().setCause(e).log("the client disconnected before the response was sent");
     }
   }
 

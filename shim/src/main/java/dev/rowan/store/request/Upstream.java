@@ -5,26 +5,33 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 
 /**
- * The store that this one follows, or may follow again. Any thread, unless a method says otherwise.
- * Must not block.
+ * The source that this store mirrors, or may mirror again later. Methods may be called from any
+ * thread unless documented otherwise, and must not block.
  */
 public interface Upstream {
-  /** Carries out a client's command wherever the store's ownership demands it. */
+  /**
+   * Executes a client's command either on the source or locally, depending on which of the two has
+   * ownership.
+   */
   <R> void submit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply);
 
   /**
-   * Runs a read once the store has every write that its source has acknowledged. Called after the
-   * store has read its own log. The read is rejected with OWNER_CHANGED if the source is available
-   * and has to serve it, because the copy is overtaken.
+   * Runs a read once the mirror has every write that its source has acknowledged. Called after the
+   * mirror has caught up with its own log. The read is rejected with OWNER_CHANGED if the source is
+   * available and must serve the read itself, because it has been compacted past the mirror's
+   * revision.
    */
   void whenCurrent(LinearizableRead read);
 
-  /** The store has published a batch. On the sequencer's thread. */
+  /** Called on the sequencer thread after the store has published a batch. */
   void published();
 
-  /** Whether the source answers and its events can reach the store, or it isn't needed. */
+  /**
+   * Returns true if the source is responding and its events can reach this store, or if the source
+   * isn't needed.
+   */
   boolean hasLeader();
 
-  /** The alarms of the source that affect this store's clients. */
+  /** Returns the source's alarms that affect this store's clients. */
   List<AlarmMember> alarms();
 }

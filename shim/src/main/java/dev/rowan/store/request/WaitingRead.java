@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A {@link LinearizableRead} that waits, and is either run or rejected. Any thread. */
+/** A pending {@link LinearizableRead}, which is eventually either run or rejected. Thread-safe. */
 public final class WaitingRead extends TimedCall {
   private static final Logger log = LoggerFactory.getLogger(WaitingRead.class);
 
@@ -22,12 +22,12 @@ public final class WaitingRead extends TimedCall {
     trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
   }
 
-  /** The event loop that the read came from, and on which it must run. */
+  /** Returns the event loop that the read came from, and on which it must run. */
   public Executor home() {
     return home;
   }
 
-  /** Runs the read, unless the timer has rejected it. */
+  /** Runs the read, unless it has already timed out. */
   public void run() {
     if (claim()) {
       trace().within(this::runClaimed);
@@ -48,7 +48,7 @@ public final class WaitingRead extends TimedCall {
     try {
       read.reject(error);
     } catch (RuntimeException e) {
-      log.atDebug().setCause(e).log("a caller was gone before its answer");
+      log.atDebug().setCause(e).log("the client disconnected before the response was sent");
     }
   }
 }

@@ -11,14 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * An encoded WatchResponse in pieces. Encoded protobuf fields can be concatenated, so all watchers
- * of an event share its bytes and those of the header. Only the watch id is encoded for each.
+ * An encoded WatchResponse, stored as a list of byte arrays. Because encoded protobuf fields can be
+ * concatenated, all watchers of an event share the bytes of the event and of the header. Only the
+ * watch id is encoded separately for each watcher.
  */
 public final class WatchFrame {
   private final List<byte[]> pieces = new ArrayList<>(4);
   private int size;
 
-  /** Appends a piece. Other frames may share it, so its bytes must not change. */
+  /**
+   * Appends a piece of the encoded message. The array must not be modified, because other frames
+   * may share it.
+   */
   public WatchFrame add(byte[] piece) {
     if (piece.length > 0) {
       pieces.add(piece);
@@ -31,7 +35,7 @@ public final class WatchFrame {
     return size;
   }
 
-  /** Passes the bytes of frames to gRPC. */
+  /** Passes the encoded bytes of a frame to gRPC. */
   public static final class Marshaller implements MethodDescriptor.Marshaller<WatchFrame> {
     @Override
     public InputStream stream(WatchFrame frame) {
@@ -40,11 +44,13 @@ public final class WatchFrame {
 
     @Override
     public WatchFrame parse(InputStream stream) {
-      throw new UnsupportedOperationException("a server doesn't read its own responses");
+      throw new UnsupportedOperationException("the server never parses watch responses");
     }
   }
 
-  /** Lets gRPC learn the length of a message and copy its pieces without a buffer. */
+  /**
+   * Lets gRPC determine the length of a message and copy its pieces without an intermediate buffer.
+   */
   private static final class FrameStream extends InputStream implements KnownLength, Drainable {
     private final WatchFrame frame;
     private ByteArrayInputStream rest = new ByteArrayInputStream(new byte[0]);

@@ -1,4 +1,4 @@
-/** What callers pass to a store: commands, reads, and who calls. */
+/** The requests that callers pass to a store: commands, reads, and the caller's identity. */
 @NullMarked
 package dev.rowan.store.request;
 

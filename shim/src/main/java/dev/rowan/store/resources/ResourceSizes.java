@@ -11,28 +11,35 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sums the keys and bytes of a range by groups, such as resources. A group that is a whole range of
- * keys costs two searches in the index, however many keys it has. Used by one thread.
+ * Totals the keys and bytes in a range by group, for example by resource. A group that covers a
+ * contiguous range of keys costs only two index searches, regardless of how many keys it has. Not
+ * thread-safe.
  */
 final class ResourceSizes {
-  /** Most groups. The keys after them count under the prefix of the range. */
+  /**
+   * The maximum number of groups. Any remaining keys are counted under the prefix of the whole
+   * range.
+   */
   private static final int GROUPS_MAX = 10_000;
 
-  /** Makes a key that is as deep below a prefix as any group can be. */
+  /** A suffix that extends a prefix to the greatest depth that any group can have. */
   private static final ByteString DEEPER = ByteString.copyFromUtf8("a/a/a/a");
 
   private final KeyIndexView view;
   private final UnaryOperator<ByteString> groupOf;
   private final Map<ByteString, Total> totals = new HashMap<>();
 
-  /** The group at which the last scan has stopped; null if it reached the end. */
+  /**
+   * The contiguous group at which the last scan stopped, or null if the scan reached the end of the
+   * range.
+   */
   private @Nullable ByteString whole;
 
   /**
    * The size of a group.
    *
-   * @param bytes the live keys and their newest values
-   * @param oldBytes the rows of older revisions
+   * @param bytes the size of the live keys and their current values
+   * @param oldBytes the size of the rows of older revisions
    */
   record Total(long keys, long bytes, long oldBytes) {
     private static Total of(long keys, long liveBytes, long keptBytes) {
@@ -50,9 +57,9 @@ final class ResourceSizes {
   }
 
   /**
-   * Sums the keys with a prefix.
+   * Returns the total for each group of keys under a prefix.
    *
-   * @param groupOf returns the prefix of a key that names its group
+   * @param groupOf maps a key to the prefix that identifies its group
    */
   static Map<ByteString, Total> below(
       ByteString prefix, KeyIndexView view, UnaryOperator<ByteString> groupOf) {
@@ -68,7 +75,10 @@ final class ResourceSizes {
     return sizes.totals;
   }
 
-  /** Adds single keys up to the next whole group, and that group. Returns the key after it. */
+  /**
+   * Adds keys one by one until it reaches a contiguous group, and then adds that whole group.
+   * Returns the first key after the group.
+   */
   private byte @Nullable [] addNext(byte[] from, byte @Nullable [] to) {
     whole = null;
     view.forEach(from, to, this::addSingle);
@@ -80,7 +90,10 @@ final class ResourceSizes {
     return group.to();
   }
 
-  /** Adds a key whose group's range also contains other groups. Returns false for any other key. */
+  /**
+   * Adds a single key if its group's range also contains other groups. Otherwise returns false, so
+   * that the group is added as a whole.
+   */
   private boolean addSingle(KeyEntry entry) {
     ByteString group = groupOf.apply(UnsafeByteOperations.unsafeWrap(entry.key()));
     if (!totals.containsKey(group) && groupOf.apply(group.concat(DEEPER)).equals(group)) {

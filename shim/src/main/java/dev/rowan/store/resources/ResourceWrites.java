@@ -11,33 +11,34 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
 /**
- * Counts the changes of each resource, and of its parts. The sequencer's thread counts. The timer
- * thread samples the counts for the rates. Any thread reads.
+ * Counts the writes to each resource and to its parts, such as namespaces. The sequencer thread
+ * increments the counters, and the timer thread samples them to compute rates. Any thread may read
+ * them.
  */
 public final class ResourceWrites {
-  /** Interval between two samples. */
+  /** The interval between samples. */
   public static final Duration PERIOD = Duration.ofSeconds(10);
 
-  /** Samples in a minute. */
+  /** The number of samples per minute. */
   private static final int SAMPLES = 6;
 
-  /** Most parts that are counted. Each takes about 200 bytes. */
+  /** The maximum number of parts that are tracked. Each uses about 200 bytes. */
   private static final int PARTS_MAX = 10_000;
 
   private final Map<ByteString, Count> parts = new ConcurrentHashMap<>();
 
-  /** The changes of one part. */
+  /** The write counter for one part of a resource. */
   static final class Count {
     private final AtomicLong writes = new AtomicLong();
     private final long[] samples = new long[SAMPLES];
     private int next;
 
-    /** Changes so far. */
+    /** Returns the total number of writes so far. */
     long writes() {
       return writes.get();
     }
 
-    /** Changes a second, over the last minute. */
+    /** Returns the writes per second, averaged over the last minute. */
     synchronized double rate() {
       return (writes.get() - samples[next]) / (double) (SAMPLES * PERIOD.toSeconds());
     }
@@ -48,7 +49,7 @@ public final class ResourceWrites {
     }
   }
 
-  /** Counts the changes of a commit. */
+  /** Counts the changes in a commit. */
   public void committed(List<Change> changes) {
     for (Change change : changes) {
       count(change.kv().getKey());
@@ -65,7 +66,7 @@ public final class ResourceWrites {
     count.writes.lazySet(count.writes.get() + 1);
   }
 
-  /** Samples the counts. Call it once a {@link #PERIOD}. */
+  /** Samples the counters. Must be called once per {@link #PERIOD}. */
   public void sample() {
     parts.values().forEach(Count::sample);
   }

@@ -17,12 +17,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Reports the size and the write rate of each resource, such as all pods. Any thread. */
+/** Reports the size and write rate of each resource, such as pods. Thread-safe. */
 public final class Resources {
-  /** Most resources in one response. */
+  /** The maximum number of resources in one response. */
   private static final int SHOWN_MAX = 1_000;
 
-  /** Most resources with their own metrics. Further resources share the label "other". */
+  /**
+   * The maximum number of resources that get their own metric label. Additional resources share the
+   * label "other".
+   */
   static final int LABELS_MAX = 100;
 
   static final String OTHER = "other";
@@ -30,7 +33,10 @@ public final class Resources {
   private final KeyIndex index;
   private final ResourceWrites writes = new ResourceWrites();
 
-  /** Grows up to {@link #LABELS_MAX}, so that no counter ever decreases. */
+  /**
+   * The resources that have their own label, up to {@link #LABELS_MAX}. Resources are never removed
+   * from this set, so that no counter ever decreases.
+   */
   private final Set<ByteString> labelled = new HashSet<>();
 
   public Resources(KeyIndex index) {
@@ -38,10 +44,10 @@ public final class Resources {
   }
 
   /**
-   * Lists resources, the largest first.
+   * Lists the resources, largest first.
    *
-   * @param prefix lists the parts of this prefix instead; empty for all resources
-   * @param readable whether the caller may read all keys with a prefix
+   * @param prefix the prefix whose parts to list instead, or empty to list all resources
+   * @param readable tests whether the caller may read all keys with a given prefix
    */
   public HistoryResourcesResponse.Builder list(ByteString prefix, Predicate<ByteString> readable) {
     HistoryResourcesResponse.Builder response =
@@ -58,7 +64,7 @@ public final class Resources {
     return response;
   }
 
-  /** The prefix under which a key is listed. */
+  /** Returns the prefix under which a key is listed. */
   private static ByteString group(ByteString key, ByteString prefix) {
     int resource = ResourceName.length(key);
     if (prefix.isEmpty()) {
@@ -72,7 +78,10 @@ public final class Resources {
     return part.substring(0, end == 0 ? prefix.size() : end);
   }
 
-  /** Adds up the groups below a prefix under new names. */
+  /**
+   * Returns the totals for the groups under a prefix. Groups that {@code name} maps to the same
+   * name are added together.
+   */
   private Map<ByteString, Resource.Builder> below(
       ByteString prefix, UnaryOperator<ByteString> name) {
     Map<ByteString, Resource.Builder> resources = new HashMap<>();
@@ -96,9 +105,11 @@ public final class Resources {
   }
 
   /**
-   * The resources for the metrics. Their prefixes become labels, so their number is limited.
+   * Returns the resources to export as metrics. The number of resources is limited, because their
+   * prefixes become label values.
    *
-   * @param shown whether a prefix may be a label; the rest count as "other"
+   * @param shown tests whether a prefix may be used as a label; all other prefixes are counted as
+   *     "other"
    */
   public synchronized List<Resource> forMetrics(Predicate<String> shown) {
     Map<ByteString, Resource.Builder> all =
@@ -115,12 +126,12 @@ public final class Resources {
     return ByteString.copyFromUtf8(OTHER);
   }
 
-  /** Counts the changes of a commit. Runs on the sequencer's thread. */
+  /** Counts the changes in a commit. Called on the sequencer thread. */
   public void committed(List<Change> changes) {
     writes.committed(changes);
   }
 
-  /** Starts to sample the write rates. */
+  /** Starts sampling the write rates. */
   public void start(Threads threads) {
     threads.every(ResourceWrites.PERIOD, writes::sample);
   }

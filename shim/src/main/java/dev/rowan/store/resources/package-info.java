@@ -1,4 +1,4 @@
-/** The size and the write rate of each resource, such as all pods. */
+/** Statistics on the size and write rate of each resource, such as pods. */
 @NullMarked
 package dev.rowan.store.resources;
 

@@ -12,16 +12,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an unsynced watcher the events up to the revision of a view, until its stream has no room.
- * Runs on a reader's thread, because it may read values from the database.
+ * Sends an unsynced watcher the events that it has missed, until it reaches the revision of a given
+ * view or its stream's buffer is full. Runs on a reader thread, because it may have to read values
+ * from the database.
  */
 final class CatchUp implements Runnable {
   private static final Logger log = LoggerFactory.getLogger(CatchUp.class);
 
-  /** Revisions that are searched at once. This limits the memory for one watcher. */
+  /**
+   * The number of revisions that are searched at a time, which bounds the memory used for one
+   * watcher.
+   */
   private static final long WINDOW_REVISIONS = 10_000;
 
-  /** Revisions whose rows are read at once: about 25 MB if all values have the greatest size. */
+  /**
+   * The number of revisions whose rows are read at a time. This amounts to about 25 MB if all
+   * values have the maximum size.
+   */
   private static final int READ_REVISIONS = 8;
 
   private final WatchedStore store;
@@ -33,18 +40,19 @@ final class CatchUp implements Runnable {
   private long tooLargeRevision;
 
   /**
-   * How a run ended.
+   * The result of one catch-up run.
    *
    * @param sentRevision the revision up to which all events were sent
-   * @param tooLargeRevision the next revision with events if they can never be sent, or else 0
-   * @param unsent the next events, if they were found already
+   * @param tooLargeRevision the next revision that has events, if those events are too large ever
+   *     to be sent; otherwise 0
+   * @param unsent the next events to send, if they have already been looked up
    */
   record End(long sentRevision, long tooLargeRevision, @Nullable MissedEvents unsent) {}
 
   /**
-   * Creates a task for one run.
+   * Creates a task for one catch-up run.
    *
-   * @param unsent what the last run left; null to search the index
+   * @param unsent the events left over from the previous run, or null to search the index
    */
   CatchUp(
       WatchedStore store,
@@ -88,7 +96,10 @@ final class CatchUp implements Runnable {
     }
   }
 
-  /** Returns false if the stream has no room for all events, or if some cannot be read. */
+  /**
+   * Sends the missed events. Returns false if the stream's buffer filled up first, or if some
+   * events cannot be read.
+   */
   private boolean send(MissedEvents missed) throws LogException {
     int readRevisions = READ_REVISIONS;
     while (missed.size() > 0) {
@@ -112,8 +123,8 @@ final class CatchUp implements Runnable {
   }
 
   /**
-   * Sends whole revisions until a burst is full, or a single revision if {@code readRevisions} is
-   * 1. Returns false if it sent nothing.
+   * Sends complete revisions until the burst size is reached, or just one revision if that is all
+   * that {@code readRevisions} allows. Returns false if nothing was sent.
    */
   private boolean sendBurst(MissedEvents missed, int readRevisions) throws LogException {
     try (ResponseRows rows = ResponseRows.ofEvents(store.values(), store.eventBytesMax())) {
@@ -124,7 +135,7 @@ final class CatchUp implements Runnable {
         int to = missed.endOf(at, readRevisions);
         List<EncodedEvent> more = missed.encode(at, to, rows);
         if (more == null) {
-          break; // A compaction deleted rows. The events before them can still be sent.
+          break; // A compaction has deleted some rows, but earlier events can still be sent.
         }
         events.addAll(more);
         bytes += more.stream().mapToLong(event -> event.bytes.length).sum();

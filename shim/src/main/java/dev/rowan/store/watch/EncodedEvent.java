@@ -1,6 +1,9 @@
 package dev.rowan.store.watch;
 
-/** An event as a field of a WatchResponse. Watchers share it, so its bytes must not change. */
+/**
+ * An event, encoded as a field of a WatchResponse. Its bytes must not be modified, because they are
+ * shared among watchers.
+ */
 final class EncodedEvent {
   final long revision;
   final byte[] bytes;

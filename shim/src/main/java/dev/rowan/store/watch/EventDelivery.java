@@ -15,15 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends commits to the synced watchers. A watcher that cannot be sent its events becomes unsynced.
- * Belongs to the hub's thread.
+ * Delivers commits to the synced watchers. A watcher whose events cannot be sent becomes unsynced.
+ * Only the hub thread uses this class.
  */
 final class EventDelivery {
   private static final Logger log = LoggerFactory.getLogger(EventDelivery.class);
 
   /**
-   * Previous values of one commit that the hub's thread reads itself. Beyond that, each watcher
-   * catches up on a reader's thread, and reads only the values of its own range.
+   * The maximum number of previous values that the hub thread reads for one commit. Above this
+   * limit, each watcher catches up on a reader thread instead, and reads only the values in its own
+   * range.
    */
   private static final int PREVIOUS_ROWS_MAX = 10_000;
 
@@ -36,7 +37,7 @@ final class EventDelivery {
   /** The watchers that have pending events. */
   private final List<Watcher> receivers = new ArrayList<>();
 
-  /** First revision of the pending events. */
+  /** The first revision of the pending events. */
   private long firstRevision;
 
   EventDelivery(WatchedStore store, SyncedWatchers synced, UnsyncedWatchers unsynced) {
@@ -45,7 +46,10 @@ final class EventDelivery {
     this.unsynced = unsynced;
   }
 
-  /** Sends the changes that led to a view. If that fails, the watchers catch up later. */
+  /**
+   * Delivers the changes that produced the given view. If delivery fails, the watchers catch up
+   * later.
+   */
   void deliver(KeyIndexView view, List<Change> changes) {
     long next = synced.view().revision() + 1;
     synced.setView(view);
@@ -70,7 +74,7 @@ final class EventDelivery {
     }
   }
 
-  /** Continues at a view whose changes are not in memory. */
+  /** Advances to a view whose changes are not in memory, so that all watchers have to catch up. */
   void skip(KeyIndexView view) {
     unsynced.unsyncAll(synced.view().revision() + 1);
     synced.setView(view);
@@ -78,8 +82,8 @@ final class EventDelivery {
   }
 
   /**
-   * Reads the previous key values, by the ids of their rows. Compacted ones are missing. Returns
-   * null if they are too many or too large.
+   * Reads the previous key-value pairs and returns them by row id, omitting any that have been
+   * compacted. Returns null if there are too many or if they are too large.
    */
   private @Nullable Map<Long, KeyValue> previous(List<Change> changes) throws LogException {
     long[] ids =
@@ -102,7 +106,7 @@ final class EventDelivery {
     return previous;
   }
 
-  /** Sends each watcher its events in bursts of whole revisions. */
+  /** Sends each watcher its events, in bursts that consist of complete revisions. */
   private void deliver(List<Change> changes, Map<Long, KeyValue> previous) {
     int at = 0;
     int bytes = 0;
@@ -139,7 +143,10 @@ final class EventDelivery {
         });
   }
 
-  /** A change, encoded at most once with its previous value and once without. */
+  /**
+   * A change and its cached encodings. It is encoded at most twice: once with its previous value
+   * and once without.
+   */
   private static final class EncodedChange {
     private final Change change;
     private final @Nullable KeyValue previous;
@@ -161,7 +168,7 @@ final class EventDelivery {
     }
   }
 
-  /** Sends the pending events, which end with a revision. */
+  /** Sends the pending events, which are complete up to and including the given revision. */
   private void send(long revision) {
     if (receivers.isEmpty()) {
       return;

@@ -13,7 +13,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes single fields of a WatchResponse, which a {@link WatchFrame} puts together. */
+/**
+ * Encodes the individual fields of a WatchResponse, which a {@link WatchFrame} then concatenates.
+ */
 final class EventEncoder {
   private static final byte[] NOTHING = {};
   private static final byte[] FRAGMENT = {WatchResponse.FRAGMENT_FIELD_NUMBER << 3, 1};
@@ -24,7 +26,7 @@ final class EventEncoder {
     return message(WatchResponse.HEADER_FIELD_NUMBER, header);
   }
 
-  /** Returns nothing for 0, which proto3 leaves out. */
+  /** Encodes a watch id. The result is empty for id 0, because proto3 omits default values. */
   static byte[] watchId(long watchId) {
     if (watchId == 0) {
       return NOTHING;
@@ -39,7 +41,7 @@ final class EventEncoder {
     return FRAGMENT;
   }
 
-  /** Encodes an event (W-7), with the previous key value unless it is null. */
+  /** Encodes an event (W-7), including the previous key-value pair unless it is null. */
   static EncodedEvent event(Change change, @Nullable KeyValue previous) {
     Event.Builder event =
         Event.newBuilder()
@@ -68,7 +70,7 @@ final class EventEncoder {
       writer.write(out);
       out.checkNoSpaceLeft();
     } catch (IOException e) {
-      throw new UncheckedIOException("an array of the computed size was too small", e);
+      throw new UncheckedIOException("the encoded message exceeded its computed size", e);
     }
   }
 }

@@ -15,9 +15,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that a watcher missed between two revisions. They are found in the key index, so the
- * cost depends on the changes in the watcher's range and not on the length of the log. Their values
- * come from the value cache or the database.
+ * The events that a watcher missed between two revisions. They are looked up in the key index, so
+ * the cost depends on the number of changes in the watcher's range rather than on the length of the
+ * log. Their values are read from the value cache or the database.
  */
 final class MissedEvents {
   private final Watcher watcher;
@@ -25,7 +25,9 @@ final class MissedEvents {
   private final long through;
   private final List<Found> found = new ArrayList<>();
 
-  /** A change in the index; {@code previousId} is 0 if there is no previous value to show. */
+  /**
+   * A change found in the index. {@code previousId} is 0 if there is no previous value to report.
+   */
   private record Found(long id, KeyEntry entry, boolean deletion, long previousId) {}
 
   private MissedEvents(Watcher watcher, long compactRevision, long through) {
@@ -34,7 +36,7 @@ final class MissedEvents {
     this.through = through;
   }
 
-  /** Finds the events of the revisions {@code from} to {@code through}, both included. */
+  /** Finds the events in revisions {@code from} to {@code through}, inclusive. */
   static MissedEvents find(KeyIndexView view, Watcher watcher, long from, long through) {
     MissedEvents missed = new MissedEvents(watcher, view.compactRevision(), through);
     missed.find(view, from);
@@ -59,22 +61,28 @@ final class MissedEvents {
     return found.size();
   }
 
-  /** The last revision that was searched. */
+  /** Returns the last revision that was searched. */
   long through() {
     return through;
   }
 
-  /** Whether a later view has the same events. A compaction removes previous values. */
+  /**
+   * Returns whether these events are still valid for a later view. A compaction invalidates them,
+   * because it removes previous values.
+   */
   boolean holdFor(KeyIndexView view) {
     return view.compactRevision() == compactRevision;
   }
 
-  /** Forgets the first events, which were sent. */
+  /** Removes the first {@code count} events after they have been sent. */
   void removeFirst(int count) {
     found.subList(0, count).clear();
   }
 
-  /** The rows that the events need: one for each put, and one for each previous value. */
+  /**
+   * Returns the ids of the rows needed to encode the events: one for each put, and one for each
+   * previous value.
+   */
   private long[] ids(int from, int to) {
     long[] ids = new long[2 * (to - from)];
     int n = 0;
@@ -89,7 +97,10 @@ final class MissedEvents {
     return Arrays.copyOf(ids, n);
   }
 
-  /** A previous value that is compacted is left out (W-8). */
+  /**
+   * Returns whether an event should include its previous value. A previous value that has been
+   * compacted is omitted (W-8).
+   */
   private boolean wantsPrevious(Found change) {
     return watcher.options().previous()
         && change.previousId != 0
@@ -97,8 +108,8 @@ final class MissedEvents {
   }
 
   /**
-   * The index after the next revisions, {@code revisionsMax} of them at most. The events of a
-   * revision stay together (W-10).
+   * Returns the index just past the events of the next {@code revisionsMax} revisions. The events
+   * of one revision are never split (W-10).
    */
   int endOf(int from, int revisionsMax) {
     int revisions = 0;
@@ -119,7 +130,10 @@ final class MissedEvents {
     return RowId.revision(found.get(index - 1).id);
   }
 
-  /** Encodes events, or returns null if their rows are not all in memory or too large. */
+  /**
+   * Encodes events from the value cache. Returns null if some of their rows are not cached, or if
+   * the rows are too large.
+   */
   @Nullable List<EncodedEvent> encodeCached(int from, int to, ValueCache values) {
     long[] ids = ids(from, to);
     @Nullable KeyValue[] rows = values.cached(ids);

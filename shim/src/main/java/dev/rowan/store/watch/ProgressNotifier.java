@@ -6,8 +6,9 @@ import java.util.PriorityQueue;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Sends progress notifications: responses without events, which promise that all events up to their
- * revision were sent. Belongs to the hub's thread.
+ * Sends progress notifications. A progress notification is a response without events, which
+ * guarantees that all events up to its revision have been sent. Only the hub thread uses this
+ * class.
  */
 final class ProgressNotifier {
   private final WatchedStore store;
@@ -22,7 +23,10 @@ final class ProgressNotifier {
     this.intervalNanos = interval.toNanos();
   }
 
-  /** Schedules the next notifications of a stream, up to a tenth late as in etcd (W-14). */
+  /**
+   * Schedules a stream's next progress notifications, with up to 10% jitter added as in etcd
+   * (W-14).
+   */
   void schedule(WatchStream stream) {
     long jitter = ThreadLocalRandom.current().nextLong(intervalNanos / 10 + 1);
     stream.setNextProgressNanos(System.nanoTime() + intervalNanos + jitter);
@@ -40,7 +44,7 @@ final class ProgressNotifier {
         : Math.max(0, next.nextProgressNanos() - System.nanoTime());
   }
 
-  /** Notifies the synced watchers that received nothing for an interval. */
+  /** Notifies the synced watchers that have received nothing for a full interval. */
   void notifyWatchers(long now) {
     WatchStream stream = streams.peek();
     while (stream != null && stream.nextProgressNanos() - now <= 0) {
@@ -63,7 +67,10 @@ final class ProgressNotifier {
     }
   }
 
-  /** Answers a client's progress request if all watchers of its stream are synced (W-15). */
+  /**
+   * Responds to a client's progress request, provided that all watchers on its stream are synced
+   * (W-15).
+   */
   void answer(WatchStream stream) {
     if (!stream.watchers().isEmpty()
         && stream.ready()

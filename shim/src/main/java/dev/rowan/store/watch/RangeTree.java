@@ -7,9 +7,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An interval tree: maps key ranges to values, and finds the ranges that contain a key. It is a
- * treap in the order of (from, to), whose nodes know the greatest end in their subtree. A lookup
- * costs O(log n) for each range that it finds. For one thread.
+ * An interval tree that maps key ranges to values and finds the ranges that contain a key. It is a
+ * treap ordered by (from, to), in which each node stores the greatest range end in its subtree. A
+ * lookup costs O(log n) for each range that it finds. Not thread-safe.
  */
 final class RangeTree<V> {
   private final RandomGenerator random = RandomGenerator.getDefault();
@@ -22,7 +22,7 @@ final class RangeTree<V> {
     @Nullable Node<V> left;
     @Nullable Node<V> right;
 
-    /** The greatest end in this subtree; null for an open end. */
+    /** The greatest range end in this subtree, or null if a range has no upper bound. */
     byte @Nullable [] end;
 
     Node(KeyRange range, V value, int priority) {
@@ -75,7 +75,7 @@ final class RangeTree<V> {
     return null;
   }
 
-  /** Adds a range that the tree doesn't have yet. */
+  /** Adds a range, which must not already be in the tree. */
   void add(KeyRange range, V value) {
     root = add(root, new Node<>(range, value, random.nextInt()));
   }

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * The watchers that have been sent every event up to {@link #view}. A hash map finds the watchers
- * of a single key, and a tree those of a range. Belongs to the hub's thread.
+ * The watchers that have been sent every event up to {@link #view}. Single-key watchers are indexed
+ * in a hash map, and range watchers in an interval tree. Only the hub thread uses this class.
  */
 final class SyncedWatchers {
   private final Map<ByteString, List<Watcher>> byKey = new HashMap<>();
@@ -33,7 +33,7 @@ final class SyncedWatchers {
     this.view = view;
   }
 
-  /** Whether a watcher is synced and doesn't wait for a future revision. */
+  /** Returns whether a watcher is synced and is not waiting for a future start revision. */
   boolean upToDate(Watcher watcher) {
     return watcher.synced() && watcher.nextRevision() <= view.revision() + 1;
   }
@@ -94,7 +94,7 @@ final class SyncedWatchers {
     return size;
   }
 
-  /** Whether any watcher wants previous values. */
+  /** Returns whether any watcher has requested previous values. */
   boolean wantPrevious() {
     return withPrevious > 0;
   }

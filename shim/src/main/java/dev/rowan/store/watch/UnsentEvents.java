@@ -5,18 +5,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events that were found for unsynced watchers, and for which their streams had no room. Without
- * them, a watcher would search the index again for each burst, and cost the more the further it is
- * behind. They hold no values, and all watchers share one limit. Belongs to the hub's thread.
+ * Caches the events that were looked up for unsynced watchers but could not be sent because the
+ * stream's buffer was full. Without this cache, a watcher would search the index again for each
+ * burst, at a cost that grows with its lag. The cached events contain no values, and all watchers
+ * share one size limit. Only the hub thread uses this class.
  */
 final class UnsentEvents {
-  /** About 4 MB. */
+  /** The maximum number of cached events, which corresponds to about 4 MB. */
   static final int EVENTS_MAX = 100_000;
 
   private final Map<Watcher, MissedEvents> kept = new HashMap<>();
   private int events;
 
-  /** Keeps a watcher's next events if there is room. It must have none here. */
+  /**
+   * Caches a watcher's next events, unless that would exceed the limit. The watcher must not
+   * already have cached events.
+   */
   void keep(Watcher watcher, MissedEvents unsent) {
     if (events + unsent.size() <= EVENTS_MAX) {
       kept.put(watcher, unsent);
@@ -28,7 +32,7 @@ final class UnsentEvents {
     return kept.containsKey(watcher);
   }
 
-  /** Removes and returns a watcher's events; null if it has none. */
+  /** Removes and returns a watcher's cached events, or returns null if there are none. */
   @Nullable MissedEvents take(Watcher watcher) {
     MissedEvents unsent = kept.remove(watcher);
     events -= unsent == null ? 0 : unsent.size();

@@ -10,16 +10,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watchers that have missed events. Each catches up as fast as its stream has room, then joins the
- * synced ones. Belongs to the hub's thread.
+ * The watchers that have missed events. Each watcher catches up as fast as its stream's flow
+ * control allows, and then becomes synced. Only the hub thread uses this class.
  */
 final class UnsyncedWatchers {
   private static final Logger log = LoggerFactory.getLogger(UnsyncedWatchers.class);
 
-  /** Missed events that the hub's thread sends itself, if they are in memory. */
+  /**
+   * The maximum number of missed events that the hub thread sends itself, provided that they are in
+   * memory.
+   */
   private static final int INLINE_EVENTS_MAX = 256;
 
-  /** Missed revisions in which the hub's thread looks for events. */
+  /** The maximum number of missed revisions that the hub thread searches for events itself. */
   private static final long INLINE_REVISIONS_MAX = 10_000;
 
   private static final String TOO_LARGE =
@@ -35,8 +38,8 @@ final class UnsyncedWatchers {
   /**
    * Creates an empty set.
    *
-   * @param readers run what may wait for the database
-   * @param hub runs tasks on the hub's thread
+   * @param readers runs tasks that may block on the database
+   * @param hub runs tasks on the hub thread
    */
   UnsyncedWatchers(WatchedStore store, SyncedWatchers synced, Executor readers, Executor hub) {
     this.store = store;
@@ -49,7 +52,7 @@ final class UnsyncedWatchers {
     return watchers.size();
   }
 
-  /** Revisions that the slowest watcher has missed. */
+  /** Returns the number of revisions by which the slowest watcher lags. */
   long lagRevisions() {
     long next = synced.view().revision() + 1;
     long slowest = next;
@@ -64,14 +67,17 @@ final class UnsyncedWatchers {
     catchUp(watcher);
   }
 
-  /** Takes a synced watcher that has missed events since a revision. */
+  /**
+   * Marks a synced watcher as unsynced, because it has missed the events from {@code
+   * missedRevision} onwards.
+   */
   void unsync(Watcher watcher, long missedRevision) {
     synced.remove(watcher);
     watcher.sentThrough(missedRevision - 1);
     watchers.add(watcher);
   }
 
-  /** Takes all synced watchers. */
+  /** Marks all synced watchers as unsynced. */
   void unsyncAll(long missedRevision) {
     for (Watcher watcher : synced.removeAll()) {
       watcher.sentThrough(missedRevision - 1);
@@ -88,7 +94,7 @@ final class UnsyncedWatchers {
     List.copyOf(watchers).forEach(this::catchUp);
   }
 
-  /** Sends a watcher what it has missed, as far as its stream has room. */
+  /** Sends a watcher as many of its missed events as its stream can accept. */
   void catchUp(Watcher watcher) {
     if (watcher.catchingUp() || watcher.closed() || watcher.synced()) {
       return;
@@ -109,7 +115,10 @@ final class UnsyncedWatchers {
     synced.add(watcher);
   }
 
-  /** Sends all missed events at once if they are few and in memory. */
+  /**
+   * Sends all missed events immediately if there are only a few and they are in memory. Returns
+   * whether they were sent.
+   */
   private boolean sendCached(Watcher watcher) {
     KeyIndexView view = synced.view();
     if (unsent.has(watcher) || view.revision() - watcher.nextRevision() >= INLINE_REVISIONS_MAX) {
@@ -146,7 +155,7 @@ final class UnsyncedWatchers {
       readers.execute(catchUp);
       watcher.setCatchingUp(true);
     } catch (RejectedExecutionException e) {
-      log.atDebug().log("all readers are busy; the watcher catches up later");
+      log.atDebug().log("all reader threads are busy; the watcher will catch up later");
     }
   }
 
@@ -164,7 +173,10 @@ final class UnsyncedWatchers {
     }
   }
 
-  /** Ends a watcher as a compaction would. Clients then list again, and watch from there. */
+  /**
+   * Cancels a watcher as if its revision had been compacted, so that the client lists again and
+   * starts a new watch from there.
+   */
   private void giveUp(Watcher watcher, long revision) {
     log.atWarn()
         .addKeyValue("revision", revision)

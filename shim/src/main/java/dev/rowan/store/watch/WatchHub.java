@@ -18,40 +18,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends every watcher each event of its range exactly once, in revision order, and all events of a
- * revision together.
+ * Delivers events to watchers. Each watcher receives every event in its range exactly once and in
+ * revision order, and the events of one revision arrive together.
  *
- * <p>One thread, {@code rowan-hub}, owns all streams and watchers. Commits and clients' requests
- * wait for it in one queue, so that a progress notification never overtakes an event.
+ * <p>A single thread, {@code rowan-hub}, owns all streams and watchers. Commits and client requests
+ * reach it through the same queue, so that a progress notification never overtakes an event.
  *
- * <p>A synced watcher is sent each commit by {@link EventDelivery}. A watcher that starts in the
- * past, or whose stream has no room, is unsynced: {@link UnsyncedWatchers} lets it catch up from
- * the key index. Until then no values are kept for it.
- *
+ * <p>{@link EventDelivery} sends each commit to the synced watchers. A watcher is unsynced if it
+ * starts at a past revision or if its stream's buffer is full, and {@link UnsyncedWatchers} then
+ * lets it catch up from the key index. No values are buffered for it in the meantime.
  * <pre>
- * commit 12: a, b   the watcher of a is sent 12; the stream of the watcher of b has no room:
- *                   unsynced, next revision 12
- * commit 13: b      nothing is sent to it, and nothing is kept for it
- * room again        12 and 13 of b are found in the index and sent: synced
+ * commit 12: a, b   the watcher of a is sent 12; the watcher of b has a full stream, so it
+ *                   becomes unsynced with next revision 12
+ * commit 13: b      nothing is sent or buffered for the watcher of b
+ * stream drains     revisions 12 and 13 of b are found in the index and sent: synced again
  * </pre>
  */
 public final class WatchHub implements CommitListener, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(WatchHub.class);
 
-  /** Memory of a change, except its key and value. */
+  /** The memory overhead of a change in bytes, excluding its key and value. */
   private static final int CHANGE_BYTES = 128;
 
-  /** Bytes of changes up to which commits that wait are delivered as one. */
+  /** The maximum total size of the queued commits that are merged into a single delivery. */
   private static final long MERGED_BYTES_MAX = 256 << 10;
 
-  /** Interval between checks of all unsynced watchers. */
+  /** The interval between checks of all unsynced watchers. */
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong queuedEvents = new AtomicLong();
 
-  /** Bytes of changes in the queue. Watchers read later changes from the log. */
+  /**
+   * The maximum total size of the changes in the queue. Changes beyond this limit are not queued,
+   * and watchers read them from the log instead.
+   */
   private final long queuedBytesMax;
 
   private final WatchedStore store;
@@ -64,17 +66,20 @@ public final class WatchHub implements CommitListener, AutoCloseable {
 
   private long checkedNanos = System.nanoTime();
 
-  /** Whether a task has run since the last check, or a watcher was unsynced then. */
+  /**
+   * True if a task has run since the last check, or if any watcher was still unsynced at that
+   * check.
+   */
   private boolean checkDue;
 
   private volatile WatcherCounts counts = WatcherCounts.NONE;
   private volatile boolean stopping;
 
   /**
-   * Creates a hub that is not started yet.
+   * Creates a hub without starting it.
    *
-   * @param readers read from the database what unsynced watchers need
-   * @param progressInterval interval between progress notifications (W-14)
+   * @param readers runs the database reads for unsynced watchers
+   * @param progressInterval the interval between progress notifications (W-14)
    */
   public WatchHub(WatchedStore store, Executor readers, Duration progressInterval, Host host) {
     this.store = store;
@@ -88,7 +93,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     this.thread = host.named("rowan-hub", this::run);
   }
 
-  /** Exports the watchers, and what waits for them. Called once. */
+  /** Registers the metrics for watchers and pending events. Must be called only once. */
   public void register(Registrar register) {
     register.gauge(
         "Watchers.",
@@ -101,7 +106,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
         "rowan_watchers_slow",
         "etcd_debugging_mvcc_slow_watcher_total");
     register.gauge(
-        "Revisions that the slowest watcher is behind.",
+        "Number of revisions by which the slowest watcher lags.",
         () -> counts.lagRevisions(),
         "rowan_watch_lag_revisions");
     register.gauge(
@@ -120,7 +125,9 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     thread.start();
   }
 
-  /** Streams and watchers at the last check. Any thread. */
+  /**
+   * Returns the number of streams and watchers as of the last check. May be called from any thread.
+   */
   public WatcherCounts counts() {
     return counts;
   }
@@ -141,8 +148,9 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * A commit in the queue. One of concurrent writers takes along the commits that wait behind it,
-   * which saves each watcher responses. A lone writer's revisions arrive one by one, as from etcd.
+   * A queued commit. A commit with several revisions, which indicates concurrent writers, is merged
+   * with the commits queued behind it, so that each watcher gets fewer responses. The revisions of
+   * a single writer are delivered one at a time, as in etcd.
    */
   private final class Commit implements Runnable {
     private final KeyIndexView view;
@@ -178,23 +186,28 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     }
   }
 
-  /** Lets all watchers catch up from the log. */
+  /** Makes all watchers catch up from the log. */
   @Override
   public void reloaded(KeyIndexView view) {
     tasks.add(() -> delivery.skip(view));
   }
 
-  /** Cancels watchers as a compaction does, at a revision that the store has yet to reach. */
+  /**
+   * Cancels watchers as if the store had been compacted at a revision that it has not reached yet.
+   */
   public void skipTo(long compactRevision) {
     execute(open -> open.skipTo(compactRevision));
   }
 
-  /** Lets later watches without a start revision begin after one that the store still lacks. */
+  /**
+   * Makes new watches without a start revision start after the given revision, which the store has
+   * not reached yet.
+   */
   public void beginAfter(long revision) {
     execute(open -> open.beginAfter(revision));
   }
 
-  /** Runs a task on the hub's thread, after the commits that are in the queue. */
+  /** Runs a task on the hub thread, after the commits that are already queued. */
   void execute(Consumer<WatchStreams> task) {
     tasks.add(() -> task.accept(streams));
   }
@@ -216,7 +229,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
           check();
         }
       } catch (InterruptedException e) {
-        // close() interrupts the thread.
+        // close() has interrupted the thread to make it check the stopping flag.
       } catch (RuntimeException e) {
         log.atError().setCause(e).log("a task of the watch hub failed");
         store.metrics().backgroundFailed("watch-hub");
@@ -228,14 +241,17 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     streams.stop();
   }
 
-  /** Retries what failed or found no reader, and finds watchers that a compaction overtook. */
+  /**
+   * Retries catch-ups that failed or found no free reader thread, and cancels watchers whose next
+   * revision has been compacted.
+   */
   private void check() {
     unsynced.catchUpAll();
     counts = streams.count();
     checkDue = unsynced.size() > 0;
   }
 
-  /** Ends all streams with an error on which clients reconnect. */
+  /** Closes all streams with an error that makes clients reconnect. */
   @Override
   public void close() {
     stopping = true;

@@ -16,9 +16,15 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The requests of one stream. Each is accepted after the hub has carried out the one before. */
+/**
+ * Handles the requests on one watch stream. Each request is accepted only after the hub has
+ * processed the previous request.
+ */
 public final class WatchRequests implements StreamObserver<WatchRequest> {
-  /** Bytes that may wait in a stream that has room for more. gRPC's default is 32 KiB. */
+  /**
+   * The number of buffered bytes below which a stream is ready for more responses. gRPC's default
+   * is 32 KiB.
+   */
   private static final int STREAM_BYTES_MAX = 512 << 10;
 
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
@@ -27,12 +33,15 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
   private final WatchStream stream;
   private final Access access;
 
-  /** What the client of a stream may watch. It is checked once, when a watcher is created. */
+  /**
+   * Determines which keys the stream's client may watch. Access is checked only once, when a
+   * watcher is created.
+   */
   public interface Access {
-    /** Runs a check once this instance knows the current permissions. */
+    /** Runs a check as soon as this instance has the current permissions. */
     void whenKnown(LinearizableRead check);
 
-    /** Throws the rejection unless the client may read a range. */
+    /** Throws an exception unless the client may read the given range. */
     void require(ByteString key, ByteString rangeEnd);
   }
 
@@ -42,7 +51,7 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
     this.access = access;
   }
 
-  /** Opens a stream. */
+  /** Opens a watch stream, and returns the observer for its requests. */
   public static StreamObserver<WatchRequest> open(
       WatchHub hub, Access access, int fragmentBytes, StreamObserver<WatchFrame> responses) {
     ServerCallStreamObserver<WatchFrame> call = (ServerCallStreamObserver<WatchFrame>) responses;
@@ -69,11 +78,13 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
     execute(streams -> rejectWatcher(streams.currentRevision(), rejection.error().goText()));
   }
 
-  /** A cancelled call has a handler of its own. */
+  /** Does nothing, because cancellation has its own handler. */
   @Override
   public void onError(Throwable t) {}
 
-  /** Watchers outlive the client's last request (W-1). */
+  /**
+   * Does nothing, because watchers remain active after the client has sent its last request (W-1).
+   */
   @Override
   public void onCompleted() {}
 

@@ -13,20 +13,25 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Watch call with its watchers. Belongs to the hub's thread. Only {@link #ready} and sending
- * events are safe for any thread, because a {@link CatchUp} sends while the hub does.
+ * A single Watch call and its watchers. Only the hub thread may use it, except for {@link #ready}
+ * and the methods that send events. Those are thread-safe, because a {@link CatchUp} sends events
+ * concurrently with the hub.
  */
 final class WatchStream {
-  /** Bytes of events after which a sender checks for room again, at the end of a revision. */
+  /**
+   * The size of a burst of events, in bytes. After this many bytes, a sender finishes the current
+   * revision and then checks again whether the stream is ready.
+   */
   static final int BURST_BYTES = 512 << 10;
 
   /**
-   * Bytes of events in a response that holds several revisions. etcd sends each revision alone to a
-   * watcher that keeps up, so such a response must be far below every client's limit.
+   * The maximum size of the events in a response that contains several revisions. etcd sends each
+   * revision separately to a watcher that keeps up, so a merged response must stay far below every
+   * client's message size limit.
    */
   static final int MERGED_BYTES_MAX = 32 << 10;
 
-  /** The watch id of a response that belongs to no watcher. */
+  /** The watch id for responses that don't belong to a particular watcher. */
   static final long NO_WATCHER = -1;
 
   private final ServerCallStreamObserver<WatchFrame> call;
@@ -40,14 +45,18 @@ final class WatchStream {
   /**
    * Creates a stream.
    *
-   * @param fragmentBytes a response of this size or more is split if its watcher allows it
+   * @param fragmentBytes the size at or above which a response is split into fragments, if its
+   *     watcher allows that
    */
   WatchStream(ServerCallStreamObserver<WatchFrame> call, int fragmentBytes) {
     this.call = call;
     this.fragmentBytes = fragmentBytes;
   }
 
-  /** Whether there is room for a response. gRPC would queue more without limit. */
+  /**
+   * Returns whether the stream can accept another response. Senders must check this, because gRPC
+   * would otherwise buffer responses without limit.
+   */
   boolean ready() {
     return call.isReady();
   }
@@ -60,7 +69,10 @@ final class WatchStream {
     return watchers.get(id);
   }
 
-  /** The id of a new watcher: the wanted one, or the next free one if that is 0 (W-2). */
+  /**
+   * Returns the id for a new watcher: the requested id, or the next unused id if the requested id
+   * is 0 (W-2).
+   */
   long idFor(long wanted) {
     if (wanted != 0) {
       return wanted;
@@ -79,7 +91,7 @@ final class WatchStream {
     nextProgressNanos = nanos;
   }
 
-  /** Accepts the client's next request once there is room for the response. */
+  /** Accepts the client's next request as soon as the stream is ready to send the response. */
   void acceptNext() {
     nextWaits = !ready();
     if (!nextWaits) {
@@ -87,7 +99,7 @@ final class WatchStream {
     }
   }
 
-  /** Must be called when there is room again. */
+  /** Resumes accepting requests. Must be called when the stream becomes ready again. */
   void resume() {
     if (nextWaits) {
       acceptNext();
@@ -98,12 +110,17 @@ final class WatchStream {
     send(new WatchFrame().add(response.toByteArray()));
   }
 
-  /** Confirms that all watchers have been sent every event up to the header's revision. */
+  /**
+   * Tells the client that all of its watchers have been sent every event up to the header's
+   * revision.
+   */
   void sendProgress(ResponseHeader header) {
     send(WatchResponse.newBuilder().setHeader(header).setWatchId(NO_WATCHER).build());
   }
 
-  /** Confirms that one watcher has been sent every event up to the header's revision. */
+  /**
+   * Tells the client that the given watcher has been sent every event up to the header's revision.
+   */
   synchronized void sendProgress(Watcher watcher, byte[] header) {
     if (!watcher.closed()) {
       send(frame(watcher, header, List.of()));
@@ -117,9 +134,10 @@ final class WatchStream {
   }
 
   /**
-   * Sends events of whole revisions. The events of a revision stay together (W-10).
+   * Sends the events of one or more complete revisions. The events of one revision are kept
+   * together (W-10).
    *
-   * @param header gives the header of a response, by its last revision
+   * @param header returns the header for a response, given the last revision in that response
    * @return false if the watcher is closed
    */
   synchronized boolean send(
@@ -134,7 +152,10 @@ final class WatchStream {
     return true;
   }
 
-  /** The index after the first revision, and after the later ones that fit into its response. */
+  /**
+   * Returns the index just past the last event of the next response. A response contains the first
+   * revision and as many of the following revisions as fit.
+   */
   private static int endOfResponse(List<EncodedEvent> events, int from) {
     int end = from;
     long bytes = 0;
@@ -151,7 +172,10 @@ final class WatchStream {
     return end;
   }
 
-  /** Sends fragments if the response is large and the watcher allows it (W-16). */
+  /**
+   * Sends one response, splitting it into fragments if it is large and the watcher allows that
+   * (W-16).
+   */
   private void sendResponse(Watcher watcher, byte[] header, List<EncodedEvent> events) {
     WatchFrame whole = frame(watcher, header, events);
     if (watcher.options().fragments() && whole.size() >= fragmentBytes && events.size() > 1) {
@@ -183,7 +207,7 @@ final class WatchStream {
     send(frame(watcher, header, some));
   }
 
-  /** Closes a watcher and sends its last response. */
+  /** Closes a watcher and sends its cancellation response. */
   synchronized void cancel(
       Watcher watcher, ResponseHeader header, long compactRevision, String reason) {
     watcher.close();
@@ -198,7 +222,7 @@ final class WatchStream {
             .build());
   }
 
-  /** Ends the call with an error on which clients reconnect. */
+  /** Closes the call with an error that makes the client reconnect. */
   synchronized void stop() {
     if (!ended) {
       ended = true;
@@ -208,7 +232,7 @@ final class WatchStream {
     }
   }
 
-  /** Must be called when the client has ended the call. */
+  /** Marks the stream as closed. Must be called when the client has closed the call. */
   synchronized void close() {
     ended = true;
   }

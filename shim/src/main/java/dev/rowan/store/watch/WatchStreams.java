@@ -4,7 +4,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The open streams, and what their clients request. Belongs to the hub's thread. */
+/**
+ * Tracks the open watch streams and executes their clients' requests. Only the hub thread uses this
+ * class.
+ */
 final class WatchStreams {
   private final WatchedStore store;
   private final SyncedWatchers synced;
@@ -12,10 +15,13 @@ final class WatchStreams {
   private final ProgressNotifier progress;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
-  /** A compact revision that the store is about to skip to; 0 if there is none. */
+  /** The compact revision that the store is about to skip to, or 0 if there is none. */
   private long skippedTo;
 
-  /** The newest revision that clients know of before the store has it. */
+  /**
+   * The latest revision that clients may already know about although the store has not reached it
+   * yet.
+   */
   private long announced;
 
   WatchStreams(
@@ -57,13 +63,16 @@ final class WatchStreams {
     }
   }
 
-  /** Continues with a stream that has room again. */
+  /** Resumes a stream that has become ready for more responses. */
   void ready(WatchStream stream) {
     stream.resume();
     List.copyOf(stream.watchers().values()).forEach(unsynced::catchUp);
   }
 
-  /** The newest revision that a client can have read. Its events may still be in the queue. */
+  /**
+   * Returns the latest revision that a client may have read. The events of that revision may still
+   * be in the hub's queue.
+   */
   long currentRevision() {
     return Math.max(store.index().view().revision(), announced);
   }
@@ -73,8 +82,9 @@ final class WatchStreams {
   }
 
   /**
-   * Adds a watcher whose creation was answered. Does nothing if the client left while its request
-   * waited: the stream was closed before, so nothing would remove the watcher.
+   * Adds a watcher after its creation response has been sent. Does nothing if the client
+   * disconnected while its request was pending, because the stream is already closed and the
+   * watcher would never be removed.
    */
   void add(Watcher watcher) {
     if (streams.contains(watcher.stream())) {
@@ -84,7 +94,9 @@ final class WatchStreams {
     }
   }
 
-  /** Cancels the watchers that need revisions before a compact revision, now and later. */
+  /**
+   * Cancels all current and future watchers that need revisions before the given compact revision.
+   */
   void skipTo(long compactRevision) {
     skippedTo = compactRevision;
     beginAfter(compactRevision);
@@ -102,7 +114,7 @@ final class WatchStreams {
     }
   }
 
-  /** Cancels a watcher; ignores an unknown id (W-6). */
+  /** Cancels a watcher. An unknown id is ignored (W-6). */
   void cancel(WatchStream stream, long watchId) {
     Watcher watcher = stream.watcher(watchId);
     if (watcher != null) {
@@ -115,7 +127,7 @@ final class WatchStreams {
     progress.answer(stream);
   }
 
-  /** Ends all streams because the server stops. */
+  /** Closes all streams at server shutdown. */
   void stop() {
     streams.forEach(WatchStream::stop);
   }

@@ -6,14 +6,14 @@ import dev.rowan.store.index.KeyIndex;
 import dev.rowan.telemetry.metrics.Metrics;
 
 /**
- * The store whose changes are watched, with what responses need of it. Safe for any thread.
+ * The components of a store that are needed to build watch responses. Thread-safe.
  *
- * @param eventBytesMax memory for the values of one revision's events
+ * @param eventBytesMax the maximum memory for the values of one revision's events
  */
 public record WatchedStore(
     Identity identity, KeyIndex index, ValueCache values, Metrics metrics, long eventBytesMax) {
 
-  /** The encoded header of a response. */
+  /** Returns the encoded response header for a revision. */
   byte[] header(long revision) {
     return EventEncoder.header(identity.header(revision));
   }

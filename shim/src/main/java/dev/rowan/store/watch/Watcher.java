@@ -6,11 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One watcher of a stream. Belongs to the hub's thread, except {@link #closed}, which readers call
- * too.
+ * A single watcher on a stream. Only the hub thread uses it, except for {@link #closed}, which
+ * reader threads also call.
  *
- * <p>A synced watcher is sent commits as they come. An unsynced one has missed events: it starts in
- * the past, or its stream had no room. It must catch up first.
+ * <p>A synced watcher is sent each commit as it happens. An unsynced watcher has missed events,
+ * because it started at a past revision or because its stream's buffer was full, and it must catch
+ * up before it is sent new commits.
  */
 final class Watcher {
   private final WatchStream stream;
@@ -19,7 +20,7 @@ final class Watcher {
   private final WatchOptions options;
   private final byte[] idPiece;
 
-  /** Encoded events of the commit that is being delivered. */
+  /** This watcher's encoded events from the commit that is currently being delivered. */
   private final List<EncodedEvent> pending = new ArrayList<>(1);
 
   private long nextRevision;
@@ -29,11 +30,11 @@ final class Watcher {
   private volatile boolean closed;
 
   /**
-   * What the client requested.
+   * The options that the client requested for a watcher.
    *
-   * @param previous whether events contain the previous key value
-   * @param progress whether the watcher gets progress notifications
-   * @param fragments whether a large response may be split
+   * @param previous whether events include the previous key-value pair
+   * @param progress whether the watcher receives progress notifications
+   * @param fragments whether a large response may be split into fragments
    */
   record WatchOptions(
       boolean puts, boolean deletions, boolean previous, boolean progress, boolean fragments) {}
@@ -75,7 +76,7 @@ final class Watcher {
     return pending;
   }
 
-  /** The first revision whose events the watcher has not been sent. */
+  /** Returns the first revision whose events have not been sent to the watcher yet. */
   long nextRevision() {
     return nextRevision;
   }
@@ -92,7 +93,7 @@ final class Watcher {
     this.synced = synced;
   }
 
-  /** Whether a {@link CatchUp} is running. */
+  /** Returns whether a {@link CatchUp} is running for this watcher. */
   boolean catchingUp() {
     return catchingUp;
   }
@@ -101,7 +102,10 @@ final class Watcher {
     this.catchingUp = catchingUp;
   }
 
-  /** Whether the watcher was sent nothing since its last progress notification was due. */
+  /**
+   * Returns whether the watcher has been sent no events since its last progress notification was
+   * due.
+   */
   boolean idle() {
     return idle;
   }
@@ -110,7 +114,7 @@ final class Watcher {
     this.idle = idle;
   }
 
-  /** Whether the watcher has ended. Nothing may be sent to it. */
+  /** Returns whether the watcher is closed, in which case nothing may be sent to it. */
   boolean closed() {
     return closed;
   }

@@ -1,10 +1,10 @@
 package dev.rowan.store.watch;
 
 /**
- * What the metrics show of streams and watchers.
+ * The statistics on streams and watchers that are exported as metrics.
  *
- * @param watchers synced and unsynced ones
- * @param lagRevisions how far the slowest watcher is behind
+ * @param watchers the total number of watchers, both synced and unsynced
+ * @param lagRevisions the number of revisions by which the slowest watcher lags
  */
 public record WatcherCounts(int streams, int watchers, int unsynced, long lagRevisions) {
   static final WatcherCounts NONE = new WatcherCounts(0, 0, 0, 0);

@@ -20,7 +20,7 @@ final class LimitedExecutorTest {
   }
 
   @Test
-  void tasksBeyondTheLimitRunInOrderOnAThreadThatHasFinished() {
+  void tasksOverTheLimitRunInOrderOnTheFirstFreeThread() {
     execute("a", "b", "c", "d");
     assertThat(threads).hasSize(2);
 
@@ -32,14 +32,14 @@ final class LimitedExecutorTest {
   }
 
   @Test
-  void taskIsRejectedIfTooManyWait() {
+  void taskIsRejectedWhenQueueIsFull() {
     execute("a", "b", "c", "d");
 
     assertThatThrownBy(() -> execute("e")).isInstanceOf(RejectedExecutionException.class);
   }
 
   @Test
-  void failedTaskIsReportedAndTheWaitingOnesStillRun() throws InterruptedException {
+  void failedTaskIsReportedAndQueuedTasksStillRun() throws InterruptedException {
     var failure = new IllegalStateException("failed");
     limited.execute(() -> {
       throw failure;

@@ -20,7 +20,7 @@ final class ReadersTest {
   private final Answers answers = new Answers();
 
   @Test
-  void readAnswersOnce() {
+  void completedReadIsNotAlsoRejectedAsTimedOut() {
     Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     queue.remove().run();
@@ -30,7 +30,7 @@ final class ReadersTest {
   }
 
   @Test
-  void readThatWaitsForTooLongIsRejectedAndItsAnswerDropped() {
+  void timedOutReadIsRejectedOnceAndItsResponseIsDropped() {
     Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ZERO);
     readers.run(reply -> answer(reply, "v"), answers);
     readers.rejectLate(System.nanoTime());
@@ -41,7 +41,7 @@ final class ReadersTest {
   }
 
   @Test
-  void readHasItsTime() {
+  void readIsNotRejectedBeforeItsDeadline() {
     Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ofDays(1));
     readers.run(reply -> answer(reply, "v"), answers);
     readers.rejectLate(System.nanoTime());
@@ -50,7 +50,7 @@ final class ReadersTest {
   }
 
   @Test
-  void readThatMakesProgressHasItsTimeAgain() {
+  void reportingProgressExtendsTheReadDeadline() {
     Duration timeout = Duration.ofHours(1);
     Readers readers = new Readers(queue::add, Clock.SYSTEM, timeout);
     readers.run(
@@ -67,7 +67,7 @@ final class ReadersTest {
   }
 
   @Test
-  void failureOfTheDatabaseIsAnswered() {
+  void readFailsWithTimeoutWhenDatabaseIsUnavailable() {
     Readers readers = new Readers(queue::add, Clock.SYSTEM, Duration.ofDays(1));
     readers.run(
         _ -> {
@@ -80,7 +80,7 @@ final class ReadersTest {
   }
 
   @Test
-  void readForWhichThereIsNoRoomIsRejected() {
+  void readIsRejectedWhenQueueIsFull() {
     Readers readers =
         new Readers(
             _ -> {
@@ -102,7 +102,7 @@ final class ReadersTest {
     reply.onCompleted();
   }
 
-  /** Keeps what a client would get, in order. */
+  /** Records the responses that a client would receive, in order. */
   private static final class Answers implements StreamObserver<String> {
     final List<Object> seen = new ArrayList<>();
 

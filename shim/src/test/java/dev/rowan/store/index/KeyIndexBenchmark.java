@@ -9,8 +9,7 @@ import java.util.Random;
 import java.util.function.IntConsumer;
 
 /**
- * Measures the key index. Run it by hand after {@code mvnw verify}:
- *
+ * A benchmark for the key index. Run it manually after {@code mvnw verify}:
  * <pre>
  * java -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xmx3g -cp
  *   shim/target/classes:shim/target/test-classes:dialects/target/classes
@@ -22,7 +21,10 @@ final class KeyIndexBenchmark {
   private static final int SAMPLES = 200_000;
   private static final byte[] FIRST = {};
 
-  /** Number of rounds. The best figures are printed, since the machine may be busy. */
+  /**
+   * The number of rounds. Only the best results are printed, because the machine may be busy with
+   * other work.
+   */
   private static final int ROUNDS = 5;
 
   private final Map<String, Double> best = new LinkedHashMap<>();
@@ -34,7 +36,7 @@ final class KeyIndexBenchmark {
 
   private KeyIndexBenchmark() {
     for (int i = 0; i < KEYS; i++) {
-      // 36 bytes; the order of the numbers is random.
+      // Each key is 36 bytes long. The multiplication puts the keys in pseudorandom order.
       long number = i * 0x9E3779B97F4A7C15L;
       keys[i] = "/registry/pods/test/%016x".formatted(number).getBytes(US_ASCII);
     }
@@ -136,7 +138,10 @@ final class KeyIndexBenchmark {
     best.merge(what, units, Math::min);
   }
 
-  /** The keys' own arrays of 48 bytes exist before and after. */
+  /**
+   * Returns the heap growth per key. This excludes the 48-byte key arrays, which were allocated
+   * before the first measurement.
+   */
   private static double bytes(long before) {
     return (double) (heap() - before) / KEYS;
   }

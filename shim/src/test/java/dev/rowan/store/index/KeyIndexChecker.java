@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/** Compares a view with the model. */
+/** Compares a view of the key index with the reference model. */
 final class KeyIndexChecker {
   private static final byte[] FIRST = {};
 
@@ -31,7 +31,7 @@ final class KeyIndexChecker {
     checkGarbage(revision(random), 1 + random.nextInt(200));
   }
 
-  /** Draws a readable revision. */
+  /** Returns a random revision that has not been compacted. */
   private long revision(Random random) {
     long oldest = Math.max(0, view.compactRevision());
     return oldest + random.nextInt((int) (view.revision() - oldest) + 2);
@@ -115,7 +115,7 @@ final class KeyIndexChecker {
         .isEqualTo(model.garbageKeys(compactRevision));
   }
 
-  /** Checks the shape and the summaries of a tree. */
+  /** Checks the structure of a tree and the summaries in its nodes. */
   static void checkTree(Node root) {
     checkNode(root, null, null);
     int least = root instanceof Inner ? 2 : 0;

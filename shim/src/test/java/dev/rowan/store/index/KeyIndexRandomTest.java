@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random histories against {@link KeyModel}. Replay one with {@code -Drowan.seed=} and the number
- * that the failed run printed.
+ * Applies random sequences of operations to the index and compares it with {@link KeyModel}. To
+ * reproduce a failure, pass {@code -Drowan.seed=} with the seed that the failed run printed.
  */
 @Suite.Seeds
 class KeyIndexRandomTest {
@@ -39,12 +39,13 @@ class KeyIndexRandomTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 4, 6})
-  void viewsEqualTheModelAndStayAsTheyWere(int keyBytesMax) {
+  void viewsMatchTheModelAndAreUnaffectedByLaterChanges(int keyBytesMax) {
     Random random = new Random(SEED + keyBytesMax);
     Keys keys = new Keys(keyBytesMax);
     List<KeyIndexChecker> held = new ArrayList<>();
     for (int batch = 0; batch < 300; batch++) {
-      // The index grows for long, then shrinks for long, so that nodes split and merge.
+      // Long phases of growth alternate with long phases of shrinking, so that nodes are both split
+      // and merged.
       changeBatch(random, keys, batch % 100 < 60 ? 80 : 15);
       if (batch % 10 == 0) {
         new KeyIndexChecker(index.working(), model).check(random, keys, 5);
@@ -58,7 +59,7 @@ class KeyIndexRandomTest {
 
   @ParameterizedTest
   @CsvSource({"1, 100", "4, 100", "6, 3000", "6, 100000000"})
-  void loadedIndexEqualsTheModelAndTakesFurtherChanges(int keyBytesMax, int chunkBytes) {
+  void loadedIndexMatchesTheModelAndAcceptsFurtherChanges(int keyBytesMax, int chunkBytes) {
     Random random = new Random(SEED + keyBytesMax + chunkBytes);
     Keys keys = new Keys(keyBytesMax);
     try (ExecutorService sorter = Executors.newFixedThreadPool(2)) {
@@ -74,7 +75,7 @@ class KeyIndexRandomTest {
     }
   }
 
-  /** Passes the model's rows to a loader, in the order of the log. */
+  /** Passes the model's rows to a loader, in log order. */
   private KeyIndex load(IndexLoader loader) {
     Map<KeyModel.Row, byte[]> log = new TreeMap<>(Comparator.comparingLong(KeyModel.Row::id));
     for (byte[] key : model.keys(new byte[0], null)) {
@@ -87,7 +88,7 @@ class KeyIndexRandomTest {
   }
 
   @Test
-  void emptiedIndexIsOneLeaf() {
+  void indexShrinksToSingleLeafWhenAllKeysAreRemoved() {
     Random random = new Random(SEED);
     Keys keys = new Keys(6);
     for (int batch = 0; batch < 20; batch++) {
@@ -109,7 +110,7 @@ class KeyIndexRandomTest {
   }
 
   @Test
-  void readersSeeTheirViewUnchangedWhileTheWriterGoesOn() throws Exception {
+  void readersSeeStableViewsDuringConcurrentWrites() throws Exception {
     Keys keys = new Keys(4);
     Random random = new Random(SEED);
     changeBatch(random, keys, 90);
@@ -144,7 +145,10 @@ class KeyIndexRandomTest {
     }
   }
 
-  /** Runs a batch of transactions, prunings and compactions, and publishes or discards it. */
+  /**
+   * Runs a random batch of transactions, pruning steps and compactions, and then publishes or
+   * discards the batch.
+   */
   private void changeBatch(Random random, Keys keys, int putPercent) {
     long revisionBefore = revision;
     int transactions = random.nextInt(20);
@@ -206,7 +210,10 @@ class KeyIndexRandomTest {
     } while (after != null && random.nextInt(3) != 0);
   }
 
-  /** Draws keys of up to this many bytes, which would sort differently if bytes were signed. */
+  /**
+   * Generates random keys of up to {@code bytesMax} bytes. The byte values are chosen so that a
+   * signed comparison would sort the keys differently.
+   */
   record Keys(int bytesMax) {
     private static final byte[] BYTES = {0, 1, 'a', 0x7f, (byte) 0x80, (byte) 0xff};
 

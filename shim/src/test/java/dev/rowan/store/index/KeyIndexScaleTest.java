@@ -15,7 +15,7 @@ class KeyIndexScaleTest {
 
   @Test
   @Timeout(20)
-  void aHotKeyDoesNotCopyItsHistoryAtEachPut() {
+  void putsToHotKeyDoNotCopyItsHistoryEachTime() {
     byte[] hot = "hot".getBytes(UTF_8);
     int puts = 200_000;
     KeyIndexView early = index.view();
@@ -42,7 +42,7 @@ class KeyIndexScaleTest {
 
   @Test
   @Timeout(20)
-  void aHotKeyWithManyDiscardsDoesNotCopyItsHistory() {
+  void discardedPutsToHotKeyDoNotCopyItsHistory() {
     byte[] hot = "hot".getBytes(UTF_8);
     int puts = 200_000;
     for (int revision = 2; revision < puts + 2; revision++) {
@@ -56,7 +56,7 @@ class KeyIndexScaleTest {
   }
 
   @Test
-  void countsAreExactWithMoreBirthsAndDeathsThanTheLogHolds() {
+  void countsStayExactWhenKeyCountHistoryOverflows() {
     int keys = 100_000;
     for (int i = 0; i < keys; i++) {
       index.put(key(i), RowId.first(i + 2), 0, 0);
@@ -80,7 +80,7 @@ class KeyIndexScaleTest {
   }
 
   @Test
-  void emptiedRangesLeaveNoNodesBehind() {
+  void removingMostKeysMergesSparseLeaves() {
     int keys = 100_000;
     for (int i = 0; i < keys; i++) {
       index.load(key(i), RowId.first(i + 2), i + 2, 1, 0, 0);
@@ -103,7 +103,7 @@ class KeyIndexScaleTest {
   }
 
   @Test
-  void ascendingKeysFillTheirLeaves() {
+  void insertingAscendingKeysProducesFullLeaves() {
     int keys = 64_000;
     for (int i = 0; i < keys; i++) {
       index.put(key(i), RowId.first(i + 2), 0, 0);

@@ -26,7 +26,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void putsOfOneLifeCountVersionsFromItsCreation() {
+  void repeatedPutsIncrementVersionAndKeepCreateRevision() {
     put("a", 2);
     put("a", 3);
     KeyEntry entry = put("a", 7);
@@ -39,7 +39,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void anotherIndexTakesItsPlaceAndStaysAsItWas() {
+  void replacingIndexAdoptsOtherStateAndLeavesOldViewsIntact() {
     put("a", 2);
     put("b", 3);
     publish(3);
@@ -65,7 +65,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void putAfterDeletionStartsANewLife() {
+  void putAfterDeleteResetsCreateRevisionAndVersion() {
     put("a", 2);
     KeyEntry deleted = delete("a", 3);
     KeyEntry again = put("a", 4);
@@ -82,7 +82,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void aKeyMayChangeTwiceInOneRevision() {
+  void keyCanBePutAndDeletedInOneRevision() {
     index.put(key("a"), RowId.of(2, 0), 0, 0);
     KeyEntry entry = index.delete(key("a"), RowId.of(2, 1));
     publish(2);
@@ -95,7 +95,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void deletionOfAKeyThatIsNotLiveIsRejected() {
+  void deletingMissingOrDeletedKeyIsRejected() {
     assertThatThrownBy(() -> delete("a", 2)).isInstanceOf(IllegalArgumentException.class);
     put("a", 2);
     delete("a", 3);
@@ -103,19 +103,19 @@ class KeyIndexTest {
   }
 
   @Test
-  void rowsOfAKeyMustAscend() {
+  void putWithNonAscendingRowIdIsRejected() {
     put("a", 3);
     assertThatThrownBy(() -> put("a", 3)).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void publicationBelowTheNewestChangeIsRejected() {
+  void publishingRevisionOlderThanLatestChangeIsRejected() {
     put("a", 3);
     assertThatThrownBy(() -> publish(2)).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void loadedRowsAreTakenAsTheyAreStored() {
+  void loadedRowsKeepTheirStoredMetadata() {
     index.load(key("a"), RowId.first(9), 4, 6, 77, 0);
     index.load(key("b"), RowId.first(10), 0, 0, 0, 0);
     index.publish(12, 10, 5);
@@ -131,7 +131,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void workingStateShowsWhatIsNotPublishedYet() {
+  void workingViewIncludesUnpublishedChanges() {
     put("a", 2);
 
     assertThat(index.view().get(key("a"))).isNull();
@@ -143,7 +143,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void discardTakesBackToThePublishedState() {
+  void discardRevertsToThePublishedState() {
     put("a", 2);
     publish(2);
     put("a", 3);
@@ -157,7 +157,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void changesAfterADiscardDoNotDisturbAPublishedView() {
+  void changesAfterDiscardDoNotAffectPublishedView() {
     for (long revision = 2; revision <= 6; revision++) {
       put("a", revision);
     }
@@ -199,7 +199,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void visitorMayStop() {
+  void iterationStopsWhenVisitorReturnsFalse() {
     for (int i = 0; i < 1000; i++) {
       put("k" + i, 2 + i);
     }
@@ -217,7 +217,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void compactionKeepsWhatIsReadableAtItsRevision() {
+  void compactionRetainsRowsReadableAtTheCompactRevision() {
     put("live", 2);
     put("live", 3);
     put("live", 5);
@@ -243,7 +243,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void changesNameThePutTheySuperseded() {
+  void eachChangeReportsThePutThatItSuperseded() {
     put("a", 2);
     put("a", 3);
     delete("a", 4);

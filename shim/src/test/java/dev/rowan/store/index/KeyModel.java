@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A model of the key index: a sorted map from each key to all its rows. */
+/** A reference model of the key index: a sorted map from each key to all of its rows. */
 final class KeyModel {
   private final TreeMap<byte[], List<Row>> keys = new TreeMap<>(Arrays::compareUnsigned);
 
-  /** One change of a key. */
+  /** A single change to a key. */
   record Row(long id, long createRevision, long version, long leaseId) {
     boolean deletion() {
       return version == 0;
     }
 
-    /** Varies from row to row. */
+    /** Returns a value size that varies from row to row. */
     int valueBytes() {
       return deletion() ? 0 : (int) (id % 997);
     }
@@ -72,7 +72,7 @@ final class KeyModel {
     }
   }
 
-  /** Number of rows, from the oldest, that a compaction makes garbage. */
+  /** Returns how many of the oldest rows become garbage after a compaction. */
   private static int garbage(List<Row> rows, long compactRevision) {
     int garbage = 0;
     for (int i = 0; i < rows.size() && rows.get(i).revision() <= compactRevision; i++) {
@@ -114,7 +114,7 @@ final class KeyModel {
     return new KeyIndexView.Bytes(live, kept);
   }
 
-  /** Ids of the visible rows at a revision, by key. */
+  /** Returns the ids of the rows that are visible at a revision, in key order. */
   List<Long> visible(byte[] from, byte @Nullable [] to, long revision) {
     List<Long> ids = new ArrayList<>();
     for (byte[] key : keys(from, to)) {
@@ -132,8 +132,8 @@ final class KeyModel {
   }
 
   /**
-   * Each change as text: row id, kind, and the put that was visible one revision before it; 0 for a
-   * put that creates the key.
+   * Describes each change as a string that contains its row id, whether it is a deletion, and the
+   * id of the put that was visible at the previous revision (0 if the change creates the key).
    */
   List<String> changes(byte[] from, byte @Nullable [] to, long first, long last) {
     List<String> changes = new ArrayList<>();

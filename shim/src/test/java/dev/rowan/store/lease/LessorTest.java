@@ -26,7 +26,7 @@ final class LessorTest {
   }
 
   @Test
-  void aLeaseEndsAtItsTime() {
+  void leaseExpiresAfterItsTtl() {
     Lease lease = granted(10);
     pass(9);
     assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
@@ -36,7 +36,7 @@ final class LessorTest {
   }
 
   @Test
-  void whoWaitsForItToBeOverdueSeesItLater() {
+  void expiredLeaseIsReportedOnlyAfterTheGracePeriod() {
     Lease lease = granted(10);
     pass(11);
     assertThat(leases.ended(10, Duration.ofSeconds(2))).isEmpty();
@@ -44,9 +44,12 @@ final class LessorTest {
     assertThat(leases.ended(10, Duration.ofSeconds(2))).containsExactly(lease);
   }
 
-  /** L-8: a renewal, except that no lease gets shorter. */
+  /**
+   * Renewing all leases works like an ordinary renewal, except that it never shortens a lease
+   * (L-8).
+   */
   @Test
-  void allHaveTheirWholeTimeAgainAtLeast() {
+  void renewAllRestoresFullTtlButNeverShortensALease() {
     Lease lease = granted(10);
     pass(4);
     leases.extendAll(TimeUnit.SECONDS.toNanos(30));
@@ -58,9 +61,9 @@ final class LessorTest {
     assertThat(leases.remainingSeconds(lease)).isEqualTo(10);
   }
 
-  /** L-8: no client could renew it meanwhile. */
+  /** A pause extends the lease, because no client could have renewed it during that time (L-8). */
   @Test
-  void aPauseIsNotOfTheLeasesTime() {
+  void pauseDoesNotCountTowardsLeaseTtl() {
     Lease lease = granted(10);
     pass(4);
     long before = leases.remainingSeconds(lease);
@@ -74,7 +77,7 @@ final class LessorTest {
   }
 
   @Test
-  void aRenewedLeaseEndsLater() {
+  void renewalPostponesExpiry() {
     Lease lease = granted(10);
     pass(9);
     leases.renew(lease);
@@ -87,7 +90,7 @@ final class LessorTest {
   }
 
   @Test
-  void theEarliestEndFirstAndNoMoreThanWanted() {
+  void expiredLeasesAreReturnedEarliestFirstUpToTheLimit() {
     leases.grant(1, 30, 0);
     leases.grant(2, 10, 0);
     leases.grant(3, 10, 15);
@@ -98,7 +101,7 @@ final class LessorTest {
   }
 
   @Test
-  void keysAreAttachedToLeasesThatExist() {
+  void keysAreAttachedOnlyToExistingLeases() {
     Lease lease = granted(10);
     leases.attach(1, KEY);
     leases.attach(0, KEY);
@@ -110,7 +113,7 @@ final class LessorTest {
   }
 
   @Test
-  void aRollbackUndoesEverythingSinceTheCommit() {
+  void rollbackUndoesAllChangesSinceLastCommit() {
     Lease lease = granted(10);
     leases.attach(1, KEY);
     leases.commit();
@@ -127,7 +130,7 @@ final class LessorTest {
   }
 
   @Test
-  void aLeaseWhoseRemovalWasRolledBackEndsAgain() {
+  void leaseExpiresAgainAfterItsRemovalIsRolledBack() {
     Lease lease = granted(10);
     pass(10);
     leases.ended(10, Duration.ZERO).forEach(leases::remove);
@@ -140,7 +143,7 @@ final class LessorTest {
   }
 
   @Test
-  void clearedLeasesNeverComeBack() {
+  void rollbackDoesNotRestoreClearedLeases() {
     var _ = granted(10);
     leases.clear();
     leases.rollback();

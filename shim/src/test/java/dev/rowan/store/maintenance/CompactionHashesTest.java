@@ -15,7 +15,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** M-5: the hashes of the last compactions. The tasks run when the test says so. */
+/**
+ * Tests the hashes of recent compactions (M-5). Each test decides when the queued hashing tasks
+ * run.
+ */
 class CompactionHashesTest {
   @TempDir Path folder;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -57,7 +60,7 @@ class CompactionHashesTest {
   }
 
   @Test
-  void nothingMayBePrunedBeforeItsCompactionIsHashed() {
+  void pruningIsBlockedUntilTheCompactionIsHashed() {
     store.put("a", "1");
     store.put("a", "2");
     store.compact(2);
@@ -73,9 +76,9 @@ class CompactionHashesTest {
     assertThat(hashes.at(3).orElseThrow().compactRevision()).isEqualTo(2);
   }
 
-  /** Even if both wait together, the first compaction precedes the second. */
+  /** Two compactions that are queued at the same time are still applied and hashed in order. */
   @Test
-  void compactionsThatWaitTogetherAreHashedOneByOne() {
+  void compactionsQueuedTogetherAreHashedSeparately() {
     store.put("a", "1");
     store.put("a", "2");
     CompletableFuture<CompactionResponse> second = new CompletableFuture<>();
@@ -96,7 +99,7 @@ class CompactionHashesTest {
   }
 
   @Test
-  void tenAreRemembered() {
+  void onlyTheLastTenHashesAreRetained() {
     for (int i = 0; i < 12; i++) {
       putAndCompact();
     }
@@ -108,9 +111,9 @@ class CompactionHashesTest {
     }
   }
 
-  /** Hashing it would take long, and pruning would wait. */
+  /** Hashing a large store would take a long time and delay pruning. */
   @Test
-  void compactionOfALargeStoreMayBePrunedAtOnce() {
+  void largeStoreSkipsHashingAndAllowsImmediatePruning() {
     String value = "v".repeat(1 << 20);
     for (int i = 0; i < 65; i++) {
       store.put("key" + i, value);
@@ -123,9 +126,12 @@ class CompactionHashesTest {
     assertThat(tasks).isEmpty();
   }
 
-  /** An empty request means the newest revision. */
+  /**
+   * Such a hash could never be requested, because revision 0 in a request means the latest
+   * revision.
+   */
   @Test
-  void revisionZeroLeavesNoHash() {
+  void compactionAtRevisionZeroIsNotHashed() {
     store.compact(0);
     runTasks();
 

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** M-3, with clients that give up and try again. The test runs the thread's tasks. */
+/**
+ * Tests defragmentation (M-3) with clients that cancel their requests and retry. Each test runs the
+ * worker thread's tasks itself.
+ */
 class DefragmenterTest {
   @TempDir Path folder;
   private final Queue<Runnable> thread = new ArrayDeque<>();
@@ -41,7 +44,7 @@ class DefragmenterTest {
               runs++;
               meanwhile.run();
               while (store.log.defragment()) {
-                // The next step.
+                // Keep going until no steps remain.
               }
               return false;
             },
@@ -66,7 +69,7 @@ class DefragmenterTest {
   }
 
   @Test
-  void allThatWaitShareOneRun() {
+  void queuedRequestsShareOneRun() {
     TestCall<DefragmentResponse> first = ask();
     TestCall<DefragmentResponse> second = ask();
 
@@ -78,9 +81,9 @@ class DefragmenterTest {
     assertThat(second.answer).isCompletedWithValue(DefragmentResponse.getDefaultInstance());
   }
 
-  /** They may have deleted rows too late for the current run. */
+  /** Clients that arrive during a run may have deleted rows too late for that run to free them. */
   @Test
-  void whoComesDuringARunSharesTheNext() {
+  void requestsArrivingDuringARunShareTheNextRun() {
     List<TestCall<DefragmentResponse>> later = new ArrayList<>();
     meanwhile =
         () -> {
@@ -103,7 +106,7 @@ class DefragmenterTest {
   }
 
   @Test
-  void whoGaveUpIsNotServed() {
+  void runIsSkippedWhenAllRequestsAreCancelled() {
     TestCall<DefragmentResponse> first = ask();
     TestCall<DefragmentResponse> second = ask();
     first.cancel();
@@ -119,7 +122,7 @@ class DefragmenterTest {
   }
 
   @Test
-  void failureIsAnsweredAndTheNextRunGoesOn() {
+  void failedRunReturnsErrorAndNextRunSucceeds() {
     Defragmenter failing =
         new Defragmenter(
             () -> {
@@ -147,7 +150,7 @@ class DefragmenterTest {
   }
 
   @Test
-  void logThatIsNotSharedIsDefragmentedByTheSequencer() {
+  void unsharedLogIsDefragmentedByTheSequencer() {
     Defragmenter through =
         new Defragmenter(store.log, store.sequencer, size, thread::add, new Metrics("test"));
     TestCall<DefragmentResponse> call = new TestCall<>();

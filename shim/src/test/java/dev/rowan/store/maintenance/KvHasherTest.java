@@ -38,9 +38,9 @@ class KvHasherTest {
     store.close();
   }
 
-  /** M-5. */
+  /** Covers M-5. */
   @Test
-  void hashesAreThoseThatEtcdHasOfTheSameHistory() throws LogException {
+  void hashesMatchEtcdForTheSameWrites() throws LogException {
     writeGoldenHistory();
 
     assertHashes(-1, 2, 2587454935L, 535221974L, 4221073072L, 346926581L, 1485346043L, 2605806058L);
@@ -77,9 +77,9 @@ class KvHasherTest {
     }
   }
 
-  /** T-4: the table may hold any part of the garbage. */
+  /** The table may still contain any subset of the compacted rows (T-4). */
   @Test
-  void howFarPruningHasComeMakesNoDifference() throws LogException {
+  void hashDoesNotDependOnPruningProgress() throws LogException {
     long seed = Seed.get();
     Random random = new Random(seed);
     for (int round = 0; round < 12; round++) {
@@ -110,7 +110,7 @@ class KvHasherTest {
   }
 
   @Test
-  void aViewFromBeforeACompactionIsNotHashed() throws LogException {
+  void viewFromBeforeCompactionYieldsNoHash() throws LogException {
     store.put("a", "1");
     store.put("a", "2");
     KeyIndexView before = store.view();
@@ -122,7 +122,7 @@ class KvHasherTest {
   }
 
   @Test
-  void aCompactionIsNotHashedOnceSomeOfItIsPruned() throws LogException {
+  void compactionCannotBeHashedOnceItsRowsArePruned() throws LogException {
     store.put("a", "1");
     store.put("a", "2");
     store.put("b", "1");
@@ -134,9 +134,9 @@ class KvHasherTest {
     assertThat(hasher.hashCompaction(compacted, -1)).isEmpty();
   }
 
-  /** M-4. */
+  /** Covers M-4. */
   @Test
-  void aHashOfEverythingChangesWithKeysAndWithOtherState() throws LogException {
+  void fullHashChangesWithKeysAndLeasesButNotWithTerm() throws LogException {
     store.put("a", "1");
     int first = hasher.hashAll("term");
     assertThat(hasher.hashAll("term")).isEqualTo(first);

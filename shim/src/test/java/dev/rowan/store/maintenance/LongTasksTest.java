@@ -22,7 +22,7 @@ class LongTasksTest {
   }
 
   @Test
-  void oneReaderRunsAllThatWaitInOrder() {
+  void singleReaderThreadRunsQueuedTasksInOrder() {
     for (int i = 0; i < 3; i++) {
       int number = i;
       tasks.execute(() -> done.add(number));
@@ -36,9 +36,12 @@ class LongTasksTest {
     assertThat(done).containsExactly(0, 1, 2, 3);
   }
 
-  /** M-5: a compaction's hash, for which pruning waits, comes before those that clients ask for. */
+  /**
+   * Hashing a compaction delays pruning, so it takes priority over the hashes that clients request
+   * (M-5).
+   */
   @Test
-  void whatHoldsSomethingUpComesFirst() {
+  void urgentTasksRunBeforeOrdinaryTasks() {
     tasks.execute(() -> tasks.execute(() -> done.add(4)));
     tasks.execute(() -> done.add(3));
     tasks.executeFirst(() -> done.add(1));
@@ -50,7 +53,7 @@ class LongTasksTest {
   }
 
   @Test
-  void aTaskThatFailsDoesNotHoldUpTheNext() {
+  void failedTaskDoesNotBlockTheNextTask() {
     tasks.execute(() -> {
       throw new IllegalStateException("expected by the test");
     });
@@ -62,7 +65,7 @@ class LongTasksTest {
   }
 
   @Test
-  void tooManyAreRejected() {
+  void taskIsRejectedWhenQueueIsFull() {
     for (int i = 0; i < WAITING_MAX; i++) {
       tasks.execute(() -> done.add(0));
     }
@@ -74,7 +77,7 @@ class LongTasksTest {
   }
 
   @Test
-  void readersThatRejectAreAskedAgainByTheNextTask() {
+  void nextTaskRunsAfterReaderPoolRejectedTheFirst() {
     List<Runnable> accepted = new ArrayList<>();
     boolean[] reject = {true};
     LongTasks rejected =

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** M-10. */
+/** Tests the storage quota (M-10). */
 class QuotaTest {
   private static final int ROOM = 1_000;
 
@@ -41,7 +41,7 @@ class QuotaTest {
     store.close();
   }
 
-  /** A quota that leaves room for this many bytes. */
+  /** Returns a quota that leaves the given number of bytes free. */
   private Quota quota(long room) {
     return bytes(size.bytesInUse() + room);
   }
@@ -55,7 +55,7 @@ class QuotaTest {
   }
 
   @Test
-  void requestsAreRejectedThatReachTheQuota() {
+  void requestThatWouldReachTheQuotaIsRejected() {
     Quota quota = quota(ROOM);
 
     assertThat(quota.allows(put(ROOM - 1).build())).isTrue();
@@ -66,7 +66,7 @@ class QuotaTest {
   }
 
   @Test
-  void aTransactionCostsItsDearerBranch() {
+  void transactionIsChargedForItsLargerBranch() {
     RequestOp cheap = SmallStore.op(put(300));
     RequestOp dear = SmallStore.op(put(600));
     RequestOp deletion =
@@ -89,7 +89,7 @@ class QuotaTest {
   }
 
   @Test
-  void zeroIsTheDefaultAndANegativeNumberNone() {
+  void zeroSelectsDefaultQuotaAndNegativeDisablesIt() {
     assertThat(bytes(0).bytes()).isEqualTo(2_147_483_648L);
     assertThat(bytes(0).allows(put(ROOM).build())).isTrue();
     assertThat(bytes(-7).bytes()).isEqualTo(-7);
@@ -98,7 +98,7 @@ class QuotaTest {
   }
 
   @Test
-  void whoeverIsRejectedFindsTheAlarmRaised() {
+  void alarmIsRaisedBeforeTheRequestIsRejected() {
     Quota quota = quota(0);
     for (int i = 0; i < 2; i++) {
       TestCall<Object> call = new TestCall<>();
@@ -121,7 +121,7 @@ class QuotaTest {
   }
 
   @Test
-  void growthCountsBeforeItIsMeasured() {
+  void sizeIncludesCommitsSinceTheLastMeasurement() {
     long before = size.bytesInUse();
     store.put("a", "v".repeat(100_000));
     assertThat(size.bytesInUse()).isBetween(before + 100_000, before + 101_000);

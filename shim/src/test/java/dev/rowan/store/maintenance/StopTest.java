@@ -15,13 +15,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** CFG-4: a stop doesn't wait for the database. */
+/** Tests that shutdown doesn't wait for the database (CFG-4). */
 class StopTest {
   @TempDir Path folder;
 
   @Test
   @Timeout(30)
-  void databaseThatDoesNotComeBackIsNotWaitedFor() throws Exception {
+  void shutdownDoesNotWaitForHungDatabaseCall() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch end = new CountDownLatch(1);
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
@@ -40,7 +40,10 @@ class StopTest {
     }
   }
 
-  /** The same log, except that one method ignores interrupts, as SQLite does. */
+  /**
+   * Wraps a log so that its {@code defragment} method blocks and ignores interrupts, as SQLite
+   * does.
+   */
   private static RevisionLog defragmentingUntil(
       CountDownLatch end, CountDownLatch begun, RevisionLog log) throws LogException {
     return ChangedLog.of((method, arguments) -> {

@@ -21,7 +21,7 @@ class ResourceNameTest {
     "service/db/leader, service/, db/",
     "greeting, '', ''"
   })
-  void theFirstElementsOfAPathNameTheResource(String key, String resource, String part) {
+  void resourceIsDerivedFromLeadingPathElements(String key, String resource, String part) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     int length = ResourceName.length(bytes);
 
@@ -30,7 +30,7 @@ class ResourceNameTest {
   }
 
   @Test
-  void aResourceIsCountedAsAWholeWhenThereAreTooManyParts() {
+  void countingFallsBackToWholeResourceWhenPrefixLimitIsReached() {
     Set<ByteString> known = new HashSet<>();
 
     assertThat(counted("/registry/pods/a/1", known)).isEqualTo("/registry/pods/a/");
@@ -44,7 +44,10 @@ class ResourceNameTest {
     assertThat(counted("/registry/secrets/b/1", known)).isEqualTo("/registry/secrets/");
   }
 
-  /** Counts a key's prefix. Only one of a part is counted. */
+  /**
+   * Returns the prefix under which a key is counted, with a limit of one part, and adds that prefix
+   * to the known set.
+   */
   private static String counted(String key, Set<ByteString> known) {
     ByteString counted = ResourceName.counted(ByteString.copyFromUtf8(key), known, 1);
     known.add(counted);

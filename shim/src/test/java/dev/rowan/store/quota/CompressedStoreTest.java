@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The fair policy after a flood that the database has compressed to a twentieth. */
+/**
+ * Tests the fair policy after a flood of writes that the database has compressed by a factor of 20.
+ */
 final class CompressedStoreTest implements FairQuota.Batch {
   private static final int QUOTA_BYTES = 10_000_000;
   private static final int VALUE_BYTES = 20_000;
@@ -34,14 +36,14 @@ final class CompressedStoreTest implements FairQuota.Batch {
   }
 
   @Test
-  void secondFloodThatDoesNotCompressLeavesRoomForOthers() {
+  void incompressibleSecondFloodLeavesSpaceForOtherOwners() {
     floodUntilRefused("/registry/secrets/b/", 1);
 
     assertThat((double) usedBytes / QUOTA_BYTES).isLessThan(0.92);
   }
 
   @Test
-  void oldRevisionsOfAFewPercentOfTheQuotaAreWorthACompaction() throws LogException {
+  void compactionIsWorthwhileWhenOldRevisionsUseThreePercentOfQuota() throws LogException {
     for (int i = 0; i < 15; i++) {
       put("/registry/secrets/b/loop", 1);
     }

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sizes are in percent of the quota. Each case lists the growth of keys since the baseline. */
+/**
+ * Tests how growth is attributed to owners. Sizes are percentages of the quota, and each case lists
+ * how much each key has grown since the baseline.
+ */
 final class OffendersTest {
   private static Usage usage(Map<String, Integer> keys) {
     Map<KeyOwner, Long> owners = new HashMap<>();
@@ -23,7 +26,7 @@ final class OffendersTest {
       Set<KeyOwner> all =
           new HashSet<>(KeyOwner.of(ByteString.copyFromUtf8(key), new KeyIndex().view()));
       all.add(KeyOwner.STORE);
-      // A key that ends with * stands for many small ones.
+      // A key that ends with * represents many small keys.
       all.removeIf(owner -> owner.prefix().toStringUtf8().contains("*"));
       all.forEach(owner -> owners.merge(owner, (long) bytes, Long::sum));
     });
@@ -52,7 +55,7 @@ final class OffendersTest {
           hot=13                                         | hot
           *=13                                           | keys outside of the larger resources
           """)
-  void growthBeyondTheRoomIsChargedToTheNarrowestOwnersThatExplainIt(
+  void excessGrowthIsChargedToTheMostSpecificResponsibleOwners(
       String growth, @Nullable String expected) {
     Map<String, Integer> before = Map.of("/old/a/*", 50, "/p/a/*", 10);
     Map<String, Integer> now = new HashMap<>(before);
@@ -69,7 +72,7 @@ final class OffendersTest {
   }
 
   @Test
-  void crowdedStoreRefusesResourcesThatGrowTogetherButNotALargeOneThatGrowsALittle() {
+  void crowdedStoreChargesCombinedGrowthButSparesLargeStableResource() {
     Map<String, Integer> before = Map.of("/pods/a/*", 700);
     Map<String, Integer> now = new HashMap<>(Map.of("/pods/a/*", 720));
     IntStream.range(0, 40).forEach(kind -> now.put("/" + kind + "/a/*", 5));
@@ -83,7 +86,7 @@ final class OffendersTest {
   }
 
   @Test
-  void roomForAFloodThatDoesNotCompressIgnoresTheCompressionOfTheRest() {
+  void compressionRatioReflectsNewDataRatherThanExistingData() {
     var baseline = new Usage(Map.of(KeyOwner.STORE, 700L), 70);
 
     assertThat(new Usage(Map.of(KeyOwner.STORE, 712L), 82).compressionSince(baseline)).isEqualTo(1);

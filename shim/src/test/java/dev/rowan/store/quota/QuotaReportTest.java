@@ -26,7 +26,10 @@ final class QuotaReportTest {
     index.publish(revision, -1, revision);
   }
 
-  /** A pod is rewritten all the time, and compacted every five minutes. */
+  /**
+   * Simulates a pod that is rewritten in every sampling period, in a store that is compacted every
+   * five minutes.
+   */
   private void run(int periods, IntConsumer other) {
     byte[] pod = "/registry/pods/default/web".getBytes(StandardCharsets.UTF_8);
     for (int period = 0; period < periods; period++) {
@@ -41,14 +44,14 @@ final class QuotaReportTest {
   }
 
   @Test
-  void riseBetweenTwoCompactionsIsNoGrowth() {
+  void churnBetweenCompactionsIsNotReportedAsGrowth() {
     run(38, _ -> {});
 
     assertThat(report.state().hasFastest()).isFalse();
   }
 
   @Test
-  void namespaceThatGrowsMoreSlowlyThanThePodsChurnIsNamed() {
+  void steadilyGrowingNamespaceIsReportedDespiteHeavierPodChurn() {
     run(
         40,
         period ->

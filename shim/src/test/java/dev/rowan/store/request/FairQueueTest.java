@@ -57,7 +57,7 @@ final class FairQueueTest {
   }
 
   @Test
-  void smallWritesOvertakeAFloodThatIsSpreadOverNamespaces() {
+  void smallWritesOvertakeFloodSpreadAcrossNamespaces() {
     IntStream.range(0, 90).forEach(i -> add(REPORTS + i + "/r", 100_000));
     List<Item> small = new ArrayList<>(Stream.generate(() -> add(LEASE, 500)).limit(50).toList());
     small.add(add(REPORTS + "other/r", 500));
@@ -66,7 +66,7 @@ final class FairQueueTest {
   }
 
   @Test
-  void largeWriteGetsItsTurnAmongEndlessSmallOnes() {
+  void largeWriteIsNotStarvedByStreamOfSmallWrites() {
     Item large = add(REPORTS + "a/r", 100_000);
     add(LEASE, 500);
 
@@ -80,7 +80,7 @@ final class FairQueueTest {
   }
 
   @Test
-  void fullQueueRejectsTheNewestWriteOfTheFlood() {
+  void fullQueueEvictsNewestWriteOfTheFloodingOwner() {
     List<Item> flood = Stream.generate(() -> add(REPORTS + "a/r", 100_000)).limit(100).toList();
     Item late = new Item(REPORTS + "a/r", 100_000);
 
@@ -89,14 +89,14 @@ final class FairQueueTest {
   }
 
   @Test
-  void floodOfTinyWritesIsRejectedFirstToo() {
+  void fullQueueAlsoEvictsFromFloodOfTinyWrites() {
     List<Item> flood = Stream.generate(() -> add(REPORTS + "a/r", 10)).limit(1_000).toList();
 
     assertThat(queue.offer(new Item(LEASE, 500))).containsExactly(flood.getLast());
   }
 
   @Test
-  void onlySeveralOwnersMakeTheQueueContended() {
+  void queueIsContendedOnlyWhenSeveralOwnersWrite() {
     add(REPORTS + "a/1", 10);
     add(REPORTS + "a/2", 10);
     assertThat(queue.isContended()).isFalse();
@@ -108,7 +108,7 @@ final class FairQueueTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void everyItemLeavesOnceAndEachOwnerKeepsItsOrder(boolean fair) {
+  void eachItemIsRemovedExactlyOnceAndPerOwnerOrderIsPreserved(boolean fair) {
     Random random = new Random(Seed.get());
     var small = new FairQueue<Item>(50, 200_000, fair);
     List<Item> model = new ArrayList<>();

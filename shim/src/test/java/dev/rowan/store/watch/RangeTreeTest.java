@@ -15,25 +15,28 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random changes, compared with a plain list. Replay a run with {@code -Drowan.seed=} and the
- * number that it printed.
+ * Applies random changes to the tree and compares it with a plain list. To reproduce a run, pass
+ * {@code -Drowan.seed=} with the seed that it printed.
  */
 @Suite.Seeds
 class RangeTreeTest {
   private static final long SEED = Seed.get();
 
-  /** Few bytes, so that ranges meet, and both signs, so that their order matters. */
+  /**
+   * The bytes that keys are built from. There are only a few, so that ranges overlap, and some are
+   * negative, so that a signed comparison would be detected.
+   */
   private static final byte[] BYTES = {0, 1, 'a', 'b', 127, -128, -1};
 
   private final RangeTree<KeyRange> tree = new RangeTree<>();
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3})
-  void findsWhatAListFinds(int keyBytesMax) {
+  void lookupsMatchALinearSearch(int keyBytesMax) {
     Random random = new Random(SEED + keyBytesMax);
     List<KeyRange> list = new ArrayList<>();
     for (int step = 0; step < 5_000; step++) {
-      // Long spells of growing, then of shrinking.
+      // Long phases of growth alternate with long phases of shrinking.
       boolean grows = step % 1_000 < 600;
       if (list.isEmpty() || random.nextInt(10) < (grows ? 8 : 2)) {
         add(list, range(random, keyBytesMax));
@@ -67,9 +70,9 @@ class RangeTreeTest {
     return found;
   }
 
-  /** The recursion would overflow the stack of a tree that is a list. */
+  /** If the tree degenerated into a list, the recursion would overflow the stack. */
   @Test
-  void staysShallowWhenRangesComeInOrder() {
+  void treeStaysBalancedWhenRangesAreAddedInOrder() {
     int ranges = 100_000;
     for (int i = 0; i < ranges; i++) {
       KeyRange range = range(String.format("%06d", i), String.format("%06d", i + 1));
@@ -83,7 +86,7 @@ class RangeTreeTest {
     return KeyRange.of(ByteString.copyFromUtf8(from), ByteString.copyFromUtf8(to));
   }
 
-  /** Sometimes open-ended, never empty. */
+  /** Returns a random non-empty range, which may have no upper bound. */
   private static KeyRange range(Random random, int keyBytesMax) {
     KeyRange range;
     do {

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** No response is larger than a client would get from etcd, which sends each revision alone. */
+/**
+ * Tests that no response is larger than a client would receive from etcd, which sends each revision
+ * separately.
+ */
 class ResponseSizeTest {
   private static final int KEYS = 20;
   private static final int LARGE_BYTES = 1_000_000;
@@ -44,7 +47,7 @@ class ResponseSizeTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10, 5_000, 200_000, LARGE_BYTES})
-  void deletionsOfOneCommitAreSplitBetweenRevisions(int valueBytes) {
+  void deletionsInOneCommitAreSplitAtRevisionBoundaries(int valueBytes) {
     fill(valueBytes);
     long created = client.create(range("k", "l").setPrevKv(true));
     client.makeRoom(WatchClient.ALL);
@@ -59,7 +62,7 @@ class ResponseSizeTest {
 
   @ParameterizedTest
   @ValueSource(ints = {10, 5_000, 200_000, LARGE_BYTES})
-  void missedDeletionsAreSplitBetweenRevisions(int valueBytes) {
+  void missedDeletionsAreSplitAtRevisionBoundaries(int valueBytes) {
     fill(valueBytes);
     long created = client.create(range("k", "l").setPrevKv(true));
 
@@ -70,7 +73,7 @@ class ResponseSizeTest {
   }
 
   @Test
-  void revisionWhosePreviousValuesDoNotFitEndsOnlyTheWatchersThatWantThem() {
+  void oversizedPreviousValuesCancelOnlyWatchersThatRequestThem() {
     fill(LARGE_BYTES);
     WatchClient plain = hub.client();
     WatchClient narrow = hub.client();

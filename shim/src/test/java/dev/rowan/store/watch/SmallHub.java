@@ -19,7 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** A {@link SmallStore} with a watch hub and the Watch service, for clients in this process. */
+/** A {@link SmallStore} with a watch hub and the Watch service, for in-process clients. */
 final class SmallHub implements AutoCloseable {
   private static final int MESSAGE_BYTES_MAX = 1 << 20;
 
@@ -28,7 +28,7 @@ final class SmallHub implements AutoCloseable {
   final SmallStore store;
   final WatchHub hub;
 
-  /** Thrown once by the next query for rows. */
+  /** If set, the next query for rows throws this exception and clears it. */
   final AtomicReference<Throwable> failure = new AtomicReference<>();
 
   private final ValueCache values;
@@ -78,7 +78,7 @@ final class SmallHub implements AutoCloseable {
     });
   }
 
-  /** Leaves the values of later commits to the database. */
+  /** Stops caching the values of new commits, so that they have to be read from the database. */
   void cacheNothing() {
     store.listen(hub::committed);
   }

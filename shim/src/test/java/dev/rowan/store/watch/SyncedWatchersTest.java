@@ -16,7 +16,7 @@ class SyncedWatchersTest {
   private final WatchStream stream = new WatchStream(new TestCall<>(), 1 << 20);
 
   @Test
-  void keyFindsItsWatchersAndThoseOfItsRanges() {
+  void lookupFindsSingleKeyAndRangeWatchers() {
     Watcher key = add("b", "");
     Watcher range = add("a", "c");
     Watcher open = add("b", "\0");
@@ -28,7 +28,7 @@ class SyncedWatchersTest {
   }
 
   @Test
-  void watchersOfOneRangeLeaveOneByOne() {
+  void watchersOfTheSameRangeAreRemovedIndependently() {
     for (String rangeEnd : List.of("", "c")) {
       Watcher first = add("a", rangeEnd);
       Watcher second = add("a", rangeEnd);
@@ -46,7 +46,7 @@ class SyncedWatchersTest {
   }
 
   @Test
-  void previousValuesAreWantedWhileAWatcherWantsThem() {
+  void previousValuesAreNeededOnlyWhileAWatcherRequestsThem() {
     add("a", "");
     assertThat(synced.wantPrevious()).isFalse();
 
@@ -58,7 +58,7 @@ class SyncedWatchersTest {
   }
 
   @Test
-  void removedTogetherTheyAreGone() {
+  void removeAllReturnsEveryWatcherAndEmptiesTheSet() {
     Watcher key = add("a", "", true);
     Watcher range = add("a", "c");
     Watcher other = add("b", "\0");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class UnsentEventsTest {
   @Test
-  void watchersShareOneLimit() {
+  void cacheLimitIsSharedByAllWatchers() {
     KeyIndex index = new KeyIndex();
     for (int revision = 1; revision <= UnsentEvents.EVENTS_MAX; revision++) {
       index.put(new byte[] {1}, RowId.of(revision, 0), 0, 0);

@@ -21,14 +21,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A watch stream that has room for only as many responses as the test makes room for. */
+/**
+ * A watch client with manual flow control: it accepts only as many responses as the test has
+ * requested.
+ */
 final class WatchClient {
-  /** Room for every response of a test. */
+  /** A number of responses that is large enough for any test. */
   static final int ALL = 1_000_000;
 
   private static final int WAIT_SECONDS = 30;
 
-  /** What ended the stream. */
+  /** Completes with the error that closed the stream. */
   final CompletableFuture<Throwable> end = new CompletableFuture<>();
 
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
@@ -61,14 +64,14 @@ final class WatchClient {
     }
   }
 
-  /** A range that is one key if {@code rangeEnd} is empty. */
+  /** Builds a request to watch a range, or a single key if {@code rangeEnd} is empty. */
   static WatchCreateRequest.Builder range(String key, String rangeEnd) {
     return WatchCreateRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(key))
         .setRangeEnd(ByteString.copyFromUtf8(rangeEnd));
   }
 
-  /** Creates a watcher; returns the revision that the response names. */
+  /** Creates a watcher, and returns the revision in the response header. */
   long create(WatchCreateRequest.Builder request) {
     call.onNext(WatchRequest.newBuilder().setCreateRequest(request).build());
     WatchResponse created = next();
@@ -94,13 +97,13 @@ final class WatchClient {
     call.request(more);
   }
 
-  /** Makes room for one response and awaits it. */
+  /** Requests one more response and waits for it. */
   WatchResponse next() {
     makeRoom(1);
     return take();
   }
 
-  /** Awaits a response that there is room for. */
+  /** Waits for a response that has already been requested. */
   WatchResponse take() {
     try {
       WatchResponse response = responses.poll(WAIT_SECONDS, TimeUnit.SECONDS);
@@ -113,7 +116,7 @@ final class WatchClient {
     }
   }
 
-  /** Awaits so many events, in as many responses as they come. */
+  /** Waits for the given number of events, which may arrive in any number of responses. */
   List<String> takeEvents(int count) {
     List<String> events = new ArrayList<>();
     while (events.size() < count) {
@@ -122,12 +125,12 @@ final class WatchClient {
     return events;
   }
 
-  /** Whether there is no response that wasn't taken. */
+  /** Returns whether the test has consumed every response received so far. */
   boolean idle() {
     return responses.isEmpty();
   }
 
-  /** The events of a response as {@link #text(KeyValue, KeyValue)} shows them. */
+  /** Formats the events in a response with {@link #text(KeyValue, KeyValue)}. */
   static List<String> text(WatchResponse response) {
     return response.getEventsList().stream().map(WatchClient::text).toList();
   }
@@ -136,7 +139,10 @@ final class WatchClient {
     return text(event.getKv(), event.getPrevKv());
   }
 
-  /** Such as "5 a=2 (1)": revision, key, value, and the value before if there is one. */
+  /**
+   * Formats an event as its revision, key, value and previous value (if any), for example "5 a=2
+   * (1)".
+   */
   static String text(KeyValue kv, KeyValue previous) {
     String deletedOrValue = kv.getVersion() == 0 ? " deleted" : "=" + kv.getValue().toStringUtf8();
     String before =

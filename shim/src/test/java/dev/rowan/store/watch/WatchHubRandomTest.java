@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Random writes, and watchers that read at random: each receives every event of its range once, in
- * order. Replay a run with {@code -Drowan.seed=} and the number that it printed; threads may still
- * take other turns.
+ * Runs random writes against watchers that read at random times, and checks that each watcher
+ * receives every event in its range exactly once and in order. To reproduce a run, pass {@code
+ * -Drowan.seed=} with the seed that it printed; thread scheduling may still differ.
  */
 @Suite.Seeds
 class WatchHubRandomTest {
@@ -40,13 +40,13 @@ class WatchHubRandomTest {
   private final Random random = new Random(SEED);
   private final List<Written> history = new ArrayList<>();
 
-  /** A change, and the key before it. */
+  /** A change and the key's previous value. */
   private record Written(Change change, KeyValue previous) {}
 
   private record Watch(WatchClient client, WatchCreateRequest request, long startRevision) {}
 
   @Test
-  void everyWatcherReceivesItsEventsOnce() throws Exception {
+  void everyWatcherReceivesItsEventsExactlyOnceInOrder() throws Exception {
     try (SmallHub hub = new SmallHub(folder, Duration.ofMinutes(10))) {
       var listener = new Listener(hub);
       hub.store.listen(listener::committed);
@@ -56,7 +56,7 @@ class WatchHubRandomTest {
         writes.add(hub.store.sequencer.submit(new Command.Txn(write(step))));
         if (step % 40 == 0) {
           watches.add(watch(hub.client()));
-          // The next writes are spread over more than one batch.
+          // Wait for the last write, so that the writes are spread over several batches.
           SmallStore.await(writes.getLast());
         }
         watches.get(random.nextInt(watches.size())).client.makeRoom(1 + random.nextInt(3));
@@ -74,7 +74,10 @@ class WatchHubRandomTest {
     }
   }
 
-  /** Passes commits on, some of them without their changes. Runs on the sequencer's thread. */
+  /**
+   * Forwards commits to the hub, but reports some of them as reloads, without their changes. Runs
+   * on the sequencer thread.
+   */
   private final class Listener {
     private final SmallHub hub;
     private final Random random = new Random(SEED);

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The states of a watcher. The first put of each test has revision 2. */
+/** Tests the state transitions of a watcher. The first put in each test has revision 2. */
 class WatchHubTest {
-  /** The shortest that etcd allows. */
+  /** The shortest progress interval that etcd allows. */
   private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
 
   @TempDir Path folder;
@@ -69,7 +69,7 @@ class WatchHubTest {
   }
 
   @Test
-  void watcherWithoutRoomIsUnsyncedUntilItHasRoom() {
+  void watcherIsUnsyncedWhileItsStreamIsFull() {
     client.create(range("a", ""));
     store.put("a", "1");
     store.put("a", "2");
@@ -85,7 +85,7 @@ class WatchHubTest {
   }
 
   @Test
-  void watcherOfThePastReceivesHistoryThenCommits() {
+  void watchFromPastRevisionReceivesOldEventsThenNewCommits() {
     store.put("a", "1");
     store.put("a", "2");
     store.put("b", "1");
@@ -100,9 +100,12 @@ class WatchHubTest {
     assertThat(text(client.take())).containsExactly("5 a=3 (2)");
   }
 
-  /** More than the hub reads itself; a reader stops whenever the stream has no room. */
+  /**
+   * The backlog is too large for the hub thread, so a reader thread sends it, and stops whenever
+   * the stream is full.
+   */
   @Test
-  void longHistoryArrivesAsThereIsRoom() {
+  void largeBacklogIsDeliveredUnderFlowControl() {
     List<String> written = new ArrayList<>();
     for (int revision = 2; revision < 12; revision++) {
       String[] keys = new String[100];
@@ -123,16 +126,19 @@ class WatchHubTest {
     awaitWatchers(1, 0);
   }
 
-  /** The events that didn't fit were found before the compaction, with their previous values. */
+  /**
+   * The unsent events were looked up before the compaction, so they still refer to a previous value
+   * that has since been compacted.
+   */
   @Test
-  void watcherThatIsBehindContinuesAtACompaction() {
+  void laggingWatcherSurvivesCompactionAtItsNextRevision() {
     String large = "x".repeat(WatchStream.BURST_BYTES / 8);
     for (int revision = 2; revision <= 30; revision++) {
       store.put("a", large);
     }
     client.create(range("a", "").setStartRevision(3).setPrevKv(true));
     assertThat(client.next().getEvents(0).getKv().getModRevision()).isEqualTo(3);
-    // A burst is the 8 revisions that are read at once.
+    // The first burst consists of 8 revisions, because that is how many are read at a time.
     await().until(() -> hub.hub.counts().lagRevisions() == 20);
 
     store.compact(11);
@@ -147,7 +153,7 @@ class WatchHubTest {
   }
 
   @Test
-  void commitsOfConcurrentWritersThatWaitShareAResponse() {
+  void queuedCommitsOfConcurrentWritersAreMergedIntoOneResponse() {
     client.create(range("a", ""));
     client.makeRoom(WatchClient.ALL);
     List<Change> twoRevisions = new ArrayList<>();
@@ -165,7 +171,7 @@ class WatchHubTest {
   }
 
   @Test
-  void commitsOfALoneWriterThatWaitArriveOneByOne() {
+  void queuedCommitsOfSingleWriterAreDeliveredSeparately() {
     client.create(range("a", ""));
     client.makeRoom(WatchClient.ALL);
     var busy = new CompletableFuture<Boolean>();
@@ -179,7 +185,7 @@ class WatchHubTest {
   }
 
   @Test
-  void watcherOfTheFutureWaitsForItsRevision() {
+  void watchFromFutureRevisionSkipsEarlierEvents() {
     client.create(range("a", "").setStartRevision(4));
     client.makeRoom(WatchClient.ALL);
 
@@ -191,7 +197,7 @@ class WatchHubTest {
   }
 
   @Test
-  void compactionCancelsAnUnsyncedWatcherThatItOvertakes() {
+  void compactionPastAnUnsyncedWatcherCancelsIt() {
     client.create(range("a", ""));
     store.put("a", "1");
     store.put("a", "2");
@@ -205,7 +211,7 @@ class WatchHubTest {
   }
 
   @Test
-  void compactionLeavesASyncedWatcherAlone() {
+  void compactionDoesNotAffectSyncedWatcher() {
     client.create(range("a", ""));
     client.makeRoom(WatchClient.ALL);
     store.put("b", "1");
@@ -218,7 +224,7 @@ class WatchHubTest {
   }
 
   @Test
-  void watcherOfACompactedRevisionIsCancelled() {
+  void watchFromCompactedRevisionIsCancelled() {
     store.put("a", "1");
     store.put("a", "2");
     store.compact(3);
@@ -235,7 +241,7 @@ class WatchHubTest {
   }
 
   @Test
-  void cancelledWatcherReceivesNothingMore() {
+  void cancelledWatcherReceivesNoFurtherEvents() {
     client.create(range("a", "").setWatchId(7));
     client.create(range("a", "").setWatchId(8));
     client.makeRoom(WatchClient.ALL);
@@ -249,9 +255,12 @@ class WatchHubTest {
     assertThat(client.take().getWatchId()).isEqualTo(8);
   }
 
-  /** This instance was cut off, and others pruned what it hadn't read. */
+  /**
+   * A reload happens when this instance was disconnected and other instances pruned rows that it
+   * hadn't read yet.
+   */
   @Test
-  void reloadedStoreLosesNoEventThatIsKept() {
+  void retainedEventsAreDeliveredAfterStoreReload() {
     client.create(range("a", ""));
     client.makeRoom(WatchClient.ALL);
     store.listen((view, changes) -> hub.hub.reloaded(view));
@@ -262,16 +271,19 @@ class WatchHubTest {
   }
 
   @Test
-  void outageOfTheDatabaseLosesNoEvent() {
+  void noEventIsLostDuringDatabaseOutage() {
     assertNoEventIsLost(unavailable());
   }
 
   @Test
-  void defectWhileEventsAreSentLosesNone() {
+  void noEventIsLostWhenDeliveryThrowsUnexpectedException() {
     assertNoEventIsLost(new IllegalStateException("expected by the test"));
   }
 
-  /** The value before is not in memory, and the first attempt to read it fails. */
+  /**
+   * Checks that all events arrive when the previous value is not cached and the first attempt to
+   * read it fails.
+   */
   private void assertNoEventIsLost(Throwable failure) {
     hub.cacheNothing();
     store.put("a", "1");
@@ -309,7 +321,7 @@ class WatchHubTest {
   }
 
   @Test
-  void quietWatcherLearnsTheRevision() {
+  void idleWatcherReceivesProgressNotifications() {
     client.create(range("a", "").setWatchId(7).setProgressNotify(true));
     store.put("b", "1");
     client.makeRoom(WatchClient.ALL);
@@ -339,7 +351,7 @@ class WatchHubTest {
   }
 
   @Test
-  void closedStreamTakesItsWatchersAlong() {
+  void closingAStreamRemovesItsWatchers() {
     client.create(range("a", ""));
     client.create(range("a", "b"));
     awaitWatchers(2, 0);
@@ -350,9 +362,12 @@ class WatchHubTest {
     assertThat(hub.hub.counts().streams()).isZero();
   }
 
-  /** Over a shared log a request may wait for the newest permissions while its client leaves. */
+  /**
+   * On a shared log, a client may disconnect while its create request is waiting for the latest
+   * permissions.
+   */
   @Test
-  void closedStreamTakesNoWatcher() {
+  void watcherIsNotAddedToClosedStream() {
     WatchStream stream = new WatchStream(new TestCall<>(), 1 << 20);
     var options = new WatchOptions(true, true, false, false, false);
     CompletableFuture<WatcherCounts> counts = new CompletableFuture<>();
@@ -367,7 +382,7 @@ class WatchHubTest {
   }
 
   @Test
-  void stoppedHubEndsItsStreams() throws Exception {
+  void stoppingTheHubClosesStreamsWithServerStoppedError() throws Exception {
     client.create(range("a", ""));
 
     hub.hub.close();
