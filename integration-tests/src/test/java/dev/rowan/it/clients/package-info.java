@@ -1,4 +1,7 @@
-/** Real clients against the packaged server: etcdctl, etcd's Go client, kube-apiserver. */
+/**
+ * Tests that run real clients against the packaged server: etcdctl, etcd's Go client and
+ * kube-apiserver.
+ */
 @NullMarked
 package dev.rowan.it.clients;
 

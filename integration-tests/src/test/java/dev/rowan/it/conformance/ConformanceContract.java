@@ -36,15 +36,15 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Runs every fixed case against the server that a subclass starts. The responses must equal etcd's,
- * which {@link Recording} holds.
+ * Runs every scripted case against the server that a subclass starts. The responses must equal
+ * etcd's, which are stored by {@link Recording}.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class ConformanceContract {
-  /** Short, so that a case can wait for periodic progress. */
+  /** A short interval, so that a case can wait for a periodic progress notification. */
   private static final String PROGRESS_INTERVAL = "--watch-progress-notify-interval=300ms";
 
-  /** The lowest cost, because a case logs in several times. */
+  /** The lowest bcrypt cost, because a case may log in several times. */
   private static final String BCRYPT_COST = "--bcrypt-cost=4";
 
   private static final List<List<Case>> SHARED =
@@ -65,19 +65,19 @@ public abstract class ConformanceContract {
           AlarmCases.cases(),
           MaintenanceCases.cases());
 
-  /** The cases that leave users behind. */
+  /** The cases that leave users in the store. */
   private static final List<List<Case>> USERS = List.of(AuthCases.cases(), PermissionCases.cases());
 
   private static final List<List<Case>> FRESH =
       List.of(FreshCases.cases(), HashCases.cases(), MaintenanceCases.freshCases());
 
   /**
-   * A shared store first advances to this revision, so that no other number in a request looks like
-   * a revision.
+   * A shared store is first advanced to this revision, so that no other number in a request can be
+   * mistaken for a revision.
    */
   private static final int FIRST_REVISION = Renderer.RELATIVE_MIN;
 
-  /** Sets a quota that a case reaches quickly. */
+  /** The flag that sets a quota small enough for a case to reach quickly. */
   protected static final String SMALL_QUOTA = "--quota-backend-bytes=" + QuotaCases.QUOTA;
 
   private @Nullable TestedStore shared;
@@ -85,12 +85,12 @@ public abstract class ConformanceContract {
   /** Starts the server under test with an empty store. */
   protected abstract Server startSubject(String... flags);
 
-  /** Returns how a case's responses differ from the expected ones; empty if they match. */
+  /** Returns how a case's responses differ from the expected ones, or empty if they match. */
   protected Optional<String> judge(Case one, Transcript answers) {
     return Recording.difference(one.name(), answers);
   }
 
-  /** The cases that share one store. */
+  /** Returns the cases that share one store. */
   protected List<List<Case>> shared() {
     return Stream.of(
             SHARED,
@@ -103,12 +103,12 @@ public abstract class ConformanceContract {
         .toList();
   }
 
-  /** The shared cases that hold for a cluster of any size. */
+  /** Returns the shared cases that apply to a cluster of any size. */
   protected static List<List<Case>> ofAnyCluster() {
     return Stream.concat(SHARED.stream(), USERS.stream()).toList();
   }
 
-  /** Whether to also run the cases that need a fresh store each. */
+  /** Returns whether to also run the cases that each need a new, empty store. */
   protected boolean withFreshStores() {
     return true;
   }
@@ -118,7 +118,7 @@ public abstract class ConformanceContract {
   }
 
   @TestFactory
-  Stream<DynamicTest> everyAnswerEqualsEtcds() {
+  Stream<DynamicTest> responsesMatchEtcd() {
     return shared().stream()
         .flatMap(List::stream)
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runShared(one)));
@@ -126,21 +126,21 @@ public abstract class ConformanceContract {
 
   @TestFactory
   @Suite.Ci
-  Stream<DynamicTest> everyAnswerOfAFreshStoreEqualsEtcds() {
+  Stream<DynamicTest> responsesOfNewStoreMatchEtcd() {
     return fresh(FRESH.stream().flatMap(List::stream))
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runFresh(one)));
   }
 
   @TestFactory
   @Suite.Ci
-  Stream<DynamicTest> everyAnswerOfASmallStoreEqualsEtcds() {
+  Stream<DynamicTest> responsesWithSmallQuotaMatchEtcd() {
     return fresh(QuotaCases.cases().stream())
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runFresh(one, SMALL_QUOTA)));
   }
 
   @TestFactory
   @Suite.Ci
-  Stream<DynamicTest> everyAnswerToJsonWebTokensEqualsEtcds() {
+  Stream<DynamicTest> responsesWithJwtAuthMatchEtcd() {
     return fresh(JwtCases.cases().stream())
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> runFresh(one, JwtCases.flag())));
   }
@@ -154,7 +154,8 @@ public abstract class ConformanceContract {
   }
 
   /**
-   * Replaces the server if it can't be cleared after the case, so that later cases are unaffected.
+   * Runs a case on the shared store. If the store can't be cleared afterwards, the server is
+   * replaced so that later cases are unaffected.
    */
   private void runShared(Case one) {
     TestedStore store = shared == null ? start() : shared;

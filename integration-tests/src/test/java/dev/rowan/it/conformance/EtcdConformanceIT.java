@@ -5,7 +5,10 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import java.util.Optional;
 
-/** A real etcd, which shows that the recordings are true. */
+/**
+ * Runs the conformance cases against a real etcd server, to verify that the recorded responses are
+ * correct.
+ */
 @Suite.Etcd
 final class EtcdConformanceIT extends ConformanceContract {
   @Override

@@ -6,7 +6,7 @@ import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import java.util.List;
 
-/** Checks that a follower of three etcd members gives the recorded answers. */
+/** Checks that a follower in a three-member etcd cluster returns the recorded responses. */
 @Suite.Etcd
 final class EtcdQuorumConformanceIT extends ConformanceContract {
   private static final int MEMBERS = 3;

@@ -4,7 +4,10 @@ import dev.rowan.it.LeaseSession;
 import dev.rowan.it.StreamSession.Received;
 import dev.rowan.proto.etcdserverpb.LeaseKeepAliveResponse;
 
-/** A LeaseKeepAlive stream that records its responses in a side's transcript. Not thread-safe. */
+/**
+ * A LeaseKeepAlive stream that records its responses in the transcript of a {@link Side}. Not
+ * thread-safe.
+ */
 public final class KeepAlives implements AutoCloseable {
   private final LeaseSession session;
   private final Side side;
@@ -20,7 +23,7 @@ public final class KeepAlives implements AutoCloseable {
     next("keepalive");
   }
 
-  /** Half-closes the stream, and waits for its end. */
+  /** Half-closes the stream, and waits for the server to close it. */
   public void finish() {
     session.stream().halfClose();
     next("half-close of the keepalives");

@@ -5,7 +5,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over MariaDB. */
+/** Runs the conformance cases against Rowan on MariaDB. */
 @Suite.Ci
 final class MariaDbConformanceIT extends ConformanceContract {
   @Override

@@ -5,7 +5,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over MySQL. */
+/** Runs the conformance cases against Rowan on MySQL. */
 @Suite.Databases
 final class MysqlConformanceIT extends ConformanceContract {
   @Override

@@ -4,11 +4,14 @@ import dev.rowan.it.Server;
 import java.util.function.Supplier;
 
 /**
- * An etcd and the server under test. Both start empty, and are aligned to the same revision after
- * each sequence of requests. Not thread-safe.
+ * An etcd server paired with the server under test. Both start empty, and are brought to the same
+ * revision after each sequence of requests. Not thread-safe.
  */
 public final class Pair implements AutoCloseable {
-  /** The largest difference in revisions that {@link #align} makes up. A larger one is an error. */
+  /**
+   * The largest difference between the two servers' revisions that {@link #align} corrects. A
+   * larger difference is an error.
+   */
   private static final int ALIGN_PUTS_MAX = 5000;
 
   private static final String ETCD_BUG_MESSAGE = "range failed to find revision pair";
@@ -32,7 +35,7 @@ public final class Pair implements AutoCloseable {
     }
   }
 
-  /** Brings both sides to the same revision, without keys or leases. */
+  /** Deletes all keys and leases on both servers, and brings them to the same revision. */
   public void align() {
     etcd.clearKeys();
     subject.clearKeys();
@@ -47,19 +50,25 @@ public final class Pair implements AutoCloseable {
   }
 
   /**
-   * Whether etcd crashed on a bug of its own: a range may read a row just as an earlier compaction
-   * deletes it.
+   * Returns whether etcd crashed because of a bug in etcd itself, where a range reads a row just as
+   * an earlier compaction deletes it.
    */
   public boolean etcdFailed() {
     return etcd.server().process().log().contains(ETCD_BUG_MESSAGE);
   }
 
-  /** Opens a side for requests in lockstep. The caller closes it. */
+  /**
+   * Connects to etcd, so that requests can be sent to both servers in lockstep. The caller must
+   * close the result.
+   */
   public Side etcd() {
     return etcd.side();
   }
 
-  /** Opens a side for requests in lockstep. The caller closes it. */
+  /**
+   * Connects to the server under test, so that requests can be sent to both servers in lockstep.
+   * The caller must close the result.
+   */
   public Side subject() {
     return subject.side();
   }

@@ -6,11 +6,11 @@ import dev.rowan.it.StreamSession.Received;
 import java.time.Duration;
 
 /**
- * A running call with one request. The call may block, or stream many responses. A response is
- * recorded only when the script takes it. Not thread-safe.
+ * An in-flight call with a single request. The call may block, or stream many responses. A response
+ * is recorded only when the script reads it. Not thread-safe.
  */
 public final class Pending<Q extends Message, R extends Message> {
-  /** A call without a response for this long counts as blocked. */
+  /** A call that gets no response within this time is considered blocked. */
   private static final Duration WAITS = Duration.ofMillis(150);
 
   private final StreamSession<Q, R> session;
@@ -30,7 +30,7 @@ public final class Pending<Q extends Message, R extends Message> {
     side.note(request, text(session.next()));
   }
 
-  /** Records "waits" if nothing arrives for a moment. Otherwise records the response. */
+  /** Waits briefly for a response and records it, or records "waits" if none arrives. */
   public void waits() {
     side.note(request, session.poll(WAITS).map(this::text).orElse("waits"));
   }

@@ -8,7 +8,10 @@ import dev.rowan.it.Server;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
-/** Rowan over PostgreSQL behind a PgBouncer in transaction mode. */
+/**
+ * Runs the conformance cases against Rowan on PostgreSQL, connected through PgBouncer in
+ * transaction mode.
+ */
 @Suite.Databases
 final class PgBouncerConformanceIT extends ConformanceContract {
   private static final int POOL = 4;

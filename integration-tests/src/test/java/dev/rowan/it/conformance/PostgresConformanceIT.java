@@ -5,7 +5,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over PostgreSQL. */
+/** Runs the conformance cases against Rowan on PostgreSQL. */
 @Suite.Quick
 final class PostgresConformanceIT extends ConformanceContract {
   @Override

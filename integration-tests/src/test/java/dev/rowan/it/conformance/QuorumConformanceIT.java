@@ -6,7 +6,7 @@ import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import java.util.List;
 
-/** A follower of a quorum of three. */
+/** Runs the conformance cases against a follower in a three-member quorum. */
 @Suite.Ci
 final class QuorumConformanceIT extends ConformanceContract {
   private static final int MEMBERS = 3;
@@ -21,7 +21,9 @@ final class QuorumConformanceIT extends ConformanceContract {
     return ofAnyCluster();
   }
 
-  /** {@link QuorumFreshConformanceIT} has them. */
+  /**
+   * Returns false, because {@link QuorumFreshConformanceIT} runs the cases that need a new store.
+   */
   @Override
   protected boolean withFreshStores() {
     return false;

@@ -6,7 +6,10 @@ import dev.rowan.it.Server;
 import dev.rowan.it.SteadyLeader;
 import java.util.List;
 
-/** A follower of a quorum of three: the cases that need a new quorum each. */
+/**
+ * Runs the conformance cases that need a new store, each against a follower in a new three-member
+ * quorum.
+ */
 @Suite.Quorum
 final class QuorumFreshConformanceIT extends ConformanceContract {
   private static final int MEMBERS = 3;

@@ -7,9 +7,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * etcd's recorded responses, in one file per case. Every other server must respond the same. The
- * tests against a real etcd check the files. After changing a case or etcd's version, run them with
- * {@code -Drowan.transcripts.renew=true} to update the files.
+ * The recorded responses of etcd, stored in one file per case. Every other server must return the
+ * same responses. The tests that run against a real etcd server verify the files. After changing a
+ * case or etcd's version, run those tests with {@code -Drowan.transcripts.renew=true} to update the
+ * files.
  */
 public final class Recording {
   private static final Path FOLDER = Path.of("src", "test", "resources", "transcripts");
@@ -20,8 +21,9 @@ public final class Recording {
   private Recording() {}
 
   /**
-   * Returns how a server's responses to a case differ from etcd's; empty if they match. On a
-   * mismatch, also writes the full responses to a file, because transcripts truncate long ones.
+   * Returns how a server's responses to a case differ from etcd's, or empty if they match. On a
+   * mismatch, also writes the full responses to a file, because transcripts truncate long
+   * responses.
    */
   public static Optional<String> difference(String name, Transcript answers) {
     try {
@@ -39,8 +41,8 @@ public final class Recording {
   }
 
   /**
-   * Like {@link #difference}, for a real etcd's responses. First updates the file if renewal is
-   * enabled.
+   * Like {@link #difference}, but for the responses of a real etcd server. If renewal is enabled,
+   * the file is updated first.
    */
   public static Optional<String> differenceOfEtcd(String name, Transcript answers) {
     if (answers.failed()) {

@@ -39,15 +39,18 @@ final class Renderer {
    */
   static final int RELATIVE_MIN = 1000;
 
-  /** The maximum distance of a case's revisions from its start revision, in each direction. */
+  /**
+   * The maximum distance between a case's start revision and the revisions that it uses, in each
+   * direction.
+   */
   private static final int BEFORE_MAX = 100;
 
   private static final int AFTER_MAX = 100_000;
   private static final int BYTES_IN_FULL_MAX = 64;
 
   /**
-   * A lease counts as fresh if its remaining TTL is this close to the granted one. The remaining
-   * TTL is 0 in the last second.
+   * A lease is considered newly granted if its remaining TTL is within this many seconds of the
+   * granted TTL. The remaining TTL is 0 during the last second.
    */
   private static final int FRESH_LEASE_SECONDS = 20;
 
@@ -114,7 +117,10 @@ final class Renderer {
     this.authRevision = authRevision;
   }
 
-  /** Renders this server-chosen id as its number in order of appearance from now on. */
+  /**
+   * Registers a lease id that the server chose, so that it is rendered as a sequence number (#1, #2
+   * …) from then on.
+   */
   void maskLease(long leaseId) {
     chosenLeases.putIfAbsent(leaseId, "#" + (chosenLeases.size() + 1));
   }

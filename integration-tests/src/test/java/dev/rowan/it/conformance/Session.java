@@ -63,7 +63,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.MetadataUtils;
 
-/** Makes calls on a side as one user, or anonymously. The transcript names the caller of each. */
+/**
+ * Calls a server as a specific user, or anonymously. The transcript records the caller of each
+ * call.
+ */
 public final class Session {
   private final Side side;
   private final String who;
@@ -99,12 +102,15 @@ public final class Session {
         .getToken();
   }
 
-  /** Logs in with the name as the password, and returns a session that sends the token. */
+  /**
+   * Logs in with the user name as the password, and returns a session that sends the resulting
+   * token.
+   */
   public Session login(String name) {
     return nobody(side).with(name, "token", token(name, name));
   }
 
-  /** Makes a call. */
+  /** Makes a unary call, and records the caller in the transcript. */
   public <Q extends Message, R extends Message> R call(
       MethodDescriptor<Q, R> method, Q request, R empty) {
     side.note("by", who);
@@ -194,7 +200,7 @@ public final class Session {
         AuthStatusResponse.getDefaultInstance());
   }
 
-  /** Adds a user whose password is the name. */
+  /** Adds a user whose password equals the user name. */
   public void addUser(String name) {
     addUser(AuthUserAddRequest.newBuilder().setName(name).setPassword(name));
   }

@@ -35,8 +35,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One of the compared servers during one case. Sends requests, and records each with its response.
- * A failed call records its error and returns an empty response. Not thread-safe.
+ * The connection to one of the compared servers for the duration of a test case. It sends requests
+ * and records each request with its response. A failed call records its error and returns an empty
+ * response. Not thread-safe.
  */
 public final class Side implements AutoCloseable {
   private final String name;
@@ -49,8 +50,8 @@ public final class Side implements AutoCloseable {
   /**
    * Creates a side at the start of a case.
    *
-   * @param base the store's revision now
-   * @param renderer used by this side only
+   * @param base the store's current revision
+   * @param renderer a renderer that no other side uses
    */
   Side(String name, Client client, long base, Renderer renderer) {
     this.renderer = renderer;
@@ -92,18 +93,18 @@ public final class Side implements AutoCloseable {
     return call(KVGrpc.getTxnMethod(), request.build(), TxnResponse.getDefaultInstance());
   }
 
-  /** Compacts, and waits until the compaction is complete. */
+  /** Compacts the store, and waits until the compaction is complete. */
   public CompactionResponse compact(long revision) {
     return compact(CompactionRequest.newBuilder().setRevision(revision).setPhysical(true));
   }
 
-  /** Compacts. */
+  /** Sends a compaction request. */
   public CompactionResponse compact(CompactionRequest.Builder request) {
     return call(
         KVGrpc.getCompactMethod(), request.build(), CompactionResponse.getDefaultInstance());
   }
 
-  /** Grants a lease. With id 0, the server chooses the id and the transcript masks it. */
+  /** Grants a lease. If the id is 0, the server chooses an id, which the transcript masks. */
   public LeaseGrantResponse grant(long ttlSeconds, long leaseId) {
     LeaseGrantRequest request =
         LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).setID(leaseId).build();
@@ -164,14 +165,14 @@ public final class Side implements AutoCloseable {
     note("stream " + renderer.text(request.build()), String.join("\n", answers));
   }
 
-  /** Records the leases in the server's order. */
+  /** Records the leases in the order in which the server lists them. */
   public void leasesInOrder() {
     LeaseLeasesResponse list =
         unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
     note("order of leases", list.getLeasesList().stream().map(this::text).toList().toString());
   }
 
-  /** Opens a Watch stream. The end of the case closes it. */
+  /** Opens a Watch stream, which is closed at the end of the case. */
   public Watches watches() {
     return watches(client.channel());
   }
@@ -183,7 +184,7 @@ public final class Side implements AutoCloseable {
     return opened;
   }
 
-  /** Opens a LeaseKeepAlive stream. The end of the case closes it. */
+  /** Opens a LeaseKeepAlive stream, which is closed at the end of the case. */
   public KeepAlives keepAlives() {
     return keepAlives(client.channel());
   }
@@ -195,7 +196,7 @@ public final class Side implements AutoCloseable {
     return opened;
   }
 
-  /** Starts a call that may block. The end of the case cancels it. */
+  /** Starts a call that may block. The call is cancelled at the end of the case. */
   public <Q extends Message, R extends Message> Pending<Q, R> begin(
       MethodDescriptor<Q, R> method, Q request) {
     Pending<Q, R> begun =
@@ -204,18 +205,18 @@ public final class Side implements AutoCloseable {
     return begun;
   }
 
-  /** The client, for calls that have no method here. */
+  /** Returns the underlying client, for calls that this class has no method for. */
   public Client client() {
     return client;
   }
 
-  /** Makes a call and records it. Returns {@code empty} after an error. */
+  /** Makes a call and records it. Returns {@code empty} if the call fails. */
   public <Q extends Message, R extends Message> R call(
       MethodDescriptor<Q, R> method, Q request, R empty) {
     return call(client.channel(), method, request, empty);
   }
 
-  /** Makes a call on the given channel, such as one that adds metadata. */
+  /** Makes a call on the given channel, which may for example add metadata. */
   public <Q extends Message, R extends Message> R call(
       Channel channel, MethodDescriptor<Q, R> method, Q request, R empty) {
     try {
@@ -233,7 +234,7 @@ public final class Side implements AutoCloseable {
     return unary(client.channel(), method, request);
   }
 
-  /** Records a step whose text the caller has rendered. */
+  /** Records a request and a response that the caller has already rendered as text. */
   public void note(String request, String answer) {
     transcript.add(request, answer);
   }
@@ -248,12 +249,12 @@ public final class Side implements AutoCloseable {
     return renderer.text(status);
   }
 
-  /** The server's name, for failure messages. */
+  /** Returns the server's name, for use in failure messages. */
   public String name() {
     return name;
   }
 
-  /** The requests and responses so far. */
+  /** Returns the requests and responses recorded so far. */
   public Transcript transcript() {
     return transcript;
   }

@@ -5,7 +5,7 @@ import dev.rowan.it.Embedded;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite. */
+/** Runs the conformance cases against Rowan on SQLite. */
 @Suite.Quick
 final class SqliteConformanceIT extends ConformanceContract {
   @Override

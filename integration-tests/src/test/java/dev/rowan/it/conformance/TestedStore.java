@@ -22,8 +22,8 @@ import io.grpc.stub.MetadataUtils;
 import java.util.stream.LongStream;
 
 /**
- * A server that runs one case after the other. {@link #clear} removes what a case left behind. Not
- * thread-safe.
+ * A server against which test cases run one after another. {@link #clear} removes the data that a
+ * case left behind. Not thread-safe.
  */
 final class TestedStore implements AutoCloseable {
   private static final String ROOT = "root";
@@ -52,7 +52,7 @@ final class TestedStore implements AutoCloseable {
     }
   }
 
-  /** Opens a side. The caller closes it. */
+  /** Creates a {@link Side} for this server. The caller must close it. */
   Side side() {
     long authRevision =
         AuthGrpc.newBlockingStub(client.channel())
@@ -65,7 +65,10 @@ final class TestedStore implements AutoCloseable {
     return client.kv().range(Requests.get("\0").build()).getHeader().getRevision();
   }
 
-  /** Puts a key until the store has reached this revision. Concurrent puts share their commits. */
+  /**
+   * Writes a key repeatedly until the store reaches the given revision. The puts are sent
+   * concurrently, so that they share commits.
+   */
   void advance(long revision) {
     var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_MAX);
     LongStream.range(revision(), revision)
@@ -77,7 +80,7 @@ final class TestedStore implements AutoCloseable {
   /** Deletes all keys, leases, users and roles, and compacts everything. */
   void clear() {
     clearUsers();
-    // Ensures that the deletion creates a revision.
+    // This put ensures that there is a key to delete, so that the deletion creates a revision.
     client.kv().put(Requests.put("advance", "").build());
     clearKeys();
     CompactionRequest compact =
@@ -108,7 +111,7 @@ final class TestedStore implements AutoCloseable {
     }
   }
 
-  /** Logs in as root. Every case uses the name as root's password. */
+  /** Logs in as root and disables authentication. Every case uses "root" as root's password. */
   private static void disableAuth(AuthGrpc.AuthBlockingStub auth) {
     String token =
         auth.authenticate(AuthenticateRequest.newBuilder().setName(ROOT).setPassword(ROOT).build())

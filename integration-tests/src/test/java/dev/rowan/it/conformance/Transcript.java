@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * The requests to a server and its responses, in order. In the text form, an indented response
- * follows each request. Not thread-safe.
+ * The requests sent to a server and its responses, in order. In the text form, each request is
+ * followed by its indented response. Not thread-safe.
  */
 public final class Transcript {
   private static final String FAILED = "the script failed";
@@ -76,7 +76,7 @@ public final class Transcript {
     add(FAILED, why.toString());
   }
 
-  /** Whether the script failed. */
+  /** Returns whether the script failed. */
   boolean failed() {
     return !steps.isEmpty() && steps.getLast().request().equals(FAILED);
   }
@@ -86,7 +86,7 @@ public final class Transcript {
     steps.removeLast();
   }
 
-  /** The number of steps. */
+  /** Returns the number of steps. */
   public int size() {
     return steps.size();
   }
@@ -96,8 +96,8 @@ public final class Transcript {
   }
 
   /**
-   * Describes the first step in which {@code actual} differs from this transcript, with the steps
-   * before it. Returns empty if all steps match.
+   * Describes the first step at which {@code actual} differs from this transcript, together with
+   * the preceding steps. Returns empty if all steps match.
    */
   public Optional<String> difference(String name, Transcript actual) {
     for (int i = 0; i < Math.max(size(), actual.size()); i++) {
@@ -111,7 +111,7 @@ public final class Transcript {
     return Optional.empty();
   }
 
-  /** The last steps, for failure messages. */
+  /** Returns the last few steps, for use in failure messages. */
   public String tail() {
     return before(size());
   }

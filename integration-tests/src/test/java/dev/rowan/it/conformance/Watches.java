@@ -16,14 +16,15 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A Watch stream that records its responses in a side's transcript. Not thread-safe.
+ * A Watch stream that records its responses in the transcript of a {@link Side}. Not thread-safe.
  *
- * <p>Where the contract determines each response, {@link #next} records whole responses. While a
- * watcher catches up, the server may batch events freely. {@link #events} and {@link #settle}
- * therefore keep only the events, and mark a revision that was split across responses.
+ * <p>Where the contract fully determines each response, {@link #next} records whole responses.
+ * While a watcher catches up, however, the server may batch events freely. {@link #events} and
+ * {@link #settle} therefore keep only the events, and flag any revision that was split across
+ * responses.
  */
 public final class Watches implements AutoCloseable {
-  /** A progress request without a response for this long counts as dropped. */
+  /** A progress request that gets no response within this time is considered dropped. */
   private static final Duration PROGRESS_MAX = Duration.ofMillis(100);
 
   private static final Duration SETTLE_MAX = Duration.ofSeconds(30);
@@ -41,7 +42,7 @@ public final class Watches implements AutoCloseable {
     this.side = side;
   }
 
-  /** The raw stream. */
+  /** Returns the underlying stream. */
   public WatchSession session() {
     return session;
   }
@@ -69,7 +70,7 @@ public final class Watches implements AutoCloseable {
     return next("progress");
   }
 
-  /** Waits for the next response and records it exactly. */
+  /** Waits for the next response and records it verbatim. */
   public WatchResponse next() {
     return next("next");
   }
@@ -79,14 +80,14 @@ public final class Watches implements AutoCloseable {
     return takeResponse();
   }
 
-  /** Records the end of the stream, which must come next. */
+  /** Records the end of the stream. The caller expects no further response before it. */
   public void end() {
     next("end");
   }
 
   /**
-   * Waits for this many events in any number of responses. Records them by watcher, because the
-   * order between watchers is unspecified.
+   * Waits for the given number of events, which may arrive in any number of responses. The events
+   * are recorded per watcher, because the order between watchers is unspecified.
    */
   public void events(int count) {
     Map<Long, List<String>> events = new TreeMap<>();
@@ -104,9 +105,9 @@ public final class Watches implements AutoCloseable {
   }
 
   /**
-   * Requests progress until the stream has delivered all events up to a revision. Keeps the events
-   * for {@link #report}. Returns at once if a watcher starts at a later revision, because such a
-   * watcher gets neither events nor progress.
+   * Requests progress until the stream has delivered all events up to a revision, and buffers the
+   * events for {@link #report}. Returns immediately if a watcher starts at a later revision,
+   * because such a watcher receives neither events nor progress notifications.
    *
    * @param revision the store's current revision
    */
@@ -126,8 +127,8 @@ public final class Watches implements AutoCloseable {
   }
 
   /**
-   * Creates a watcher and records its created response. Keeps all other responses for {@link
-   * #report}.
+   * Creates a watcher and records the response that confirms its creation. All other responses are
+   * buffered for {@link #report}.
    */
   public void open(WatchCreateRequest.Builder request) {
     startRevisionMax = Math.max(startRevisionMax, request.getStartRevision());
@@ -147,7 +148,7 @@ public final class Watches implements AutoCloseable {
     }
   }
 
-  /** Records the responses that were kept for each watcher. */
+  /** Records the buffered responses of each watcher. */
   public void report() {
     kept.entrySet().stream()
         .sorted(Map.Entry.comparingByKey())
@@ -162,7 +163,7 @@ public final class Watches implements AutoCloseable {
 
   private WatchResponse next(String request) {
     return switch (session.next()) {
-      // Skips a late response to one of settle's progress requests.
+      // A late response to one of the progress requests sent by settle() is skipped.
       case Received.Response<WatchResponse>(WatchResponse response)
           when settled && isProgress(response) ->
           next(request);

@@ -22,16 +22,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What operators do with the console: its lists, moments, manifests and live changes. */
+/**
+ * Tests the web console as an operator uses it: lists, past points in time, manifests and live
+ * changes.
+ */
 @Suite.Clients
 class ConsoleIT extends OpenConsole {
   private static final int KEYS = 250;
 
-  /** More keys than the server searches in one call. */
+  /** A number of keys that exceeds what the server searches in one call. */
   private static final int SEARCHED = 60_000;
 
   @Test
-  void theStoreLeadsFromAResourceToAnObject() {
+  void storePageLinksFromResourceToObject() {
     open("");
     awaitText(
         "main",
@@ -49,7 +52,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void theStoreNamesTheOwnerThatFillsItAndShowsLimits() {
+  void storePageShowsQuotaLimitsAndPrefixThatFilledStore() {
     try (Server own =
             Embedded.overSqlite(
                 "--enable-console",
@@ -79,7 +82,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void theStoreShowsItsBackupAndItsFailure() throws IOException {
+  void storePageShowsBackupStatusAndFailure() throws IOException {
     Path archive = Server.newFolder("archive");
     try (Server own =
         Embedded.overSqlite(
@@ -103,7 +106,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void aFollowerShowsItsLagAlsoWhileItsSourceIsDown() {
+  void mirrorShowsItsLagEvenWhileSourceIsDown() {
     Server source = Embedded.overSqlite();
     String url = Members.url(source.port());
     try (Server follower = Embedded.overSqlite("--enable-console", "--follow=" + url)) {
@@ -117,7 +120,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void listsHavePagesAndAFilterAndTheBackButtonWorks() {
+  void keyListSupportsPagingFilteringAndBackButton() {
     for (int i = 0; i < KEYS; i++) {
       shop.put("/many/%03d".formatted(i), "x");
     }
@@ -137,7 +140,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void aSearchGoesOnUntilItFindsSomething() {
+  void searchContinuesAcrossCallsUntilItFindsMatch() {
     try (Server own =
             Embedded.overSqlite(
                 "--enable-console", "--history-retention=1h", "--max-txn-ops=" + SEARCHED);
@@ -164,7 +167,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void fieldsHaveWhatTheirPageShowsAfterGoingBack() {
+  void backButtonResetsInputFieldsToMatchThePage() {
     open("keys");
     browser.type("#below", "/registry/pods/" + Browser.ENTER);
     awaitText("#summary", "There are no such keys");
@@ -177,7 +180,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void aMomentIsChosenByKeyboardAndThePastHasASign() {
+  void choosingPastRevisionByKeyboardShowsOldValueAndBanner() {
     long before = shop.put("/moment/a", "old");
     shop.put("/moment/a", "new");
     open("key?key=/moment/a");
@@ -197,7 +200,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void theTimeOfAChangeLeadsToIt() {
+  void enteringTimestampOfChangeShowsItsValue() {
     shop.put("/timed/a", "here");
     open("key?key=/timed/a");
     awaitText("pre", "here");
@@ -217,7 +220,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void anAddressWithoutAMomentIsRejected() {
+  void urlWithInvalidPointInTimeShowsError() {
     open("keys?at=yesterday");
 
     awaitText("[role=alert]", "\"yesterday\" is neither a time nor a revision.");
@@ -226,7 +229,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void aDeletedNamespaceComesBackAsManifests() throws Exception {
+  void deletedNamespaceCanBeDownloadedAsManifests() throws Exception {
     String namespace = "/registry/namespaces/lost";
     String marked =
         "{\"apiVersion\": \"v1\", \"kind\": \"Namespace\", \"metadata\": {\"name\": \"lost\"%s}}";
@@ -272,7 +275,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void whatKubernetesGeneratesIsNoIncident() {
+  void deletionsOfControllerOwnedObjectsAreHiddenByDefault() {
     for (String name : new String[] {"written", "generated"}) {
       String pod =
           """
@@ -298,7 +301,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void summariesNameThePathAlsoLive() {
+  void liveChangeSummariesNameTheChangedFieldPaths() {
     String key = "/registry/deployments/paths/web";
     String web =
         """
@@ -319,7 +322,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void changesSayWhatChangedAndHideLeases() {
+  void changesPageSummarizesChangesAndHidesLeasesByDefault() {
     shop.put("/registry/leases/shop/leader", "");
     open("changes?namespace=shop");
     awaitText("tbody", "Deployment", "replicas: 2 → 3");
@@ -332,7 +335,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void kindsAndNamesAreFoundAsPeopleTypeThem() {
+  void searchIgnoresCaseAndAcceptsShortKindNames() {
     open("keys?text=WEB");
     awaitText("tbody", "Deployment", "shop", "web");
 
@@ -343,7 +346,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void objectsThatCannotComeBackAreNotReportedAsPresent() {
+  void encryptedObjectIsReportedAsNotRestorable() {
     String secret = "/registry/secrets/sealed/password";
     shop.put(secret, "k8s:enc:aescbc:v1:key1:0123456789abcdef");
     shop.delete(secret);
@@ -360,7 +363,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void aWatchShowsChangesAsTheyHappenAndCanPause() {
+  void liveViewShowsNewChangesAndCanBePaused() {
     open("live?below=/live/");
     awaitText("#summary", "Watching");
     shop.put("/live/a", "1");
@@ -376,7 +379,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void textOfTheStoreIsNeverMarkup() {
+  void htmlInKeysAndValuesIsShownAsPlainText() {
     String evil = "<img src=x onerror=document.title='caught'>";
     shop.put("/evil/" + evil, evil + "<script>document.title='caught'</script>");
 
@@ -390,9 +393,12 @@ class ConsoleIT extends OpenConsole {
     assertThat(browser.run("return document.title").getAsString()).endsWith(evil + " · Rowan");
   }
 
-  /** Keys are bytes. Fields show them as text, which users edit. */
+  /**
+   * Keys are arbitrary bytes, but input fields show them as editable text, so the conversion must
+   * be reversible.
+   */
   @Test
-  void everyKeyCanBeTypedAsItIsShown() {
+  void displayedKeyParsesBackToTheSameBytes() {
     open("");
     String check =
         """
@@ -412,9 +418,9 @@ class ConsoleIT extends OpenConsole {
     assertThat(browser.run(withRandom(check)).getAsString()).isEmpty();
   }
 
-  /** In the narrowest window too, no page is wider than it. */
+  /** No page is wider than the window, even in the narrowest window. */
   @Test
-  void pagesFitAPhone() {
+  void pagesFitOnPhoneScreen() {
     browser.resize(360, 740, true);
     Stream.of("", "keys", "changes", "deleted", "live", "key?key=" + Shop.WEB)
         .forEach(place -> {

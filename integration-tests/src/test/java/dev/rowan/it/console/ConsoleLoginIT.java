@@ -18,12 +18,15 @@ import dev.rowan.proto.etcdserverpb.AuthUserAddRequest;
 import dev.rowan.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import org.junit.jupiter.api.Test;
 
-/** The console over a store with users. */
+/** Tests the web console against a store that has authentication enabled. */
 @Suite.Clients
 class ConsoleLoginIT {
   private static final String PASSWORD = "open sesame";
 
-  /** Alice may read what is below /config/public/, but no whole resource. */
+  /**
+   * Adds root and alice, and enables authentication. Alice may read the keys under /config/public/,
+   * but not a whole resource.
+   */
   private static void addUsers(Client client) {
     var auth = AuthGrpc.newBlockingStub(client.channel());
     for (String name : new String[] {"root", "alice"}) {
@@ -57,7 +60,7 @@ class ConsoleLoginIT {
   }
 
   @Test
-  void theNextUserHasToAskForSecretValuesToo() {
+  void revealedSecretsAreHiddenAgainAfterLogout() {
     try (Browser browser = Browser.open();
         Server server = Embedded.overSqlite("--enable-console");
         Client client = server.client()) {
@@ -76,7 +79,7 @@ class ConsoleLoginIT {
   }
 
   @Test
-  void aUserSeesWhatTheRolesAllowAndTheLoginIsKeptInMemoryOnly() {
+  void userSeesPermittedKeysAndLoginIsNotPersisted() {
     try (Browser browser = Browser.open();
         Server server = Embedded.overSqlite("--enable-console");
         Client client = server.client()) {
@@ -98,7 +101,7 @@ class ConsoleLoginIT {
       browser.click("#brand");
       await()
           .untilAsserted(() -> {
-            browser.click("#refresh"); // the server may still count the keys
+            browser.click("#refresh"); // The server may still be counting the keys.
             assertThat(browser.text("main")).contains("Your keys", "/config/public/");
           });
 

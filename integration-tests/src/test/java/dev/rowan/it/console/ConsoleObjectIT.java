@@ -11,11 +11,14 @@ import dev.rowan.it.Server;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import org.junit.jupiter.api.Test;
 
-/** One key in the console: its value, its changes, and their differences. */
+/**
+ * Tests the console's page for a single key: its value, its list of changes, and the diffs between
+ * revisions.
+ */
 @Suite.Clients
 class ConsoleObjectIT extends OpenConsole {
   @Test
-  void anObjectShowsItsRevisionsAndWhatChanged() {
+  void objectPageShowsRevisionsAndDiffs() {
     open("key?key=" + Shop.WEB);
     awaitText("pre", "apiVersion: apps/v1", "replicas: 3");
 
@@ -32,7 +35,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void olderChangesAreListedNextToTheSameValue() {
+  void loadingOlderChangesKeepsTheDisplayedValue() {
     for (int i = 1; i <= 101; i++) {
       shop.put("/busy/a", "value " + i);
     }
@@ -49,7 +52,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void aValueIsShownAlsoIfTheOneBeforeItIsGone() {
+  void valueIsShownEvenIfPreviousValueWasCompacted() {
     try (Server forgetful = Rowan.overSqlite("--enable-console");
         Client own = forgetful.client()) {
       Shop store = new Shop(own);
@@ -69,12 +72,12 @@ class ConsoleObjectIT extends OpenConsole {
 
       awaitText(".notice", "The history no longer has the value at revision 2");
       assertThat(browser.text("pre")).contains("new");
-      var _ = browser.log(); // has the rejected request
+      var _ = browser.log(); // This discards the log entry for the rejected request.
     }
   }
 
   @Test
-  void secretsAreHiddenUntilSomebodyAsksWhichIsLogged() {
+  void secretsAreHiddenByDefaultAndRevealingThemIsLogged() {
     open("key?key=" + Shop.TOKEN);
     awaitText("pre", "password: (hidden)");
     awaitText(".notice", "the server logs");
@@ -88,7 +91,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void theTimelineSaysWhoChangedWhatAndFoldsTheStatus() {
+  void timelineShowsFieldManagerAndCollapsesStatusChanges() {
     String key = "/registry/replicasets/shop/web-1";
     String set =
         """
@@ -111,9 +114,12 @@ class ConsoleObjectIT extends OpenConsole {
     awaitText("h1", "web Deployment in shop");
   }
 
-  /** Each difference has both texts, and as many common lines as two texts can have. */
+  /**
+   * Both inputs can be reconstructed from each diff, and its unchanged lines form a longest common
+   * subsequence.
+   */
   @Test
-  void differencesAreCompleteAndAsShortAsCanBe() {
+  void diffsAreCompleteAndMinimal() {
     open("");
     String check =
         """
@@ -139,7 +145,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void aLongPartWithoutChangesUnfolds() {
+  void collapsedUnchangedLinesCanBeExpanded() {
     String lines = "a line\n".repeat(20);
     shop.put("/folded/a", "old\n" + lines);
     shop.put("/folded/a", "new\n" + lines);
@@ -168,7 +174,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void differencesOfJsonAreThoseOfItsFields() {
+  void jsonDiffMarksOnlyChangedFields() {
     shop.put("/json/b", "{\"a\":1,\"b\":2}");
     shop.put("/json/b", "{\"a\":1,\"b\":3}");
     open("key?key=/json/b");
@@ -179,7 +185,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void hiddenValuesOfSecretsAreNotCalledEqual() {
+  void diffDoesNotClaimHiddenSecretValuesAreEqual() {
     String key = "/registry/secrets/other/rotated";
     for (String password : new String[] {"b2xk", "bmV3"}) {
       shop.put(
@@ -197,7 +203,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void jsonBeyondALimitIsShownAsStored() {
+  void tooDeepOrTooLargeJsonIsShownUnformatted() {
     shop.put("/deep/a", "[".repeat(5000) + "1" + "]".repeat(5000));
     shop.put("/deep/a", "[".repeat(5000) + "2" + "]".repeat(5000));
     shop.put("/deep/b", "[".repeat(240) + "0,".repeat(100_000) + "0" + "]".repeat(240));
@@ -213,7 +219,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void longTextsAndTheirDifferencesComeInParts() {
+  void longValuesAndDiffsAreShownInChunks() {
     shop.put("/long/a", "0\n".repeat(740_000));
     shop.put("/long/a", "1\n".repeat(740_000));
 
@@ -226,9 +232,11 @@ class ConsoleObjectIT extends OpenConsole {
     awaitText(".notice", "Too many lines differ");
   }
 
-  /** No browser can hold this number, so it must stay text. */
+  /**
+   * A JavaScript number can't represent this value exactly, so the console must keep it as text.
+   */
   @Test
-  void largeNumbersInJsonStayAsTheyAre() {
+  void largeNumbersInJsonKeepTheirPrecision() {
     shop.put("/json/a", "{\"id\":12345678901234567890,\"list\":[1,{}],\"text\":\"a, {b\"}");
     open("key?key=/json/a");
 

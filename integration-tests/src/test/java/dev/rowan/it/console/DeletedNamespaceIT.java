@@ -23,7 +23,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A namespace was deleted and compacted. */
+/**
+ * Tests that the manifests of a deleted namespace can still be read from the history after a
+ * compaction.
+ */
 @Suite.Ci
 class DeletedNamespaceIT {
   private static final String KEEPS = "--history-retention=1h";
@@ -31,22 +34,22 @@ class DeletedNamespaceIT {
   private static final KeyFilter SHOP = KeyFilter.newBuilder().setNamespace("shop").build();
 
   @Test
-  void itsManifestsAreReadOverSqlite() {
+  void deletedNamespaceIsRecoverableOnSqlite() {
     comesBack(Rowan.newFile());
   }
 
   @Test
-  void itsManifestsAreReadOverPostgres() {
+  void deletedNamespaceIsRecoverableOnPostgres() {
     comesBack(PostgresServer.shared().newDatabase());
   }
 
   @Test
-  void itsManifestsAreReadOverMariaDb() {
+  void deletedNamespaceIsRecoverableOnMariaDb() {
     comesBack(MariaDbServer.shared().newDatabase());
   }
 
   @Test
-  void itsManifestsAreReadFromAMemberOfAQuorum() {
+  void deletedNamespaceIsRecoverableOnSingleMemberQuorum() {
     String peer = "http://127.0.0.1:" + Ports.free();
     comesBack(
         Rowan.newFile(),
@@ -56,7 +59,7 @@ class DeletedNamespaceIT {
   }
 
   @Test
-  void itsManifestsAreReadFromEachOfThreeMembers() {
+  void deletedNamespaceIsRecoverableFromEachOfThreeMembers() {
     List<Server> members = Embedded.quorum(3, KEEPS);
     try (Client client = members.getFirst().client()) {
       long before = loseShop(client);
@@ -67,7 +70,10 @@ class DeletedNamespaceIT {
     }
   }
 
-  /** After a restart, and in a copy of the earlier store. */
+  /**
+   * Asserts that a deleted namespace can be recovered after a restart, and that a copy of the store
+   * at the earlier revision contains its Deployment.
+   */
   private static void comesBack(String endpoint, String... flags) {
     String[] all = Stream.concat(Stream.of(KEEPS), Stream.of(flags)).toArray(String[]::new);
     long before;
@@ -83,7 +89,10 @@ class DeletedNamespaceIT {
     assertThat(Embedded.output("show", Shop.WEB, "--endpoint=" + copy)).contains("replicas: 3");
   }
 
-  /** Returns the last revision that has the namespace. */
+  /**
+   * Creates a namespace, deletes it and compacts the store. Returns the last revision at which the
+   * namespace was complete.
+   */
   private static long loseShop(Client client) {
     Shop shop = new Shop(client);
     shop.fill();

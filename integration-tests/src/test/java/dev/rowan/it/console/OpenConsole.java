@@ -13,7 +13,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A Chromium with the console of a store without users. All tests of a class share them. */
+/**
+ * Base class that starts a store without authentication, and a Chromium browser for its console.
+ * All tests of a class share the store and the browser.
+ */
 abstract class OpenConsole {
   static Server server;
   static Browser browser;
@@ -27,7 +30,7 @@ abstract class OpenConsole {
     client = server.client();
     shop = new Shop(client);
     shop.fill();
-    shop.put("greeting", "hello"); // a key without a path
+    shop.put("greeting", "hello"); // This key has no path prefix.
   }
 
   @AfterAll
@@ -44,7 +47,7 @@ abstract class OpenConsole {
     var _ = browser.log();
   }
 
-  /** Nothing that a page tries is against its own security policy, and no script fails. */
+  /** Asserts that no page violated its own content security policy, and that no script failed. */
   @AfterEach
   void thePageHasLoggedNothing() {
     assertThat(browser.log()).isEmpty();
@@ -66,7 +69,10 @@ abstract class OpenConsole {
     return browser.run("return location.hash").getAsString();
   }
 
-  /** Gives a script the function {@code random}, because JavaScript's own has no seed. */
+  /**
+   * Prepends a seeded {@code random} function to a script, because JavaScript's built-in generator
+   * can't be seeded.
+   */
   static String withRandom(String script) {
     return """
     let state = %d;

@@ -16,17 +16,20 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** A page of another origin tries to use the store, in the browser of a console's user. */
+/**
+ * Tests whether a page from another origin can access the store through the browser of a console
+ * user.
+ */
 @Suite.Clients
 class OtherSiteIT {
-  /** Browsers send this without a preflight request. */
+  /** A delete request that browsers send without a CORS preflight. */
   private static final String DELETE =
       """
       return fetch('http://' + arguments[0] + '/v3/kv/deleterange',
           {method: 'POST', mode: 'no-cors', body: '{"key":"YQ=="}'}).then(answer => answer.type)
       """;
 
-  /** Browsers apply no CORS to WebSockets. */
+  /** A read over a WebSocket, to which browsers don't apply CORS. */
   private static final String READ =
       """
       return new Promise(done => {
@@ -38,7 +41,7 @@ class OtherSiteIT {
       """;
 
   @Test
-  void onlyTheServersOwnPagesAndListedOnesUseTheStore() throws IOException {
+  void onlySameOriginAndAllowedOriginsCanAccessStore() throws IOException {
     HttpServer site = site();
     String listed = "http://localhost:" + site.getAddress().getPort();
     String other = "http://127.0.0.1:" + site.getAddress().getPort();

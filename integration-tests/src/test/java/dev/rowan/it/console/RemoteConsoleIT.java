@@ -29,7 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code rowan console} for a server that needs a client certificate, as with kubeadm. */
+/**
+ * Tests {@code rowan console} against a server that requires a client certificate, as in a kubeadm
+ * cluster.
+ */
 @Suite.Clients
 class RemoteConsoleIT {
   private static final Pattern ADDRESS =
@@ -81,7 +84,7 @@ class RemoteConsoleIT {
   }
 
   @Test
-  void aBrowserWithoutACertificateSeesTheStore() {
+  void browserWithoutClientCertificateCanViewStore() {
     try (Browser browser = Browser.open()) {
       browser.load(address.toString());
       browser.click("#views a[href^='#/keys']");
@@ -93,7 +96,7 @@ class RemoteConsoleIT {
   }
 
   @Test
-  void theAddressWorksOnceAndOnlyForReads() throws Exception {
+  void printedUrlWorksOnlyOnceAndAllowsOnlyReads() throws Exception {
     try (HttpClient invited =
             HttpClient.newBuilder()
                 .cookieHandler(new CookieManager())
@@ -129,7 +132,10 @@ class RemoteConsoleIT {
     return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
   }
 
-  /** Sends what a browser would send from a page of this relation to the console. */
+  /**
+   * Sends a POST request as a browser would. {@code site} is the Sec-Fetch-Site header, which says
+   * how the calling page is related to the console.
+   */
   private static HttpResponse<String> post(HttpClient http, URI uri, String site)
       throws IOException, InterruptedException {
     HttpRequest request =

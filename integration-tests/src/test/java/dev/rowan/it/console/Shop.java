@@ -6,12 +6,17 @@ import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 
-/** Writes what the console shows: objects as kube-apiserver stores them, and other keys. */
+/**
+ * Writes test data for the console to show: objects in the form that kube-apiserver stores, and
+ * plain keys.
+ */
 record Shop(Client client) {
   static final String WEB = "/registry/deployments/shop/web";
   static final String TOKEN = "/registry/secrets/shop/token";
 
-  /** Two namespaces. One of them has a Deployment with three revisions, and a Secret. */
+  /**
+   * Creates two namespaces. One of them contains a Secret and a Deployment with three revisions.
+   */
   void fill() {
     for (String namespace : new String[] {"shop", "other"}) {
       put(
@@ -45,7 +50,7 @@ record Shop(Client client) {
         """);
   }
 
-  /** Returns the revision. */
+  /** Puts a key, and returns the revision of the write. */
   long put(String key, String value) {
     PutRequest request = Requests.put(key, value).build();
     return client.kv().put(request).getHeader().getRevision();

@@ -1,4 +1,4 @@
-/** The console in a real browser, and the history that it shows. */
+/** Tests of the web console in a real browser, and of the history that the console shows. */
 @NullMarked
 package dev.rowan.it.console;
 

@@ -16,17 +16,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays the store's log in parts, and checks it against the outcomes that the writers saw:
- *
+ * Replays the store's log one part at a time, and checks it against the outcomes that the writers
+ * observed:
  * <ul>
- *   <li>an acknowledged write appears whole, at its revision, and nowhere else;
- *   <li>a write of unknown outcome appears whole and once, or not at all;
- *   <li>a rejected write does not appear;
- *   <li>every revision is one of these writes, and its condition held at that revision;
- *   <li>each event's previous value, create revision and version follow from the events before.
+ * <li>an acknowledged write appears in full at its revision, and nowhere else;
+ * <li>a write with an unknown outcome appears either once and in full, or not at all;
+ * <li>a rejected write does not appear;
+ * <li>every revision is one of these writes, and the write's condition was true at that revision;
+ * <li>each event's previous value, create revision and version are consistent with the preceding
+ *     events.
  * </ul>
  *
- * Not thread-safe.
+ * <p>Not thread-safe.
  */
 final class Audit {
   private final Map<ByteString, KeyValue> state = new HashMap<>();
@@ -41,7 +42,7 @@ final class Audit {
     this.next = next;
   }
 
-  /** Checks the next part of the log against all writes of the same period. */
+  /** Checks the next part of the log against all writes that were sent during the same period. */
   void check(List<Transaction> part, List<Write> writes) {
     Map<Long, Write> acknowledged = acknowledged(writes);
     Map<ByteString, Write> unknown = new HashMap<>();
@@ -145,12 +146,12 @@ final class Audit {
     return expected.setType(Event.EventType.PUT).setKv(kv).build();
   }
 
-  /** The last revision that was checked. */
+  /** Returns the last revision that was checked. */
   long revision() {
     return next - 1;
   }
 
-  /** The store's expected contents at that revision, in any order. */
+  /** Returns the store's expected contents at the last checked revision, in no particular order. */
   List<KeyValue> state() {
     return List.copyOf(state.values());
   }

@@ -11,14 +11,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The audit detects each kind of error that the crash tests look for. */
+/** Tests that the audit detects each kind of error that the crash tests look for. */
 final class AuditTest {
   private static final Write.Outcome UNKNOWN = new Write.Unknown("UNAVAILABLE", Duration.ZERO);
 
   private final Audit audit = new Audit(2);
 
   @Test
-  void completeLogHolds() {
+  void completeLogPassesAudit() {
     Transaction first = put(2, "a", "1", null);
     KeyValue before = first.events().getFirst().getKv();
 
@@ -30,18 +30,18 @@ final class AuditTest {
   }
 
   @Test
-  void unknownWriteMayBeAbsent() {
+  void writeWithUnknownOutcomeMayBeMissingFromLog() {
     assertThatCode(() -> audit.check(List.of(), List.of(write("a", "1", UNKNOWN))))
         .doesNotThrowAnyException();
   }
 
   @Test
-  void lostWriteIsNoticed() {
+  void lostWriteIsDetected() {
     assertFails(List.of(), write("a", "1", at(2)));
   }
 
   @Test
-  void writeAtAnotherRevisionIsNoticed() {
+  void writeAtWrongRevisionIsDetected() {
     assertFails(
         List.of(put(2, "a", "1", null), put(3, "b", "2", null)),
         write("a", "1", at(3)),
@@ -49,7 +49,7 @@ final class AuditTest {
   }
 
   @Test
-  void writeThatHappenedTwiceIsNoticed() {
+  void writeAppliedTwiceIsDetected() {
     Transaction first = put(2, "a", "1", null);
     KeyValue before = first.events().getFirst().getKv();
 
@@ -57,31 +57,31 @@ final class AuditTest {
   }
 
   @Test
-  void rejectedWriteThatHappenedIsNoticed() {
+  void rejectedWriteInLogIsDetected() {
     assertFails(
         List.of(put(2, "a", "1", null)), write("a", "1", new Write.Rejected("a compare failed")));
   }
 
   @Test
-  void tornTransactionIsNoticed() {
+  void partiallyAppliedTransactionIsDetected() {
     Write both = new Write(List.of(Effect.put("a", "1"), Effect.put("b", "1")), null, UNKNOWN);
 
     assertFails(List.of(put(2, "a", "1", null)), both);
   }
 
   @Test
-  void gapIsNoticed() {
+  void gapInRevisionsIsDetected() {
     assertFails(List.of(put(3, "a", "1", null)), write("a", "1", at(3)));
   }
 
   @Test
-  void compareThatCannotHaveHeldIsNoticed() {
+  void writeAppliedDespiteFalseCompareIsDetected() {
     assertFails(
         List.of(put(2, "a", "1", null)), new Write(List.of(Effect.put("a", "1")), 7L, at(2)));
   }
 
   @Test
-  void missingPreviousValueIsNoticed() {
+  void missingPreviousValueIsDetected() {
     assertFails(
         List.of(put(2, "a", "1", null), put(3, "a", "2", null)),
         write("a", "1", at(2)),

@@ -13,11 +13,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Audits one server through several rounds of faults. One watcher follows the server throughout.
- * After each round, a new watcher reads the log for the {@link Audit}. Not thread-safe.
+ * Audits one server through several rounds of faults. One watcher observes the server for the whole
+ * test. After each round, a new watcher reads the log for the {@link Audit}. Not thread-safe.
  */
 final class AuditedServer implements AutoCloseable {
-  /** Acknowledged writes of a round that are read back at their revisions. */
+  /**
+   * The number of writes to sample in each round. The acknowledged ones are read back at their
+   * revisions.
+   */
   private static final int SAMPLES = 100;
 
   private static final long FIRST_REVISION = 2;
@@ -47,7 +50,7 @@ final class AuditedServer implements AutoCloseable {
     return random;
   }
 
-  /** The last revision that was checked. */
+  /** Returns the last revision that was checked. */
   long revision() {
     return audit.revision();
   }
@@ -85,7 +88,10 @@ final class AuditedServer implements AutoCloseable {
     }
   }
 
-  /** Checks that a new watcher of all revisions receives the same events as the continuous one. */
+  /**
+   * Checks that a new watcher that starts at the first revision receives the same events as the
+   * long-running watcher did.
+   */
   void checkFullReplay() {
     try (ResumingWatcher whole = ResumingWatcher.from(server, FIRST_REVISION)) {
       List<Transaction> all = whole.awaitRevision(audit.revision());

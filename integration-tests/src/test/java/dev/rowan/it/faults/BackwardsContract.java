@@ -19,25 +19,26 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * A snapshot of the database's volume is restored while instances run. It keeps the timeline, so
- * only an instance that knew more can notice it.
+ * Tests restoring a snapshot of the database's volume while instances are running. Such a restore
+ * doesn't change the database's timeline, so only an instance that has seen the lost writes can
+ * detect it.
  */
 abstract class BackwardsContract {
   private static final Duration RECONNECT_MAX = Duration.ofSeconds(30);
 
-  /** More writes than the restore lost. */
+  /** A number of writes that exceeds the number lost by the restore. */
   private static final int NEW_WRITES = 20;
 
   /** Starts a durable database server. */
   abstract DatabaseServer startDatabase();
 
   /**
-   * After the first restore, a new instance writes while the old ones are suspended. The revision
-   * is then higher than ever, so it does not reveal the restore. The second restore happens under
-   * that new instance.
+   * After the first restore, a new instance writes while the old instances are suspended. The
+   * revision is then higher than ever before, so the revision alone does not reveal the restore.
+   * The second restore happens while that new instance is running.
    */
   @Test
-  void instancesThatKnewMoreRaiseTheRevision() throws Exception {
+  void runningInstancesDetectVolumeRestoreAndBumpRevision() throws Exception {
     try (DatabaseServer database = startDatabase()) {
       String endpoint = database.newDatabase();
       try (Server writer = Rowan.over(endpoint);

@@ -4,7 +4,7 @@ import dev.rowan.it.Server;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Rowan is repeatedly killed under load and restarted on the same data. */
+/** Repeatedly kills Rowan under load, and restarts it on the same data. */
 abstract class CrashContract {
   private static final int ROUNDS = Integer.getInteger("rowan.crash.rounds", 3);
 
@@ -15,7 +15,7 @@ abstract class CrashContract {
   abstract Server start();
 
   @Test
-  void killedServerHasLostAndInventedNothing() {
+  void killedServerHasNoLostOrSpuriousWrites() {
     try (AuditedServer audited = AuditedServer.open(start())) {
       for (int round = 0; round < ROUNDS; round++) {
         audited.check(loadUntilKilled(audited));

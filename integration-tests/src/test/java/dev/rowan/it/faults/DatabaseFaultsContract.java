@@ -25,19 +25,22 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /**
- * The database fails under load while Rowan keeps running. Rowan must report errors in time, and
- * recover by itself.
+ * Tests database failures under load while Rowan keeps running. Rowan must return errors within the
+ * request timeout, and must recover automatically.
  */
 abstract class DatabaseFaultsContract {
   private static final int ROUNDS = Integer.getInteger("rowan.crash.database.rounds", 2);
 
-  /** etcd's request timeout is 7 s. The rest is slack for a busy machine. */
+  /** etcd's request timeout of 7 s, plus some slack for a busy machine. */
   private static final Duration REQUEST_MAX = Duration.ofSeconds(10);
 
-  /** Long enough for a renewal after all instances have reconnected. */
+  /** A TTL that is long enough for the lease to be renewed after all instances have reconnected. */
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
-  /** A lease in a healthy store that outlasts {@link #TTL}. The outage ends when it expires. */
+  /**
+   * A lease that outlasts {@link #TTL} and is granted by a separate, healthy store. The test ends
+   * the outage when this lease expires.
+   */
   private static final LeaseGrantRequest WITNESS_TTL =
       LeaseGrantRequest.newBuilder().setTTL(11).build();
 
@@ -48,7 +51,7 @@ abstract class DatabaseFaultsContract {
   abstract DatabaseServer startDatabase();
 
   @Test
-  void killedDatabaseIsWaitedForAndHasLostNothing() {
+  void serverRecoversFromDatabaseCrashWithoutLosingWrites() {
     try (DatabaseServer database = startDatabase();
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()))) {
       for (int round = 0; round < ROUNDS; round++) {
@@ -63,7 +66,7 @@ abstract class DatabaseFaultsContract {
   }
 
   @Test
-  void connectionsCutInTheMiddleLoseNothing() {
+  void cuttingDatabaseConnectionsUnderLoadLosesNoWrites() {
     try (DatabaseServer database = startDatabase();
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()));
         StallDetector stalls = new StallDetector()) {
@@ -83,7 +86,7 @@ abstract class DatabaseFaultsContract {
   }
 
   @Test
-  void hungDatabaseIsToldOfInTimeAndLosesNothing() {
+  void hungDatabaseCausesTimelyErrorsAndNoLostWrites() {
     try (DatabaseServer database = startDatabase();
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()));
         StallDetector stalls = new StallDetector()) {
@@ -95,12 +98,12 @@ abstract class DatabaseFaultsContract {
   }
 
   /**
-   * A request without a database connection fails in time, and requests succeed again after the
-   * outage. L-8: the outage doesn't expire a lease that no client could renew, even though the
-   * leader was idle.
+   * A request that can't get a database connection fails within the timeout, and requests succeed
+   * again after the outage. L-8: a lease that no client could renew during the outage doesn't
+   * expire, even though the leader was idle.
    */
   @Test
-  void databaseThatRejectsConnectionsIsToldOfInTimeAndLosesNothing() {
+  void refusedConnectionsCauseTimelyErrorsAndNoLostWritesOrLeases() {
     try (DatabaseServer database = startDatabase()) {
       String endpoint = database.newDatabase();
       try (Server leader = Rowan.over(endpoint);
@@ -141,7 +144,10 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** Returns whether the renewal got a response. Fails if the lease has expired. */
+  /**
+   * Tries to renew a lease, and returns whether the server responded. Fails the test if the lease
+   * has expired.
+   */
   private static boolean tryRenew(Client client, long lease) {
     try (LeaseSession session = client.keepAlive()) {
       session.renew(lease);
@@ -162,7 +168,7 @@ abstract class DatabaseFaultsContract {
   }
 
   @Test
-  void readOfAHungDatabaseIsRejectedInTime() {
+  void readTimesOutWhileDatabaseHangs() {
     try (DatabaseServer database = startDatabase();
         Server server = Rowan.over(database.newDatabase());
         Client client = server.client();
@@ -184,7 +190,7 @@ abstract class DatabaseFaultsContract {
 
   /** CFG-4: shutdown does not wait for the database. */
   @Test
-  void termEndsItSoonWhileTheDatabaseHangs() {
+  void sigtermStopsServerPromptlyWhileDatabaseHangs() {
     try (DatabaseServer database = startDatabase();
         Server server = Rowan.over(database.newDatabase());
         Client client = server.client();
@@ -204,7 +210,9 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** Writes through a database outage, and until every writer succeeds again. */
+  /**
+   * Keeps writing during a database outage and afterwards, until every writer has succeeded again.
+   */
   private static List<Write> loadThroughOutage(
       AuditedServer audited, Runnable beginOutage, Runnable endOutage) {
     try (Load load = Load.throughFailures(audited.server(), audited.random())) {
@@ -226,7 +234,7 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  /** Status reports the last known size. */
+  /** Asserts that the Status call still works, and reports the last known database size. */
   private static void assertStatusWorks(AuditedServer audited) {
     try (Client client = audited.server().client()) {
       StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());

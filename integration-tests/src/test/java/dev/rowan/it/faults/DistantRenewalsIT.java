@@ -23,14 +23,17 @@ import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** One client's renewals share their round trips, so a slow link doesn't limit their number. */
+/**
+ * Tests that one client's lease renewals are batched into shared round trips, so that a
+ * high-latency link doesn't limit the renewal rate.
+ */
 @Suite.Databases
 final class DistantRenewalsIT {
   private static final int LEASES = 500;
   private static final Duration ROUND_TRIP = Duration.ofMillis(40);
 
   @Test
-  void renewalsOfOneStreamShareCommitsOverADistantPostgres() throws IOException {
+  void renewalsOnOneStreamAreBatchedOverSlowLinkToPostgres() throws IOException {
     PostgresServer postgres = PostgresServer.shared();
     String near = postgres.newDatabase();
     try (Server granting = Rowan.over(near)) {
@@ -44,7 +47,7 @@ final class DistantRenewalsIT {
   }
 
   @Test
-  void renewalsOfOneStreamAtAFollowerShareCommitsOfADistantLeader() throws IOException {
+  void renewalsSentToFollowerAreBatchedOverSlowLinkToLeader() throws IOException {
     int firstPeer = Ports.free();
     int secondPeer = Ports.free();
     try (var toFirst = new SlowLink(firstPeer, ROUND_TRIP);

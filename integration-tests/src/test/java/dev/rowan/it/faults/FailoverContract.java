@@ -26,7 +26,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An asynchronous standby is promoted, with and without the last commits. */
+/**
+ * Tests the promotion of an asynchronous standby, both when it has the latest commits and when it
+ * is missing them.
+ */
 abstract class FailoverContract {
   private static final String LOSS = "rowan_lost_writes_timestamp_seconds";
 
@@ -45,8 +48,9 @@ abstract class FailoverContract {
   }
 
   /**
-   * Puts a key that is its own value, and retries until the server accepts it. It waits for a
-   * recovery with a read, because a put that times out may be applied nevertheless.
+   * Puts a key with its own name as the value, and retries until the server accepts the write. A
+   * read is used first to wait for any recovery to finish, because a put that times out may still
+   * be applied.
    */
   static long put(Server server, String key) {
     var _ = keys(server);
@@ -79,7 +83,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void survivingInstancesReplayWhatTheStandbyLacks() throws Exception {
+  void survivingInstancesReplayWritesMissingFromStandby() throws Exception {
     try (Server a = Rowan.over(database.endpoint(), "--history-retention=1h");
         Server b = Rowan.over(database.endpoint(), "--history-retention=1h");
         Client client = a.client();
@@ -108,7 +112,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void writesOfAKilledInstanceAreReplayedAsFarAsKnownAndTheRevisionIsRaised() throws Exception {
+  void survivorReplaysKnownWritesOfKilledInstanceAndBumpsRevision() throws Exception {
     try (Server a = Rowan.over(database.endpoint());
         Server b = Rowan.over(database.endpoint())) {
       put(a, "kept");
@@ -137,7 +141,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void promotionWhileAllInstancesAreDownRaisesTheRevisionAndKeepsTheHistory() throws Exception {
+  void promotionWhileAllInstancesAreDownBumpsRevisionAndKeepsHistory() throws Exception {
     long first;
     long lost;
     try (Server before = Rowan.over(database.endpoint(), "--history-retention=1h")) {
@@ -161,7 +165,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void refusalToContinueSurvivesRestartsUntilTheRevisionIsRaised() throws Exception {
+  void serverStoppedOnLostWritesRefusesToStartUntilRevisionIsBumped() throws Exception {
     String[] flags = {"--on-lost-writes=stop", "--failover-replay=false"};
     long lost;
     try (Server server = Rowan.over(database.endpoint(), flags)) {
@@ -187,7 +191,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void forcedSwitchRaisesTheRevisionAfterAFailoverTookBackTheFirstSwitch() throws Exception {
+  void forcedSwitchBumpsRevisionAfterFailoverLostFirstSwitch() throws Exception {
     String follow;
     long lost;
     try (Server source = Rowan.overSqlite()) {
@@ -217,7 +221,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void formerPrimaryThatReturnsIsNotUsed() throws Exception {
+  void restartedFormerPrimaryIsNotUsed() throws Exception {
     try (Server running = Rowan.over(database.endpoint())) {
       long last = put(running, "before");
       database.awaitReplication();
@@ -242,7 +246,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void abandonedServerIsNotUsedAfterABumpOnTheFormerPrimary() throws Exception {
+  void promotedStandbyIsNotUsedAfterBumpOnFormerPrimary() throws Exception {
     try (Server first = Rowan.over(database.endpoint())) {
       put(first, "before");
       database.awaitReplication();
@@ -265,7 +269,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void storeThatVanishesIsNotReplacedByAnEmptyOne() throws Exception {
+  void droppedStoreIsNotSilentlyReplacedByEmptyStore() throws Exception {
     try (Server server = Rowan.over(database.endpoint())) {
       long last = put(server, "lost");
       dropTables();
@@ -286,7 +290,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void databaseThatComesBackEmptyAfterARestartOfRowanIsRefused() throws Exception {
+  void restartFailsIfDatabaseIsEmptyAfterOutage() throws Exception {
     try (Server server = Rowan.over(database.endpoint(database.primary()))) {
       put(server, "lost");
       database.primary().kill();
@@ -306,7 +310,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void databaseThatFailsTogetherWithRowanAndComesBackEmptyIsRefused() throws Exception {
+  void restartFailsIfDatabaseIsEmptyAfterCrashingWithRowan() throws Exception {
     try (Server server = Rowan.over(database.endpoint(database.primary()))) {
       put(server, "lost");
       server.process().kill();

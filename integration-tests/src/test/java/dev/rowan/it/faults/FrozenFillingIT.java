@@ -19,7 +19,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** An instance that freezes in the transaction of a new copy doesn't block the others for long. */
+/**
+ * Tests that an instance that freezes during the transaction of a bulk load doesn't block other
+ * instances for long.
+ */
 @Suite.Follow
 final class FrozenFillingIT {
   private static final List<LogRow> ROWS =
@@ -28,7 +31,7 @@ final class FrozenFillingIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"postgres", "mariadb"})
-  void serverRollsBackAFillingThatFallsSilent(String kind) throws Exception {
+  void databaseRollsBackStalledBulkLoad(String kind) throws Exception {
     String url =
         kind.equals("postgres")
             ? PostgresServer.shared().newDatabase()

@@ -13,18 +13,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The database's disk is full while two instances write. */
+/** Tests what happens when the database's disk fills up while two instances are writing. */
 abstract class FullDatabaseContract {
   static final int DISK_MEGABYTES = 256;
 
-  /** Room for some writes. */
+  /** The free space that is left on the disk, which is enough for only a few writes. */
   static final long LEFT_BYTES = 64 << 10;
 
-  /** Starts a durable database server with its tables in this directory. */
+  /** Starts a durable database server that stores its tables in the given directory. */
   abstract DatabaseServer startWithTablesIn(Path folder);
 
   @Test
-  void wantOfSpaceIsToldOfAndWritesGoOnOnceThereIsSome() {
+  void fullDiskRejectsWritesUntilSpaceIsFreed() {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
         DatabaseServer database = startWithTablesIn(disk.folder())) {
       String endpoint = database.newDatabase();

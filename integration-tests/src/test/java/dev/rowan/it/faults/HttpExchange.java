@@ -26,8 +26,9 @@ record HttpExchange(Socket socket) implements AutoCloseable {
   }
 
   /**
-   * Sends a POST except for its last {@code kept} characters, and returns those. A GET precedes it
-   * in the same write. The GET's response shows that the server has started to read the POST.
+   * Sends a POST request except for its last {@code kept} characters, and returns the unsent
+   * characters. A GET request precedes the POST in the same write, so the response to the GET shows
+   * that the server has started to read the POST.
    */
   String beginPost(int kept, String path, String json) throws IOException {
     String request = request(path, json);
@@ -46,7 +47,7 @@ record HttpExchange(Socket socket) implements AutoCloseable {
         + json;
   }
 
-  /** Reads until the text has arrived, and returns everything read. */
+  /** Reads until the given text has arrived, and returns everything that was read. */
   String readThrough(String text) throws IOException {
     StringBuilder read = new StringBuilder();
     InputStream in = socket.getInputStream();

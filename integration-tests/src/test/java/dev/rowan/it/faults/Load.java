@@ -42,12 +42,14 @@ final class Load implements AutoCloseable {
     this.untilFailure = untilFailure;
   }
 
-  /** Starts writers that each stop at their first unknown outcome or refused connection. */
+  /**
+   * Starts writers that stop as soon as a write has an unknown outcome or a connection is refused.
+   */
   static Load untilFailure(Server server, SplittableRandom random) {
     return new Load(true).start(server, random);
   }
 
-  /** Starts writers that continue through failures until {@link #stop}. */
+  /** Starts writers that keep writing despite failures, until {@link #stop} is called. */
   static Load throughFailures(Server server, SplittableRandom random) {
     return new Load(false).start(server, random);
   }
@@ -92,7 +94,8 @@ final class Load implements AutoCloseable {
   }
 
   /**
-   * Waits for this many more acknowledged writes. Times out only if the writers make no progress.
+   * Waits until the given number of additional writes has been acknowledged. Times out only if the
+   * writers make no progress.
    */
   void awaitAcknowledged(int more) {
     int seen = sum(acknowledged);
@@ -107,22 +110,25 @@ final class Load implements AutoCloseable {
     }
   }
 
-  /** Waits until each writer has one more acknowledged write. */
+  /** Waits until every writer has had at least one more write acknowledged. */
   void awaitEachAcknowledged() {
     awaitEach(acknowledged::get);
   }
 
-  /** Waits until each writer has one more write of unknown outcome. */
+  /** Waits until every writer has had at least one more write with an unknown outcome. */
   void awaitEachFailed() {
     awaitEach(failed::get);
   }
 
-  /** Waits until each writer has one more write rejected for lack of space. */
+  /** Waits until every writer has had at least one more write rejected for lack of space. */
   void awaitEachFull() {
     awaitEach(full::get);
   }
 
-  /** Waits until each writer has one more unknown outcome or rejection for lack of space. */
+  /**
+   * Waits until every writer has had at least one more write that had an unknown outcome or was
+   * rejected for lack of space.
+   */
   void awaitEachFailedOrFull() {
     awaitEach(id -> failed.get(id) + full.get(id));
   }
@@ -153,7 +159,7 @@ final class Load implements AutoCloseable {
     return sum;
   }
 
-  /** Lets every writer finish its call, and returns all writes. */
+  /** Stops the writers once their current calls have finished, and returns all writes. */
   List<Write> stop() {
     stop.countDown();
     List<Write> all = new ArrayList<>();

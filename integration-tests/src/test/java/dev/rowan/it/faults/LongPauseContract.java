@@ -18,16 +18,17 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * One of three instances is suspended (SIGSTOP) under load, and resumed later. The pause outlasts
- * the timeouts of its locks and of its liveness.
+ * Suspends one of three instances (SIGSTOP) under load, and resumes it later. The pause lasts
+ * longer than the instance's lock timeouts and its liveness timeout.
  */
 abstract class LongPauseContract {
-  /** Set {@code -Drowan.pause.seconds=60} for a longer pause. */
+  /** The length of the pause. Set {@code -Drowan.pause.seconds=60} for a longer one. */
   private static final Duration PAUSE =
       Duration.ofSeconds(Integer.getInteger("rowan.pause.seconds", 12));
 
   /**
-   * The other instances must serve again within this time, whichever locks the paused one holds.
+   * The other instances must serve requests again within this time, regardless of which locks the
+   * paused instance holds.
    */
   private static final Duration OTHERS_WAIT_MAX = Duration.ofSeconds(5);
 
@@ -39,15 +40,20 @@ abstract class LongPauseContract {
 
   private long renewed = System.nanoTime();
 
-  /** An empty database's endpoint. */
+  /** Creates an empty database, and returns its endpoint. */
   abstract String newDatabase();
 
-  /** Whether a suspended instance holds a lock in this database that blocks the others. */
+  /**
+   * Returns whether the suspended instance holds a database lock that blocks the other instances.
+   */
   abstract boolean holdsLock(String endpoint);
 
-  /** The instance resumes with stale state, in which a renewed lease expired long ago. */
+  /**
+   * The paused instance resumes with stale state, according to which a lease that has since been
+   * renewed expired long ago.
+   */
   @Test
-  void othersGoOnAndItComesBackAsIfNothingHadBeen() {
+  void pausedInstanceDoesNotBlockOthersAndCatchesUpAfterResuming() {
     String endpoint = newDatabase();
     try (AuditedServer audited = AuditedServer.open(Rowan.over(endpoint));
         Server third = Rowan.over(endpoint);
@@ -100,7 +106,10 @@ abstract class LongPauseContract {
     }
   }
 
-  /** Returns the time of the suspension, in {@link System#nanoTime}. */
+  /**
+   * Suspends the instance while it holds a lock, and returns the {@link System#nanoTime} of the
+   * suspension.
+   */
   private long pauseWhileHoldingLock(Server paused, LeaseSession keeper, String endpoint) {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       renew(keeper);
@@ -114,7 +123,10 @@ abstract class LongPauseContract {
     throw new AssertionError("the paused instance held no lock in " + ATTEMPTS + " attempts");
   }
 
-  /** Renews the lease during other work, which may take longer than the lease's time to live. */
+  /**
+   * Keeps renewing the lease while {@code work} runs, because the work may take longer than the
+   * lease's TTL.
+   */
   private void whileRenewing(LeaseSession keeper, Runnable work) {
     CompletableFuture<?> done = CompletableFuture.runAsync(work, Thread.ofPlatform()::start);
     await()
@@ -137,7 +149,10 @@ abstract class LongPauseContract {
         });
   }
 
-  /** L-4: the renewal of an expired lease returns a TTL of 0. */
+  /**
+   * Renews the lease and asserts that it hasn't expired. Renewing an expired lease would return a
+   * TTL of 0 (L-4).
+   */
   private void renew(LeaseSession keeper) {
     keeper.renew(KEPT);
     if (keeper.next()

@@ -4,7 +4,7 @@ import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 
-/** An older MariaDB under Rowan. */
+/** Tests restoring MariaDB to an earlier state while Rowan is running. */
 @Suite.Databases
 final class MariaDbBackwardsIT extends BackwardsContract {
   @Override

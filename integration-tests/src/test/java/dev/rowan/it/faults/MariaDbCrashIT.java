@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over MariaDB. */
+/** Runs the crash tests against Rowan on MariaDB. */
 @Suite.Databases
 final class MariaDbCrashIT extends CrashContract {
   @Override

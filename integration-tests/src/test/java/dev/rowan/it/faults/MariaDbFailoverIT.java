@@ -25,7 +25,7 @@ final class MariaDbFailoverIT extends FailoverContract {
   }
 
   @Test
-  void replicaThatIsPromotedNextToItsRunningSourceStopsAllWrites() throws Exception {
+  void replicaPromotedWhilePrimaryRunsIsReportedAndNoWriteIsLost() throws Exception {
     try (Server server = Rowan.over(database.endpoint())) {
       put(server, "before");
       database.awaitReplication();
@@ -41,7 +41,7 @@ final class MariaDbFailoverIT extends FailoverContract {
   }
 
   @Test
-  void replicaThatIsStillApplyingIsAwaitedByAnInstanceThatKnowsNothing() throws Exception {
+  void newInstanceWaitsForPromotedReplicaToApplyItsRelayLog() throws Exception {
     int keys = 40;
     try (Server before = Rowan.over(database.endpoint())) {
       put(before, "kept");
@@ -83,9 +83,12 @@ final class MariaDbFailoverIT extends FailoverContract {
     }
   }
 
-  /** Another machine may have served the store since, and its writes may have been rolled back. */
+  /**
+   * The revision must be bumped because another host may have served the store in the meantime, and
+   * that host's writes may have been rolled back.
+   */
   @Test
-  void recreatedTableRaisesTheRevisionEvenIfTheRecordEndsWhereTheStoreDoes() throws Exception {
+  void recreatedTableBumpsRevisionEvenIfLastServedRevisionMatches() throws Exception {
     String endpoint = database.endpoint(database.primary());
     try (Server server = Rowan.over(endpoint);
         Connection connection = database.connect(database.primary());
@@ -101,9 +104,12 @@ final class MariaDbFailoverIT extends FailoverContract {
     }
   }
 
-  /** The dump has replaced the heads so far, and the log is still empty. */
+  /**
+   * Simulates a restore in progress: the dump has replaced the head table, but the log table is
+   * still empty.
+   */
   @Test
-  void dumpThatIsHalfRestoredGetsNoWrite() throws Exception {
+  void serverExitsWithoutWritingToHalfRestoredDump() throws Exception {
     try (Server server = Rowan.over(database.endpoint(database.primary()));
         Connection connection = database.connect(database.primary());
         Statement statement = connection.createStatement()) {

@@ -4,7 +4,7 @@ import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 
-/** Rowan over MariaDB. */
+/** Runs the database fault tests against Rowan on MariaDB. */
 @Suite.Databases
 final class MariaDbFaultsIT extends DatabaseFaultsContract {
   @Override

@@ -5,7 +5,7 @@ import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 import java.nio.file.Path;
 
-/** A MariaDB without space for its tables. */
+/** Tests Rowan on a MariaDB server that runs out of space for its tables. */
 @Suite.Databases
 final class MariaDbFullIT extends FullDatabaseContract {
   @Override

@@ -3,7 +3,10 @@ package dev.rowan.it.faults;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 
-/** Over MariaDB, where a batch is one packet and nothing is held between two. */
+/**
+ * Runs the long-pause test on MariaDB, where a batch is sent as a single packet and no lock is held
+ * between batches.
+ */
 @Suite.Databases
 final class MariaDbLongPauseIT extends LongPauseContract {
   @Override

@@ -34,8 +34,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Of two instances over one database one stands still (SIGSTOP) while the other writes, compacts
- * and prunes: it has to read the log anew, and nobody may be told what is not so any more.
+ * Suspends one of two instances that share a database (SIGSTOP) while the other writes, compacts
+ * and prunes. After resuming, the paused instance must reload the store from the log, and must not
+ * return stale data to any client.
  */
 @Suite.Databases
 final class PausedInstanceIT {
@@ -102,7 +103,10 @@ final class PausedInstanceIT {
             onPaused.kv().range(Requests.get("a").build()).getHeader().getRevision() == revision);
   }
 
-  /** What happens while one stands still; returns the compact revision. */
+  /**
+   * Writes and compacts through the busy instance while the other instance is suspended. Returns
+   * the compact revision.
+   */
   private long meanwhile() {
     for (int i = 0; i < 50; i++) {
       put(onBusy, "a", "busy-" + i, 0);
@@ -136,7 +140,7 @@ final class PausedInstanceIT {
   }
 
   @Test
-  void instanceThatMissedWhatWasPrunedReadsTheLogAnew() throws Exception {
+  void instanceThatMissedPrunedRevisionsReloadsTheStore() throws Exception {
     grant(onPaused, 7);
     put(onPaused, "gone", "1", 0);
     put(onPaused, "ended", "1", 7);
@@ -205,9 +209,11 @@ final class PausedInstanceIT {
     return client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getHash();
   }
 
-  /** What it writes first is decided by what the others wrote. */
+  /**
+   * The first write after the pause must be based on what the other instance wrote in the meantime.
+   */
   @Test
-  void firstRequestAfterwardsIsAWrite() throws Exception {
+  void firstWriteAfterPauseSeesOtherInstancesWrites() throws Exception {
     long before = put(onPaused, "a", "1", 0);
     put(onPaused, "gone", "1", 0);
     awaitBoth(before + 1);

@@ -21,18 +21,26 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two instances over one PostgreSQL behind a PgBouncer in transaction mode, and a third beside. */
+/**
+ * Tests two instances that share a PostgreSQL database through PgBouncer in transaction mode. Some
+ * tests add a third instance.
+ */
 @Suite.Databases
 final class PgBouncerIT {
-  /** Fewer than two instances have connections to it. */
+  /**
+   * The size of PgBouncer's pool, which is smaller than the number of connections that two
+   * instances open.
+   */
   private static final int POOL = 4;
 
   private static final int EVENTS = 20;
 
-  /** Part of the warning of a server that doesn't wait for its disk. */
+  /**
+   * Part of the warning that Rowan logs if the database server doesn't sync its commits to disk.
+   */
   private static final String LOSS = "it may lose when it crashes";
 
-  /** The longest pause of polling is a second; the rest is for a busy machine. */
+  /** The longest polling interval of one second, plus some slack for a busy machine. */
   private static final Duration EVENT_MAX = Duration.ofSeconds(3);
 
   private String direct;
@@ -48,7 +56,7 @@ final class PgBouncerIT {
     second =
         Rowan.inOwnDirectory(
             bouncer.endpoint(direct),
-            // That the machine is slow isn't a warning that the test looks for.
+            // These flags suppress warnings about a slow machine, which the tests don't look for.
             "--warning-unary-request-duration=1h",
             "--warning-apply-duration=1h");
   }
@@ -62,9 +70,12 @@ final class PgBouncerIT {
     }
   }
 
-  /** Nobody tells them, so they ask; and what nobody hears of is in no log. */
+  /**
+   * The instances get no notifications through the pooler, so they must poll. This must not cause
+   * warnings in Rowan's log or in PgBouncer's.
+   */
   @Test
-  void eventsOfOneArriveAtTheOthers() {
+  void eventsFromOneInstanceReachWatchersOnOtherInstances() {
     try (Server beside = Rowan.over(direct);
         Client client = audited.server().client();
         StallDetector stalls = new StallDetector();
@@ -80,7 +91,7 @@ final class PgBouncerIT {
       }
     }
     assertThat(second.process().log()).containsOnlyOnce("connected through a pooler");
-    // The tests' server doesn't sync.
+    // This warning is expected, because the test database doesn't sync to disk.
     assertThat(second.process().log()).contains(LOSS);
     assertThat(second.process().log().lines())
         .filteredOn(line -> !line.contains(LOSS))
@@ -95,9 +106,12 @@ final class PgBouncerIT {
     }
   }
 
-  /** As pg_dump changes it, on connections that the pooler then gives to Rowan. */
+  /**
+   * pg_dump empties the search path in this way, on connections that the pooler later hands to
+   * Rowan.
+   */
   @Test
-  void searchPathThatAnotherClientEmptiedDoesNotMatter() throws SQLException {
+  void writesSucceedAfterAnotherClientEmptiesSearchPath() throws SQLException {
     String through = bouncer.endpoint(direct).replace("postgres://postgres@", "jdbc:postgresql://");
     Properties login = new Properties();
     login.put("user", "postgres");
@@ -119,7 +133,7 @@ final class PgBouncerIT {
   }
 
   @Test
-  void poolerThatIsKilledAndStartedAgainUnderLoadLosesNothing() {
+  void killingAndRestartingPoolerUnderLoadLosesNoWrites() {
     List<Write> writes = new ArrayList<>();
     try (Load first = Load.throughFailures(audited.server(), audited.random());
         Load other = Load.throughFailures(second, audited.random())) {

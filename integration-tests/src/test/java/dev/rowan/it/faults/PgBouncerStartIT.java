@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The first start over a database behind a PgBouncer in transaction mode. */
+/** Tests the first startup on a database that is behind PgBouncer in transaction mode. */
 @Suite.Databases
 final class PgBouncerStartIT {
   private static final int POOL = 4;
@@ -50,9 +50,12 @@ final class PgBouncerStartIT {
     endpoint = bouncer.endpoint(direct);
   }
 
-  /** PgBouncer rejects the search path as a parameter of the login. */
+  /**
+   * The schema can't be set when connecting, because PgBouncer rejects the search path as a startup
+   * parameter.
+   */
   @Test
-  void storeIsMadeInTheSchemaThatTheEndpointNames() throws SQLException {
+  void storeIsCreatedInSchemaNamedByEndpoint() throws SQLException {
     try (Server first = Rowan.over(endpoint + "?currentSchema=two");
         Server second = Rowan.over(endpoint + "?currentSchema=missing,two");
         Client client = first.client();
@@ -69,15 +72,15 @@ final class PgBouncerStartIT {
     }
   }
 
-  /** A pg_dump leaves the pooler's connections with an empty search path. */
+  /** Running pg_dump leaves the pooler's connections with an empty search path. */
   @Test
-  void kinesDataIsFoundWhateverTheSearchPathOfAConnectionIs() throws SQLException {
+  void kineDataIsDetectedRegardlessOfSearchPath() throws SQLException {
     try (Connection connection = PostgresServer.connect(direct);
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE TABLE kine (id BIGSERIAL PRIMARY KEY, name TEXT, deleted INTEGER)");
       statement.execute("INSERT INTO kine (name, deleted) VALUES ('/a', 0)");
     }
-    // The first start also makes Rowan's tables, which changes the search paths.
+    // The first startup also creates Rowan's tables, which changes the search paths.
     assertStartIsRejected();
     emptySearchPaths();
 
@@ -89,7 +92,10 @@ final class PgBouncerStartIT {
         .hasStackTraceContaining("has the data of a kine");
   }
 
-  /** Transactions at the same time have all of the pooler's connections. */
+  /**
+   * Empties the search path of every pooled connection, by keeping one transaction open on each of
+   * them at the same time.
+   */
   private void emptySearchPaths() throws SQLException {
     String url = endpoint.replace("postgres://postgres@", "jdbc:postgresql://");
     Properties login = new Properties();
@@ -110,10 +116,13 @@ final class PgBouncerStartIT {
     }
   }
 
-  /** Some proxies make up the ids of the server's processes, as poolers do. */
+  /**
+   * The endpoint can override pooler detection, because some proxies report made-up backend process
+   * ids, just as poolers do.
+   */
   @Test
-  void endpointDecidesWhetherThereIsAPooler() {
-    // Prepared statements would fail here.
+  void endpointParameterOverridesPoolerDetection() {
+    // Prepared statements are turned off, because they would fail behind this pooler.
     try (Server server = Rowan.over(endpoint + "?pooler=false&prepareThreshold=0")) {
       assertThat(server.process().log()).doesNotContain("connected through a pooler");
     }

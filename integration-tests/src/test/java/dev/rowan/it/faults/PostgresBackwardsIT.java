@@ -4,7 +4,7 @@ import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 
-/** An older PostgreSQL under Rowan. */
+/** Tests restoring PostgreSQL to an earlier state while Rowan is running. */
 @Suite.Ci
 final class PostgresBackwardsIT extends BackwardsContract {
   @Override

@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over PostgreSQL. */
+/** Runs the crash tests against Rowan on PostgreSQL. */
 @Suite.Ci
 @Suite.Seeds
 final class PostgresCrashIT extends CrashContract {

@@ -41,7 +41,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void instanceLeavesAPrimaryWhoseSynchronousStandbyWasPromoted() throws Exception {
+  void instanceFailsOverWhenSynchronousStandbyIsPromoted() throws Exception {
     replicateSynchronously();
     try (Server server = Rowan.over(database.endpoint())) {
       long last = put(server, "before");
@@ -53,9 +53,12 @@ final class PostgresFailoverIT extends FailoverContract {
     }
   }
 
-  /** The remote standby gets timeline 2 again, and the former primary returns with timeline 3. */
+  /**
+   * When the remote standby is promoted, it reuses timeline 2. The former primary then restarts on
+   * the higher timeline 3.
+   */
   @Test
-  void standbyThatMissedTwoFailoversIsUsedAndKept() throws Exception {
+  void promotedStandbyThatMissedTwoFailoversRemainsPrimary() throws Exception {
     var first = (PostgresServer) database.primary();
     try (PostgresServer remote = first.startStandby()) {
       String all = database.endpoint().replace("@", "@127.0.0.1:" + remote.port() + ",");
@@ -87,7 +90,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void writeWhoseWaitWasCancelledIsNeitherAcknowledgedNorShown() throws Exception {
+  void writeWithCancelledReplicationWaitIsNotAcknowledgedOrVisible() throws Exception {
     replicateSynchronously();
     try (Server writer = Rowan.over(database.endpoint());
         Server reader = Rowan.over(database.endpoint());
@@ -120,7 +123,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void instanceIsNotReadyWhileItsSynchronousStandbyIsAway() throws Exception {
+  void instanceIsNotReadyWhileSynchronousStandbyIsUnavailable() throws Exception {
     replicateSynchronously();
     try (Server server = Rowan.over(database.endpoint())) {
       put(server, "kept");
@@ -134,7 +137,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void serverThatHidesItsTimelineGetsAWarningAndStillReusesNoRevision() throws Exception {
+  void unreadableTimelineLogsWarningAndNoRevisionIsReused() throws Exception {
     execute(
         "CREATE ROLE plain LOGIN",
         "GRANT CREATE ON SCHEMA public TO plain",
@@ -152,7 +155,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void rolesThatInheritTheRightToReadAreNamed() throws Exception {
+  void rolesWithDefaultReadPrivilegesAreLogged() throws Exception {
     execute("CREATE ROLE anon", "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO anon");
 
     try (Server server = Rowan.over(database.endpoint())) {

@@ -4,7 +4,7 @@ import dev.rowan.harness.DatabaseServer;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 
-/** Rowan over PostgreSQL. */
+/** Runs the database fault tests against Rowan on PostgreSQL. */
 @Suite.Ci
 @Suite.Seeds
 final class PostgresFaultsIT extends DatabaseFaultsContract {

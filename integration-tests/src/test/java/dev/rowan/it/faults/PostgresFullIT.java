@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A PostgreSQL without space for its tables, and one without space for its write-ahead log. */
+/**
+ * Tests Rowan on a PostgreSQL server that runs out of space, either for its tables or for its
+ * write-ahead log.
+ */
 @Suite.Databases
 final class PostgresFullIT extends FullDatabaseContract {
   @Override
@@ -17,9 +20,12 @@ final class PostgresFullIT extends FullDatabaseContract {
     return PostgresServer.startWithTablesIn(folder);
   }
 
-  /** It panics, and may not even start again before there is space. */
+  /**
+   * PostgreSQL panics if it can't write its write-ahead log, and may not even restart until space
+   * is freed.
+   */
   @Test
-  void serverThatEndsForWantOfSpaceIsWaitedForAndHasLostNothing() {
+  void databaseCrashOnFullDiskLosesNoWrites() {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
         DatabaseServer database = PostgresServer.startIn(disk.folder());
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()))) {

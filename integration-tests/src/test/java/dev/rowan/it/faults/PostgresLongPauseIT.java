@@ -7,10 +7,16 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 
-/** Over PostgreSQL, with the turn to append in hand. */
+/**
+ * Runs the long-pause test on PostgreSQL, suspending the instance while it holds the write lock.
+ */
 @Suite.Databases
 final class PostgresLongPauseIT extends LongPauseContract {
-  /** Turns take some milliseconds; the statement says when the one of now began, and waits. */
+  /**
+   * Returns the backend that holds the write lock and the start time of its transaction. The lock
+   * is normally held for only a few milliseconds, so getting the same result after a wait shows
+   * that the holder is suspended.
+   */
   private static final String TURN =
       "SELECT pid || ' ' || xact_start FROM pg_stat_activity JOIN pg_locks USING (pid)"
           + " WHERE locktype = 'advisory' AND granted AND state = 'idle in transaction'"

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two instances over one database: what concerns the store as a whole is the same at both. */
+/**
+ * Tests that two instances that share a database agree on store-wide state, such as alarms and
+ * hashes.
+ */
 @Suite.Databases
 final class PostgresMaintenanceIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
@@ -64,9 +67,9 @@ final class PostgresMaintenanceIT {
         .build();
   }
 
-  /** M-2, M-11. */
+  /** Covers M-2 and M-11. */
   @Test
-  void alarmThatOneRaisedHoldsForBothAtOnce() {
+  void alarmRaisedOnOneInstanceAppliesToBothImmediately() {
     put(one, "a");
     put(other, "b");
     one.maintenance().alarm(alarm(AlarmAction.ACTIVATE));
@@ -80,9 +83,9 @@ final class PostgresMaintenanceIT {
     assertThat(put(one, "c")).isEqualTo(4);
   }
 
-  /** M-4, M-5. */
+  /** Covers M-4 and M-5. */
   @Test
-  void hashesAreTheSameAtBoth() {
+  void bothInstancesReturnTheSameHashes() {
     for (int i = 0; i < 50; i++) {
       put(i % 2 == 0 ? one : other, "key-" + i % 7);
     }
@@ -115,9 +118,9 @@ final class PostgresMaintenanceIT {
         .build();
   }
 
-  /** M-3. */
+  /** Covers M-3. */
   @Test
-  void writesGoOnWhileTheOtherDefragments() {
+  void writesContinueWhileOtherInstanceDefragments() {
     for (int i = 0; i < 200; i++) {
       put(one, "key");
     }

@@ -18,7 +18,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Rowan over PostgreSQL. */
+/** Runs the signal tests against Rowan on PostgreSQL. */
 @Suite.Databases
 final class PostgresSignalsIT extends SignalsContract {
   private static final String VACUUMS =
@@ -30,9 +30,12 @@ final class PostgresSignalsIT extends SignalsContract {
     return Rowan.overPostgres();
   }
 
-  /** CFG-4. The lock makes the VACUUM take as long as one of a large table. */
+  /**
+   * CFG-4. The test locks the table so that the VACUUM runs for a long time, as it would on a large
+   * table.
+   */
   @Test
-  void termEndsItSoonWhileTheDatabaseVacuums() throws SQLException {
+  void sigtermStopsServerPromptlyDuringVacuum() throws SQLException {
     String database = PostgresServer.shared().newDatabase();
     try (Server server = Rowan.over(database);
         Client client = server.client();

@@ -20,7 +20,10 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** A member of a quorum whose disk is full: it makes way, and the others go on. */
+/**
+ * Tests a quorum member whose disk fills up. The member must exit, and the other members must keep
+ * serving.
+ */
 @Suite.Quorum
 final class QuorumFullDiskIT {
   private static final int DISK_MEGABYTES = 64;
@@ -31,7 +34,7 @@ final class QuorumFullDiskIT {
   private static final int PUTS_MAX = 2_000;
 
   @Test
-  void leaderWithAFullDiskEndsAndNothingAcknowledgedIsLost() throws Exception {
+  void leaderWithFullDiskExitsWithoutLosingAcknowledgedWrites() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
         QuorumGroup group = QuorumGroup.of(3)) {
       Files.createSymbolicLink(group.folder(0).resolve("data"), disk.folder());
@@ -63,9 +66,9 @@ final class QuorumFullDiskIT {
     }
   }
 
-  /** The key's values have more bytes than the disk. */
+  /** The values written to the key add up to more than the size of the disk. */
   @Test
-  void historyLeavesBeforeItFillsTheDisk() throws Exception {
+  void historyIsTrimmedBeforeItFillsTheDisk() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(2 * DISK_MEGABYTES);
         QuorumGroup group = QuorumGroup.of(1)) {
       Files.createSymbolicLink(group.folder(0).resolve("data"), disk.folder());
@@ -110,7 +113,7 @@ final class QuorumFullDiskIT {
         });
   }
 
-  /** Writes until the server ends; returns what it has acknowledged. */
+  /** Writes until the server exits, and returns the keys of the acknowledged writes. */
   private static Set<String> fill(Server server) {
     Set<String> acknowledged = new HashSet<>();
     try (Client client = server.client()) {

@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Watches all keys, and resumes after its last revision when the server restarts, as clients do.
- * Fails at once if a revision is missing, repeated, or split across responses. Not thread-safe.
+ * Watches all keys and, like a real client, resumes after the last received revision when the
+ * server restarts. Fails immediately if a revision is missing, repeated, or split across responses.
+ * Not thread-safe.
  */
 final class ResumingWatcher implements AutoCloseable {
   private static final Duration CAUGHT_UP_MAX = Duration.ofSeconds(60);
@@ -33,7 +34,7 @@ final class ResumingWatcher implements AutoCloseable {
     session = open();
   }
 
-  /** Watches everything from a revision on. */
+  /** Starts watching all keys at the given revision. */
   static ResumingWatcher from(Server server, long revision) {
     return new ResumingWatcher(server, revision);
   }
@@ -55,7 +56,10 @@ final class ResumingWatcher implements AutoCloseable {
     }
   }
 
-  /** Reads responses until this revision has arrived, and returns all transactions so far. */
+  /**
+   * Reads responses until the given revision has arrived, and returns all transactions received so
+   * far.
+   */
   List<Transaction> awaitRevision(long revision) {
     long deadline = System.nanoTime() + CAUGHT_UP_MAX.toNanos();
     while (next <= revision) {
@@ -71,7 +75,7 @@ final class ResumingWatcher implements AutoCloseable {
     return seen;
   }
 
-  /** All transactions received so far. */
+  /** Returns all transactions received so far. */
   List<Transaction> seen() {
     return seen;
   }

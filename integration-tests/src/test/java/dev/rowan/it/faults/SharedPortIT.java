@@ -16,7 +16,9 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** CFG-2: two processes listen on the same ports, with {@code --socket-reuse-port}. */
+/**
+ * Tests two processes that listen on the same ports by using {@code --socket-reuse-port} (CFG-2).
+ */
 @Suite.Databases
 final class SharedPortIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(30);
@@ -28,7 +30,7 @@ final class SharedPortIT {
   }
 
   @Test
-  void eachGetsConnectionsAndOneServesOnAfterTheOtherEnded() {
+  void bothProcessesGetConnectionsAndOneKeepsServingAfterOtherExits() {
     String database = PostgresServer.shared().newDatabase();
     int metrics = Ports.free();
     try (Server first = Rowan.over(database, flags("first", metrics));
@@ -54,7 +56,7 @@ final class SharedPortIT {
     }
   }
 
-  /** Who answers on a new connection. */
+  /** Opens a new connection, and returns the id of the member that responds on it. */
   private static long member(Server server) {
     try (Client client = server.client()) {
       return client

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Rowan receives SIGTERM while clients write and watch. */
+/** Tests sending SIGTERM to Rowan while clients are writing and watching. */
 abstract class SignalsContract {
-  /** etcd's grace period is 7 s. The rest is slack for a busy machine. */
+  /** etcd's grace period of 7 s, plus some slack for a busy machine. */
   static final Duration STOP_MAX = Duration.ofSeconds(9);
 
   /** Timeout for an expected event, with slack for a busy machine. */
@@ -24,7 +24,7 @@ abstract class SignalsContract {
   abstract Server start();
 
   @Test
-  void termEndsItSoonWithClientsToldAndEverythingKept() {
+  void sigtermStopsServerPromptlyWithoutLosingWrites() {
     try (AuditedServer audited = AuditedServer.open(start());
         Load load = Load.untilFailure(audited.server(), audited.random());
         StallDetector stalls = new StallDetector()) {
@@ -47,9 +47,9 @@ abstract class SignalsContract {
     }
   }
 
-  /** CFG-4 for HTTP: the server completes started requests, closes streams, and then exits. */
+  /** CFG-4 for HTTP: the server completes in-flight requests, closes streams, and then exits. */
   @Test
-  void termLetsRequestsOverHttpBeAnswered() throws IOException {
+  void sigtermLetsInFlightHttpRequestsComplete() throws IOException {
     try (Server server = start();
         StallDetector stalls = new StallDetector();
         HttpExchange watch = HttpExchange.open(server.port());

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The launcher's choices under a memory limit that the kernel enforces. */
+/** Tests the settings that the launcher chooses under a memory limit that the kernel enforces. */
 @Suite.Packages
 final class SmallMachineIT {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1024]);
@@ -40,7 +40,10 @@ final class SmallMachineIT {
 
   private final Path group = controlGroup(128 << 20);
 
-  /** Creates a control group below this process's own, with version 1 or 2 of the interface. */
+  /**
+   * Creates a memory-limited control group below this process's own group. Works with both cgroup
+   * v1 and v2.
+   */
   private static Path controlGroup(int limitBytes) {
     try {
       List<String> own = Files.readAllLines(Path.of("/proc/self/cgroup"));
@@ -96,7 +99,7 @@ final class SmallMachineIT {
   }
 
   @Test
-  void listsThatExceedTheHeapTogetherAreRejectedAndTheServerContinues() {
+  void concurrentListsExceedingHeapAreRejectedAndServerKeepsRunning() {
     try (Server server = start();
         Client client = server.client()) {
       var put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));

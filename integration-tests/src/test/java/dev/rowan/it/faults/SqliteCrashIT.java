@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite. */
+/** Runs the crash tests against Rowan on SQLite. */
 @Suite.Quick
 @Suite.Seeds
 final class SqliteCrashIT extends CrashContract {

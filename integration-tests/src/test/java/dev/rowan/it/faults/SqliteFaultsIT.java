@@ -26,7 +26,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of the file of a SQLite store: no room, damage, a second process. */
+/**
+ * Tests faults that affect a SQLite store's file: a full disk, corruption, and a second process
+ * that opens the same file.
+ */
 @Suite.Ci
 final class SqliteFaultsIT {
   private static final String VALUE = "v".repeat(32 << 10);
@@ -37,7 +40,7 @@ final class SqliteFaultsIT {
   private static final int PAGE_BYTES = 4096;
 
   @Test
-  void fullDiskRejectsWritesUntilThereIsRoomAndLosesNothing() {
+  void fullDiskRejectsWritesUntilSpaceIsFreedAndLosesNoData() {
     try (SmallDisk disk = SmallDisk.mount();
         Server server = Rowan.over(endpoint(disk.folder()))) {
       List<Effect> written = new ArrayList<>();
@@ -59,9 +62,9 @@ final class SqliteFaultsIT {
     }
   }
 
-  /** M-6: the snapshot's file may not take the room that the database needs. */
+  /** M-6: the snapshot file must not use up the disk space that the database needs. */
   @Test
-  void snapshotThatHasNoRoomIsRejectedAndWritesGoOn() throws IOException {
+  void snapshotWithoutEnoughDiskSpaceIsRejectedAndWritesContinue() throws IOException {
     try (SmallDisk disk = SmallDisk.mount();
         Server server = Rowan.over(endpoint(disk.folder()));
         Client client = server.client()) {
@@ -117,7 +120,7 @@ final class SqliteFaultsIT {
   }
 
   @Test
-  void damagedPagesEndTheStartWithOneClearLine() throws IOException {
+  void corruptPagesFailStartupWithSingleErrorLine() throws IOException {
     Path folder = writtenFolder();
     Path file = folder.resolve("rowan.db");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -130,7 +133,7 @@ final class SqliteFaultsIT {
   }
 
   @Test
-  void damagedHeaderEndsTheStartWithOneClearLine() throws IOException {
+  void corruptHeaderFailsStartupWithSingleErrorLine() throws IOException {
     Path folder = writtenFolder();
     Path file = folder.resolve("rowan.db");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -141,7 +144,7 @@ final class SqliteFaultsIT {
   }
 
   @Test
-  void secondProcessOnOneFileEndsWithOneClearLine() {
+  void secondProcessOnSameFileExitsWithSingleErrorLine() {
     try (Server first = Rowan.overSqlite();
         Client client = first.client()) {
       assertEndsWith(endpoint(first.folder()), "in use", "" + first.process().pid());
@@ -150,7 +153,7 @@ final class SqliteFaultsIT {
     }
   }
 
-  /** The directory of a server that was stopped after some writes. */
+  /** Starts a server, writes some keys, stops the server, and returns its directory. */
   private static Path writtenFolder() {
     Server server = Rowan.overSqlite();
     try (Client client = server.client()) {

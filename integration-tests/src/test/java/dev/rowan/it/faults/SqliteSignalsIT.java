@@ -4,7 +4,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite. */
+/** Runs the signal tests against Rowan on SQLite. */
 @Suite.Ci
 @Suite.Seeds
 final class SqliteSignalsIT extends SignalsContract {

@@ -28,7 +28,7 @@ final class StallDetector implements AutoCloseable {
     }
   }
 
-  /** The longest stall so far. */
+  /** Returns the longest stall so far. */
   Duration longest() {
     return Duration.ofNanos(longestNanos);
   }

@@ -19,11 +19,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code ./rowan}, as a user starts it from a clone that is built. */
+/**
+ * Tests the {@code ./rowan} launcher script as a user runs it from a clone that has already been
+ * built.
+ */
 @Suite.Packages
 final class StartIT {
   @Test
-  void launcherBecomesTheServerAndEndsOnSignal() {
+  void launcherExecsTheJvmAndExitsOnSigterm() {
     try (Server server = Launcher.start()) {
       ProcessHandle process = ProcessHandle.of(server.process().pid()).orElseThrow();
       assertThat(process.info().command().orElse("")).endsWith("/bin/java");
@@ -35,7 +38,7 @@ final class StartIT {
   }
 
   @Test
-  void changedSourcesAreNotBuiltUnderARunningServer(@TempDir Path folder) throws IOException {
+  void changedSourcesAreNotRebuiltWhileServerIsRunning(@TempDir Path folder) throws IOException {
     Path script = Launcher.copy(folder);
     try (Server server = Launcher.start(script)) {
       Files.createFile(folder.resolve("pom.xml"));
@@ -51,7 +54,7 @@ final class StartIT {
   }
 
   @Test
-  void noStartWaitsForATrainingAndTheNextRepeatsAKilledOne(@TempDir Path folder)
+  void classCacheTrainingDoesNotBlockStartupAndIsRetriedIfKilled(@TempDir Path folder)
       throws IOException {
     Path script = Launcher.untrained(folder);
     Path lock = folder.resolve(".mvn/building");
@@ -73,7 +76,7 @@ final class StartIT {
   }
 
   @Test
-  void jdkThatLacksATuningFlagStillRunsRowan(@TempDir Path folder) throws IOException {
+  void launcherSkipsTuningFlagThatJdkDoesNotSupport(@TempDir Path folder) throws IOException {
     String script = Launcher.untrained(folder).toString();
     Files.writeString(
         folder.resolve("shim/target/dist/jvm.options"),
@@ -99,7 +102,10 @@ final class StartIT {
     return ProcessHandle.of(pid).orElseThrow();
   }
 
-  /** Signals only the process that the script named. Its JVM must end too. */
+  /**
+   * Stops the class cache training by signalling only the process that the launcher reported. That
+   * process's JVM must exit too.
+   */
   private static void endTraining(Path lock) throws IOException {
     ProcessHandle trainer = trainer(lock);
     ProcessHandle jvm =
@@ -110,15 +116,21 @@ final class StartIT {
     await().until(() -> !Files.exists(lock) && !isJvm(jvm));
   }
 
-  /** False for a process that has ended, even if nobody has waited for it yet. */
+  /**
+   * Returns whether the process is a running JVM. Returns false for a process that has exited, even
+   * if it hasn't been reaped yet.
+   */
   private static boolean isJvm(ProcessHandle process) {
     return process.info().command().orElse("").endsWith("/bin/java");
   }
 
-  /** The shell makes the name, because this JVM may lack a locale itself. */
+  /**
+   * The shell builds the non-ASCII file name, because the test's own JVM may not have a suitable
+   * locale.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"LC_ALL=C", "LC_ALL= LC_CTYPE= LANG=POSIX", "LC_ALL= LC_CTYPE= LANG="})
-  void filesMayHaveNamesInAnyScript(String locale) {
+  void nonAsciiFileNamesWorkInPosixLocale(String locale) {
     Path folder = Server.newFolder("locale");
     String script =
         "exec env "

@@ -21,15 +21,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 /**
- * A process whose database or whose other members aren't there yet: it lives, isn't ready, says
- * why, and serves later without a restart.
+ * Tests starting Rowan before its database or the other quorum members are available. The process
+ * is live but not ready, reports the reason, and later begins serving without a restart.
  */
 @Suite.Databases
 final class WaitingStartIT {
   private static final Duration START_MAX = Duration.ofSeconds(60);
 
   @Test
-  void aDatabaseIsWaitedFor() throws Exception {
+  void startupWaitsForUnavailableDatabase() throws Exception {
     int metrics = Ports.free();
     try (PostgresServer database = PostgresServer.start()) {
       String endpoint = database.newDatabase();
@@ -59,7 +59,7 @@ final class WaitingStartIT {
   }
 
   @Test
-  void whatSomebodyMustChangeEndsTheStart() {
+  void startupFailsIfDatabaseRejectsLogin() {
     try (PostgresServer database = PostgresServer.start()) {
       String endpoint = database.newDatabase();
       database.execute("CREATE ROLE nobody NOLOGIN");
@@ -71,7 +71,7 @@ final class WaitingStartIT {
   }
 
   @Test
-  void otherMembersAreWaitedFor() throws Exception {
+  void startupWaitsForOtherMembers() throws Exception {
     int first = Ports.free();
     int second = Ports.free();
     String cluster = "a=%s,b=%s,c=%s".formatted(url(first), url(second), url(Ports.free()));
@@ -101,7 +101,8 @@ final class WaitingStartIT {
   }
 
   private static void assertWaits(int port, String reason) throws IOException {
-    // The port answers before the start says what it waits for.
+    // The port starts responding before the startup code reports what it is waiting for, so the
+    // test polls.
     String failed = "[-]linearizable_read failed: " + reason;
     await()
         .atMost(START_MAX)
@@ -121,7 +122,7 @@ final class WaitingStartIT {
     assertThat(Scrape.of(server.port()).series()).containsEntry("etcd_server_has_leader", 1.0);
   }
 
-  /** A put that waits for its connection, as those of etcd's client do. */
+  /** Sends a put that waits until the connection is ready, as etcd's client does. */
   private static Future<PutResponse> put(Client client) {
     return KVGrpc.newFutureStub(client.channel())
         .withWaitForReady()

@@ -7,11 +7,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One write request, and the outcome that its client saw. All puts of a write have the same value,
- * which no other write has.
+ * A write request and the outcome that its client saw. All puts in a write use the same value,
+ * which is unique to that write.
  *
- * @param effects in the order of the request
- * @param condition the required mod revision of the first key; null if there is no condition
+ * @param effects the write's effects, in the order of the request
+ * @param condition the mod revision that the first key must have, or null if the write is
+ *     unconditional
  */
 record Write(List<Effect> effects, @Nullable Long condition, Outcome outcome) {
   /** The outcome that the client saw. */
@@ -26,10 +27,10 @@ record Write(List<Effect> effects, @Nullable Long condition, Outcome outcome) {
    */
   record Rejected(String reason) implements Outcome {}
 
-  /** The write may have committed. */
+  /** The write may or may not have committed. */
   record Unknown(String status, Duration after) implements Outcome {}
 
-  /** The value of the write's puts; empty if it only deletes. */
+  /** Returns the value of the write's puts, or empty if the write only deletes. */
   Optional<ByteString> value() {
     return effects.stream().filter(effect -> !effect.isDeletion()).map(Effect::value).findFirst();
   }

@@ -20,9 +20,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Makes random writes in sequence, and returns the outcome of each. Not thread-safe. */
+/** Sends random writes one after another, and returns the outcome of each. Not thread-safe. */
 final class Writer {
-  /** Few enough that writers often contend for a key. */
+  /** The number of keys, which is small enough that writers often contend for the same key. */
   private static final int KEYS = 64;
 
   private static final int KEYS_IN_TXN_MAX = 5;
@@ -38,7 +38,7 @@ final class Writer {
     this.client = client;
   }
 
-  /** Makes a write of a random kind. */
+  /** Sends a write of a randomly chosen kind. */
   Write next() {
     String value = name + "-" + made++;
     int kind = random.nextInt(100);

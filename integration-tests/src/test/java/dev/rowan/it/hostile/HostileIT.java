@@ -29,14 +29,20 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
 
-/** One server with little memory, a client that must be served all the time, and a bad one. */
+/**
+ * Tests a server with a small heap against a misbehaving client, while a well-behaved client must
+ * be served throughout.
+ */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(60)
 @Suite.Clients
 final class HostileIT {
   private static final int HEAP_MIB = 96;
 
-  /** Heap, as much again for buffers, and the JVM's own. */
+  /**
+   * The limit on resident memory: the heap, the same amount again for buffers, and the JVM's own
+   * overhead.
+   */
   private static final long RSS_MIB_MAX = 2 * HEAP_MIB + 250;
 
   private static final String RANGE = "/etcdserverpb.KV/Range";
@@ -80,7 +86,7 @@ final class HostileIT {
   }
 
   @Test
-  void nonsenseAndSilence() throws IOException {
+  void garbageAndIdleConnectionsDoNotBlockOtherClients() throws IOException {
     var random = new Random(1);
     List<Socket> open = new ArrayList<>();
     try {
@@ -101,7 +107,7 @@ final class HostileIT {
   }
 
   @Test
-  void asManyConnectionsAsTheHeapAllowsAreServedAndNoMore() throws IOException {
+  void connectionsBeyondHeapBasedLimitAreRejected() throws IOException {
     int limit = HEAP_MIB * 1024 / 32;
     List<RawHttp2> watching = new ArrayList<>();
     List<Socket> silent = new ArrayList<>();
@@ -131,7 +137,7 @@ final class HostileIT {
   }
 
   @Test
-  void framesThatAreNone() throws IOException {
+  void invalidFramesCloseTheConnection() throws IOException {
     var random = new Random(2);
     for (int i = 0; i < 50; i++) {
       try (var raw = new RawHttp2(server.port())) {
@@ -144,7 +150,7 @@ final class HostileIT {
   }
 
   @Test
-  void streamsWithoutEnd() throws IOException {
+  void floodOfOpenStreamsClosesTheConnection() throws IOException {
     try (var raw = new RawHttp2(server.port())) {
       for (int i = 0; i < 30_000; i++) {
         raw.call(2 * i + 1, WATCH);
@@ -152,13 +158,13 @@ final class HostileIT {
       raw.flush();
       raw.readToEnd();
     } catch (SocketException cut) {
-      // While it still sent.
+      // The server closed the connection while the client was still sending.
     }
     assertThat(server.process().log()).contains("cut the connection that holds the most memory");
   }
 
   @Test
-  void callsThatAreGivenUpAtOnce() throws IOException {
+  void floodOfImmediatelyResetCallsClosesTheConnection() throws IOException {
     try (var raw = new RawHttp2(server.port())) {
       for (int i = 0; i < 30_000; i++) {
         raw.call(2 * i + 1, RANGE);
@@ -167,12 +173,12 @@ final class HostileIT {
       raw.flush();
       raw.readToEnd();
     } catch (SocketException cut) {
-      // While it still sent.
+      // The server closed the connection while the client was still sending.
     }
   }
 
   @Test
-  void messagesThatAreNeverWhole() throws IOException {
+  void floodOfIncompleteMessagesClosesTheConnection() throws IOException {
     byte[] begun = new byte[500_000];
     ByteBuffer.wrap(begun).put((byte) 0).putInt(2_000_000);
     try (var raw = new RawHttp2(server.port())) {
@@ -183,13 +189,13 @@ final class HostileIT {
       raw.flush();
       raw.readToEnd();
     } catch (IOException cut) {
-      // While it still sent.
+      // The server closed the connection while the client was still sending.
     }
     assertThat(server.process().log()).contains("cut the connection that holds the most memory");
   }
 
   @Test
-  void messagesThatClaimToBeHuge() throws Exception {
+  void messagesWithHugeDeclaredLengthAreRejected() throws Exception {
     byte[] huge = new byte[1000];
     ByteBuffer.wrap(huge).put((byte) 0).putInt(-1);
     try (var raw = new RawHttp2(server.port())) {
@@ -200,7 +206,7 @@ final class HostileIT {
       raw.flush();
       RawHttp2.Frame answer = raw.read();
       while (answer.type() != RawHttp2.HEADERS) {
-        // Settings and windows come first.
+        // SETTINGS and WINDOW_UPDATE frames arrive before the response headers.
         answer = raw.read();
       }
       assertThat(RawHttp2.decoded(answer).get("grpc-message"))
@@ -210,7 +216,7 @@ final class HostileIT {
   }
 
   @Test
-  void headersWithoutEnd() throws IOException {
+  void endlessContinuationFramesCloseTheConnection() throws IOException {
     try (var raw = new RawHttp2(server.port())) {
       raw.frame(RawHttp2.HEADERS, 0, 1, RawHttp2.headers(RANGE));
       byte[] field = new byte[16_000];
@@ -222,12 +228,12 @@ final class HostileIT {
       raw.flush();
       assertThat(raw.readToEnd()).doesNotContain(RawHttp2.DATA);
     } catch (SocketException cut) {
-      // While it still sent.
+      // The server closed the connection while the client was still sending.
     }
   }
 
   @Test
-  void answersThatNobodyReads() throws IOException {
+  void clientThatDoesNotConsumeResponsesIsDisconnected() throws IOException {
     ByteString large = ByteString.copyFrom(new byte[1_000_000]);
     PutRequest put = PutRequest.newBuilder().setKey(bytes("large")).setValue(large).build();
     assertThat(other.kv().put(put)).isNotNull();
@@ -242,7 +248,7 @@ final class HostileIT {
       raw.flush();
       raw.readToEnd();
     } catch (SocketException cut) {
-      // While it still sent.
+      // The server closed the connection while the client was still sending.
     }
     assertThat(server.process().log()).contains("cut the connection that holds the most memory");
   }

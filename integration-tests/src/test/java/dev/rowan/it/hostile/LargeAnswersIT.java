@@ -27,12 +27,18 @@ import java.net.http.HttpResponse;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Single requests that need more values than the heap holds. The server rejects and lives. */
+/**
+ * Tests single requests whose values don't fit in the heap. The server must reject them and keep
+ * running.
+ */
 @Suite.Clients
 class LargeAnswersIT {
   private static final int HEAP_MIB = 96;
 
-  /** Requests may take 25 s. The subject is memory, and a small heap is slow on a busy machine. */
+  /**
+   * Raises the request timeout to 25 s, because the test is about memory, and a server with a small
+   * heap is slow on a busy machine.
+   */
   private static final String PATIENT = "--election-timeout=10000";
 
   private static final int KEYS = 110;
@@ -46,7 +52,7 @@ class LargeAnswersIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"SQLite", "PostgreSQL", "MariaDB"})
-  void noRequestEndsTheServer(String database) throws Exception {
+  void oversizedRequestsAreRejectedWithoutCrashingServer(String database) throws Exception {
     String endpoint =
         switch (database) {
           case "PostgreSQL" -> PostgresServer.shared().newDatabase();
@@ -89,7 +95,7 @@ class LargeAnswersIT {
       HttpResponse<String> tooMany = range(http, server, 35);
       assertThat(tooMany.statusCode()).isEqualTo(429);
       assertThat(tooMany.body()).contains("too large for JSON");
-      // Together these are more than the limit, so each one must give its memory back.
+      // These responses together exceed the limit, so each of them must release its memory.
       for (int i = 0; i < 4; i++) {
         assertThat(range(http, server, 5).body().length()).isGreaterThan(5 * VALUE.size());
       }

@@ -21,8 +21,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * A connection that speaks HTTP/2 as badly as it is told: it sends frames byte by byte, and reads
- * only when it is asked to. Not thread-safe.
+ * A low-level HTTP/2 connection that lets a test violate the protocol. It sends exactly the bytes
+ * that the test specifies, and reads only on request. Not thread-safe.
  */
 final class RawHttp2 implements AutoCloseable {
   static final int DATA = 0;
@@ -43,10 +43,10 @@ final class RawHttp2 implements AutoCloseable {
   private final OutputStream out;
   private final DataInputStream in;
 
-  /** Bytes that may be sent on the connection. */
+  /** The connection's flow-control window: the number of bytes that may still be sent. */
   private long window = 65_535;
 
-  /** A frame that came. */
+  /** A received frame. */
   record Frame(int type, int flags, int stream, ByteString payload) {}
 
   RawHttp2(int port) throws IOException {
@@ -58,7 +58,7 @@ final class RawHttp2 implements AutoCloseable {
     frame(SETTINGS, 0, 0);
   }
 
-  /** Sends a frame; see {@link #flush}. */
+  /** Writes a frame to the send buffer. Call {@link #flush} to send it. */
   void frame(int type, int flags, int stream, byte... payload) throws IOException {
     int length = payload.length;
     out.write(new byte[] {(byte) (length >> 16), (byte) (length >> 8), (byte) length});
@@ -67,12 +67,12 @@ final class RawHttp2 implements AutoCloseable {
     out.write(payload);
   }
 
-  /** Sends the headers of a gRPC call, which stays open. */
+  /** Sends the headers of a gRPC call, and leaves the stream open. */
   void call(int stream, String path) throws IOException {
     frame(HEADERS, END_HEADERS, stream, headers(path));
   }
 
-  /** The headers of a gRPC call, without compression. */
+  /** Encodes the headers of a gRPC call, without compression. */
   static byte[] headers(String path) {
     ByteBuffer block = ByteBuffer.allocate(256);
     block.put((byte) 0x83).put((byte) 0x86);
@@ -91,7 +91,10 @@ final class RawHttp2 implements AutoCloseable {
     block.put((byte) value.length()).put(value.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** Sends data as far as the server takes it, reading what it answers to know that. */
+  /**
+   * Sends data as fast as flow control allows, reading the server's frames to receive window
+   * updates.
+   */
   void data(int stream, byte[] bytes) throws IOException {
     int sent = 0;
     while (sent < bytes.length) {
@@ -108,7 +111,7 @@ final class RawHttp2 implements AutoCloseable {
     }
   }
 
-  /** Sends bytes that are no frame. */
+  /** Sends raw bytes, without framing them. */
   void raw(byte[] bytes) throws IOException {
     out.write(bytes);
     out.flush();
@@ -118,7 +121,7 @@ final class RawHttp2 implements AutoCloseable {
     out.flush();
   }
 
-  /** The next frame; settings are acknowledged, and windows counted. */
+  /** Reads the next frame. Also acknowledges SETTINGS frames, and applies window updates. */
   Frame read() throws IOException {
     int length = (in.readUnsignedByte() << 16) | in.readUnsignedShort();
     int type = in.readUnsignedByte();
@@ -138,13 +141,16 @@ final class RawHttp2 implements AutoCloseable {
     return new Frame(type, flags, stream, ByteString.copyFrom(payload));
   }
 
-  /** Decodes the first headers of a connection. Later ones depend on them. */
+  /**
+   * Decodes the first HEADERS frame of a connection. Later frames can't be decoded this way,
+   * because they depend on earlier ones.
+   */
   static Http2Headers decoded(Frame headers) throws Http2Exception {
     return new DefaultHttp2HeadersDecoder()
         .decodeHeaders(headers.stream, Unpooled.wrappedBuffer(headers.payload.toByteArray()));
   }
 
-  /** Reads until the server ends the connection. Returns the types of the frames that came. */
+  /** Reads until the server closes the connection, and returns the types of the received frames. */
   Set<Integer> readToEnd() {
     Set<Integer> types = new HashSet<>();
     try {

@@ -1,4 +1,7 @@
-/** Clients that mean harm: others are served, and the memory stays bounded. */
+/**
+ * Tests with malicious clients. The server must keep serving other clients, and its memory use must
+ * stay bounded.
+ */
 @NullMarked
 package dev.rowan.it.hostile;
 

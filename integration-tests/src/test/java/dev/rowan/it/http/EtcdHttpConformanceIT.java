@@ -7,7 +7,10 @@ import dev.rowan.it.conformance.Recording;
 import dev.rowan.it.conformance.Transcript;
 import java.util.Optional;
 
-/** A real etcd, which shows that the recordings are true. */
+/**
+ * Runs the HTTP conformance cases against a real etcd server, to verify that the recorded responses
+ * are correct.
+ */
 @Suite.Etcd
 final class EtcdHttpConformanceIT extends HttpConformanceContract {
   @Override

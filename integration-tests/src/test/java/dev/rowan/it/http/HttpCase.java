@@ -3,9 +3,9 @@ package dev.rowan.it.http;
 import java.util.function.Consumer;
 
 /**
- * One case of the contract over HTTP.
+ * A test case for the HTTP part of the compatibility contract.
  *
- * @param name the rules' ids, and what they say
- * @param script the requests, the same for every server
+ * @param name the ids of the rules that the case checks, followed by a summary
+ * @param script the requests to send, which are the same for every server
  */
 record HttpCase(String name, Consumer<HttpSide> script) {}

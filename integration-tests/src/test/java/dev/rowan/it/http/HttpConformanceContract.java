@@ -15,8 +15,9 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Every case over HTTP, on the server that a subclass starts: it must answer as etcd did, which
- * {@link Recording} has. It starts empty and gets all cases in order, and so has etcd's revisions.
+ * Runs every HTTP case against the server that a subclass starts. The responses must equal etcd's,
+ * which are stored by {@link Recording}. The server starts empty and runs all cases in order, so
+ * its revisions match etcd's.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class HttpConformanceContract {
@@ -25,19 +26,19 @@ abstract class HttpConformanceContract {
 
   private Server subject;
 
-  /** Starts the server under test, empty. */
+  /** Starts the server under test with an empty store. */
   abstract Server startSubject();
 
   boolean isEtcd() {
     return false;
   }
 
-  /** What is wrong with a case's answers; empty if nothing is. */
+  /** Returns how a case's responses differ from the expected ones, or empty if they match. */
   Optional<String> judge(HttpCase one, Transcript answers) {
     return Recording.difference("HTTP " + one.name(), answers);
   }
 
-  /** The port on which it serves HTTP. */
+  /** Returns the port on which the server serves HTTP. */
   abstract int httpPort(Server subject);
 
   @BeforeAll
@@ -51,7 +52,7 @@ abstract class HttpConformanceContract {
   }
 
   @TestFactory
-  Stream<DynamicTest> everyAnswerEqualsEtcds() {
+  Stream<DynamicTest> responsesMatchEtcd() {
     return CASES.stream()
         .flatMap(List::stream)
         .map(one -> DynamicTest.dynamicTest(one.name(), () -> run(one)));

@@ -5,7 +5,7 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan with a separate port for HTTP. */
+/** Runs the HTTP conformance cases against Rowan with a separate port for HTTP. */
 @Suite.Ci
 final class HttpPortConformanceIT extends HttpConformanceContract {
   private final int port = Ports.free();

@@ -29,9 +29,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
 /**
- * One server under comparison: sends requests over HTTP and writes down each with its answer. JSON
- * is written without the space between its parts, of which etcd puts more or less from build to
- * build; the order of its fields shows. Masked is what no two servers share. Not thread-safe.
+ * Sends HTTP requests to one of the compared servers, and records each request with its response.
+ * JSON is recorded without whitespace between tokens, because etcd's whitespace varies from build
+ * to build, but the order of the fields is preserved. Values that differ between any two servers
+ * are masked. Not thread-safe.
  */
 final class HttpSide implements AutoCloseable {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
@@ -60,7 +61,7 @@ final class HttpSide implements AutoCloseable {
     this.etcd = etcd;
   }
 
-  /** Whether it is a real etcd, which has flaws of its own. */
+  /** Returns whether the server is a real etcd, whose own bugs some cases must work around. */
   boolean isEtcd() {
     return etcd;
   }
@@ -81,24 +82,30 @@ final class HttpSide implements AutoCloseable {
     transcript.add(request, answer);
   }
 
-  /** From now on this id, which the server chose, shows as a number in order of appearance. */
+  /**
+   * Registers a lease id that the server chose, so that it is rendered as a sequence number (#1, #2
+   * …) from then on.
+   */
   void maskLease(String leaseId) {
     chosenLeases.putIfAbsent(leaseId, "#" + (chosenLeases.size() + 1));
   }
 
-  /** Posts JSON, and writes down the whole answer; returns its body. */
+  /** Posts JSON, records the whole response, and returns its body. */
   String post(String path, String json, String... headers) {
     return send("POST", path, json, headers);
   }
 
-  /** Sends a request, and writes down the whole answer; returns its body. */
+  /** Sends a request, records the whole response, and returns its body. */
   String send(String method, String path, String body, String... headers) {
     HttpResponse<String> answer = answer(method, path, body, headers);
     note(method + " " + path + " " + shortened(masked(body)), text(answer));
     return answer.body();
   }
 
-  /** Posts what is rejected in words that are a server's own: the status and the code count. */
+  /**
+   * Posts a request that the server should reject. Records only the HTTP status and the error code,
+   * because each server words the error message differently.
+   */
   void rejected(String path, String json) {
     HttpResponse<String> answer = answer("POST", path, json);
     String code = "no code";
@@ -108,13 +115,16 @@ final class HttpSide implements AutoCloseable {
     note("POST " + path + " " + shortened(json), answer.statusCode() + " code " + code);
   }
 
-  /** Posts, and writes down which fields the answer has at which depth, whatever their values. */
+  /**
+   * Posts a request, and records the structure of the response: its fields and their nesting, but
+   * not their values.
+   */
   void shape(String path, String json) {
     HttpResponse<String> answer = answer("POST", path, json);
     note("POST " + path, answer.statusCode() + " " + shape(JsonParser.parseString(answer.body())));
   }
 
-  /** Posts, and writes down the lines of the answer as they come, as many as are awaited. */
+  /** Posts a streaming request, and records the given number of response lines as they arrive. */
   void stream(String path, String json, int lines) {
     HttpRequest request = request("POST", path, json);
     note(
@@ -144,7 +154,7 @@ final class HttpSide implements AutoCloseable {
                 task -> Thread.ofVirtual().start(task))));
   }
 
-  /** What comes of something, in time. */
+  /** Waits for a future's result, with a timeout. */
   static <T> T await(CompletableFuture<T> future) {
     try {
       return future.get(ANSWER_MAX.toSeconds(), TimeUnit.SECONDS);
@@ -188,7 +198,7 @@ final class HttpSide implements AutoCloseable {
         : text.substring(0, 200) + "… of " + text.length() + ", hash " + text.hashCode();
   }
 
-  /** One line of JSON in one form; what is no JSON, as it is. */
+  /** Normalizes and masks one line of JSON. Text that isn't JSON is not reformatted. */
   String masked(String answer) {
     String text = answer;
     for (Map.Entry<String, String> lease : chosenLeases.entrySet()) {

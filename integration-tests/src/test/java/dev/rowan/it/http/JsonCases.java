@@ -5,7 +5,7 @@ import static dev.rowan.it.http.KvHttpCases.key;
 import java.util.Base64;
 import java.util.List;
 
-/** H-6 and C-9: JSON as it comes, well and badly formed. */
+/** Cases for well-formed and malformed JSON requests (H-6, C-9). */
 final class JsonCases {
   private static final String RANGE = "/v3/kv/range";
 

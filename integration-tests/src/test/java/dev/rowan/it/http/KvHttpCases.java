@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 
-/** H-5, H-6 and L-10: calls of one answer. */
+/** Cases for unary calls over HTTP (H-5, H-6, L-10). */
 final class KvHttpCases {
   private KvHttpCases() {}
 
@@ -121,7 +121,10 @@ final class KvHttpCases {
     s.post("/v3/lease/leases", "");
   }
 
-  /** By their shapes, as docs/compatibility.md lists what differs in their values. */
+  /**
+   * Compares mainly the structure of these responses, because their values differ as listed in
+   * docs/compatibility.md.
+   */
   private static void server(HttpSide s) {
     s.shape("/v3/maintenance/status", "{}");
     s.post("/v3/maintenance/alarm", "{}");

@@ -3,7 +3,10 @@ package dev.rowan.it.http;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** H-1 to H-4: what is no call. */
+/**
+ * Cases for the HTTP endpoints that aren't RPCs, such as health checks and the version (H-1 to
+ * H-4).
+ */
 final class PageCases {
   private PageCases() {}
 
@@ -37,7 +40,10 @@ final class PageCases {
     unordered(s, "/readyz?verbose&exclude=data_corruption");
   }
 
-  /** etcd runs checks in any order. */
+  /**
+   * Records the response lines in sorted order, because etcd runs its checks in no particular
+   * order.
+   */
   private static void unordered(HttpSide s, String path) {
     String body = s.send("GET", path, "");
     s.transcript().removeLast();

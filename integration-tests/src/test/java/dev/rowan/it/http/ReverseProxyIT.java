@@ -34,8 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * H-1: behind a reverse proxy that sends everything by HTTP/2 over TLS, as HAProxy, Envoy and
- * Traefik do. Requests of several clients then share a connection to Rowan.
+ * Tests Rowan behind a reverse proxy that forwards everything as HTTP/2 over TLS, as HAProxy, Envoy
+ * and Traefik do (H-1). Requests from several clients then share one connection to Rowan.
  */
 @Suite.Clients
 final class ReverseProxyIT {
@@ -102,7 +102,7 @@ final class ReverseProxyIT {
   }
 
   @Test
-  void grpcJsonAndPagesShareAConnection() throws Exception {
+  void grpcJsonAndHealthRequestsShareOneProxyConnection() throws Exception {
     Client client =
         new Client(
             NettyChannelBuilder.forAddress("127.0.0.1", port)
@@ -143,7 +143,10 @@ final class ReverseProxyIT {
     return Program.run(GoProgram.ETCDCTL, "", all);
   }
 
-  /** How many connections the proxy has made to Rowan, as its table of statistics says. */
+  /**
+   * Returns the number of connections that the proxy has opened to Rowan, according to its
+   * statistics page.
+   */
   private String connections() throws IOException, InterruptedException {
     HttpRequest table =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + statistics + "/;csv")).build();

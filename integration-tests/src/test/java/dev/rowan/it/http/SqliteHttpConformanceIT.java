@@ -4,7 +4,9 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 
-/** Rowan over SQLite, on the port that gRPC uses too. */
+/**
+ * Runs the HTTP conformance cases against Rowan on SQLite, using the port that also serves gRPC.
+ */
 @Suite.Quick
 final class SqliteHttpConformanceIT extends HttpConformanceContract {
   @Override

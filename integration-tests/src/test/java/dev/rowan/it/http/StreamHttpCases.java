@@ -15,7 +15,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** H-5, H-6: calls of many answers. */
+/** Cases for streaming calls over HTTP (H-5, H-6). */
 final class StreamHttpCases {
   private static final int REFUSALS_MAX = 20;
   private static final int ANSWER_MAX_SECONDS = 20;
@@ -88,7 +88,10 @@ final class StreamHttpCases {
     s.note("nothing", s.masked(rejection(s, uri.resolve("/v3/nothing"))));
   }
 
-  /** What is sent on a WebSocket to nothing. Now and then etcd closes it and sends nothing. */
+  /**
+   * Returns the message that the server sends on a WebSocket to an unknown path. Retries for etcd,
+   * which occasionally closes the socket without sending anything.
+   */
   private static String rejection(HttpSide s, URI uri) {
     String answer = "null";
     int attempts = s.isEtcd() ? REFUSALS_MAX : 1;
@@ -101,7 +104,7 @@ final class StreamHttpCases {
     return answer;
   }
 
-  /** The text messages that came. */
+  /** Collects the text messages received on a WebSocket. */
   private static final class Lines implements WebSocket.Listener {
     private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
     private final StringBuilder text = new StringBuilder();
@@ -121,7 +124,7 @@ final class StreamHttpCases {
       return next(ANSWER_MAX_SECONDS);
     }
 
-    /** The next message, or "null" if none comes in time. */
+    /** Returns the next message, or "null" if none arrives within the timeout. */
     String next(int seconds) {
       return HttpSide.await(
           CompletableFuture.supplyAsync(() -> {

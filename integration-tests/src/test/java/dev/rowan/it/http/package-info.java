@@ -1,4 +1,4 @@
-/** HTTP against a real etcd: pages and the JSON gateway. */
+/** Compares Rowan's HTTP endpoints and JSON gateway with those of a real etcd server. */
 @NullMarked
 package dev.rowan.it.http;
 

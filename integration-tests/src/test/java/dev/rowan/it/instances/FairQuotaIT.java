@@ -28,7 +28,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** All instances and members refuse the same flood, also after a restart, and recover together. */
+/**
+ * Tests that all instances or quorum members reject the same flood of writes, even after a restart,
+ * and that they all accept writes again after a cleanup.
+ */
 @Suite.Ci
 final class FairQuotaIT {
   private static final String[] FLAGS = {"--quota-policy=fair", "--quota-backend-bytes=32MiB"};
@@ -37,29 +40,29 @@ final class FairQuotaIT {
 
   private final Random random = new Random(1);
 
-  /** The bytes of a report that PostgreSQL can't compress. */
+  /** The number of random bytes in each report, which PostgreSQL can't compress. */
   private int randomBytes = 75_000;
 
   @Test
-  void instancesOverPostgresAgree() {
+  void postgresInstancesRejectTheSameFlood() {
     overInstances(PostgresServer.shared().newDatabase());
   }
 
   @Test
   @Suite.Databases
-  void instancesOverPostgresAgreeIfItCompressesTheFlood() {
+  void postgresInstancesRejectTheSameFloodOfCompressibleValues() {
     randomBytes = 20_000;
     overInstances(PostgresServer.shared().newDatabase());
   }
 
   @Test
   @Suite.Databases
-  void instancesOverMariaDbAgree() {
+  void mariaDbInstancesRejectTheSameFlood() {
     overInstances(MariaDbServer.shared().newDatabase());
   }
 
   @Test
-  void instanceThatDoesNotLeadAdmitsALimitedPrefixSoonAfterACompaction() {
+  void nonLeaderAcceptsWritesToLimitedPrefixSoonAfterCompaction() {
     String endpoint = PostgresServer.shared().newDatabase();
     String[] flags = {"--quota-policy=fair", "--quota-limits=" + REPORTS + "=1MiB"};
     try (Server first = Embedded.over(endpoint, flags);
@@ -72,7 +75,8 @@ final class FairQuotaIT {
 
       compact(client);
 
-      // Far from a limit, it would leave the pruning to the leader for a minute.
+      // If it weren't close to a limit, this instance would leave the pruning to the leader for a
+      // minute.
       put(other, LEASE, "renewed");
       await().atMost(Duration.ofSeconds(45)).until(() -> oldBytes(other) == 0);
       put(other, REPORTS + 0, report(false));
@@ -93,7 +97,7 @@ final class FairQuotaIT {
   }
 
   @Test
-  void followerAndLeaderOfAQuorumAgree() {
+  void quorumFollowerAndLeaderRejectTheSameFlood() {
     List<Server> members = Embedded.quorum(3, FLAGS);
     try {
       floodAndCleanUp(Server.follower(members), Server.leader(members));
@@ -110,10 +114,10 @@ final class FairQuotaIT {
         await()
             .ignoreExceptions()
             .untilAsserted(() -> assertThat(sizes(other)).isEqualTo(sizes(client)));
-        // The measured size may fall a little, which admits a few more.
+        // The measured size may drop slightly, in which case a few more objects are accepted.
         int more = floodUntilRefused(other, objects);
         assertThat(more).isLessThan(objects + objects / 10);
-        // These updates alone are more than the reserve can hold.
+        // These updates alone are larger than the quota's reserve.
         for (int i = 0; i < more / 4; i++) {
           put(client, REPORTS + i, report(true));
           put(other, LEASE, "renewed");
@@ -137,7 +141,7 @@ final class FairQuotaIT {
     }
   }
 
-  /** Returns the number of the first object that is refused. */
+  /** Writes objects until one is rejected, and returns the index of that object. */
   private int floodUntilRefused(Client client, int first) {
     for (int i = first; ; i++) {
       try {

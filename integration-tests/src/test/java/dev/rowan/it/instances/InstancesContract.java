@@ -30,25 +30,31 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three equal instances over one database: who is there, who leads, and that nothing shows it. */
+/**
+ * Tests three equivalent instances that share a database: the member list, leadership, and that
+ * clients can use any instance interchangeably.
+ */
 abstract class InstancesContract {
   private static final int COUNT = 3;
 
-  /** An instance counts as living for ten seconds; the rest is for a busy machine. */
+  /**
+   * An instance is considered alive for ten seconds after its last heartbeat. The rest is slack for
+   * a busy machine.
+   */
   private static final Duration GONE_MAX = Duration.ofSeconds(40);
 
   private static final int PUTS = 50;
 
-  /** Each may take some seconds. */
+  /** The maximum number of failed puts. Each failure may take a few seconds. */
   private static final int FAILED_MAX = 20;
 
   private final List<Server> servers = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
 
-  /** An empty database's endpoint. */
+  /** Creates an empty database, and returns its endpoint. */
   abstract String newDatabase();
 
-  /** Starts an instance over it. */
+  /** Starts an instance on the given database. */
   abstract Server start(String endpoint);
 
   @BeforeEach
@@ -67,9 +73,12 @@ abstract class InstancesContract {
     servers.forEach(Server::close);
   }
 
-  /** CL-2: whoever is asked, and however lately the others began. */
+  /**
+   * CL-2: every instance returns the complete list, no matter how recently the other instances
+   * started.
+   */
   @Test
-  void linearizableListIsOfAllThatLiveNow() {
+  void linearizableMemberListContainsAllLiveInstances() {
     MemberListRequest request = MemberListRequest.newBuilder().setLinearizable(true).build();
     for (Client client : clients) {
       assertThat(client.cluster().memberList(request).getMembersList())
@@ -79,7 +88,7 @@ abstract class InstancesContract {
   }
 
   @Test
-  void membersAreTheLivingOnesAndOneLeads() {
+  void memberListAndLeaderAreUpdatedAsInstancesExit() {
     for (Client client : clients) {
       await().atMost(GONE_MAX).until(() -> urls(client).size() == COUNT);
       assertThat(urls(client)).containsExactlyInAnyOrderElementsOf(expectedUrls());
@@ -106,9 +115,12 @@ abstract class InstancesContract {
     assertThat(leader(last)).isEqualTo(memberId(last));
   }
 
-  /** L-8: the time of a lease doesn't run short because the instance that ends leases has died. */
+  /**
+   * L-8: a lease must not expire early just because the instance responsible for expiring leases
+   * has died.
+   */
   @Test
-  void leaseEndsOnceAndNotEarlyWhenTheInstanceThatLedHasDied() {
+  void leaseExpiresOnceAndNotEarlyAfterLeaderIsKilled() {
     Client second = clients.get(1);
     long ttlSeconds = 5;
     long lease =
@@ -142,9 +154,9 @@ abstract class InstancesContract {
     }
   }
 
-  /** KV-61 at an instance that leaves pruning to another. */
+  /** Checks KV-61 on an instance that leaves the pruning to another instance. */
   @Test
-  void physicalCompactionIsAnsweredByWhoeverIsAsked() {
+  void physicalCompactionCompletesOnNonLeaderInstance() {
     Client last = clients.get(2);
     await().atMost(GONE_MAX).until(() -> urls(last).size() == COUNT);
     for (int i = 0; i < 100; i++) {
@@ -163,9 +175,12 @@ abstract class InstancesContract {
     }
   }
 
-  /** MemberList names the living, so that etcd's client needs to be told of one of them only. */
+  /**
+   * MemberList returns all live instances, so etcd's client needs to be configured with only one of
+   * them.
+   */
   @Test
-  void goClientThatKnowsOneFindsAllAndGoesOnWithWhoIsLeft() throws IOException {
+  void goClientDiscoversAllInstancesAndFailsOverToSurvivor() throws IOException {
     Process client =
         Program.start(
             GoProgram.SYNCCHECK,
@@ -192,7 +207,10 @@ abstract class InstancesContract {
     }
   }
 
-  /** Until many succeed one after the other; what was under way may fail, and no more. */
+  /**
+   * Waits until many consecutive puts succeed. Only a few puts, such as those that were in flight,
+   * may fail.
+   */
   private static void awaitPuts(BufferedReader lines) throws IOException {
     int inARow = 0;
     int failed = 0;

@@ -1,4 +1,4 @@
-/** Several instances over one database. */
+/** Tests of several instances that share one database. */
 @NullMarked
 package dev.rowan.it.instances;
 

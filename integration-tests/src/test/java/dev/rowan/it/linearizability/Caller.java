@@ -27,7 +27,10 @@ import java.util.concurrent.locks.LockSupport;
  * Sends requests in sequence, each to a random instance, and records the outcomes. Not thread-safe.
  */
 final class Caller implements AutoCloseable {
-  /** One deadline is below the server's timeout (7 s) and one above, so both sides can time out. */
+  /**
+   * One deadline is shorter than the server's timeout (7 s) and the other is longer, so that either
+   * the client or the server can time out first.
+   */
   private static final Duration SHORT = Duration.ofSeconds(2);
 
   private static final Duration LONG = Duration.ofSeconds(9);
@@ -52,14 +55,14 @@ final class Caller implements AutoCloseable {
     this.journal = journal;
   }
 
-  /** Sends requests until the latch opens. */
+  /** Sends requests until the latch is released. */
   void run(CountDownLatch stop) {
     while (stop.getCount() > 0) {
       call(random.nextInt(instances.size()), maker.next(journal.revision()));
     }
   }
 
-  /** Sends one request to one instance. Returns the response, or empty after an error. */
+  /** Sends one request to one instance. Returns the response, or empty if the call fails. */
   Optional<Message> call(int which, Message request) {
     Instance instance = instances.get(which);
     Client client = clients.get(which);
@@ -83,7 +86,10 @@ final class Caller implements AutoCloseable {
     }
   }
 
-  /** Pauses if the server is down. An immediate retry would take CPU from the starting servers. */
+  /**
+   * Pauses if the server is down, because immediate retries would take CPU time away from servers
+   * that are starting.
+   */
   static void backOffIfDown(Status status) {
     if (status.getCause() instanceof ConnectException) {
       LockSupport.parkNanos(BACKOFF.toNanos());
@@ -91,9 +97,9 @@ final class Caller implements AutoCloseable {
   }
 
   /**
-   * Records a failed call, unless it gives no information. It skips unsent requests, requests that
-   * a learner rejected, and reads without a response. If the log contains such a write, the check
-   * reports it as unrequested.
+   * Records a failed call, unless the failure carries no information. Skips requests that were
+   * never sent, requests that a learner rejected, and reads without a response. If the log contains
+   * a skipped write anyway, the check reports that no client requested it.
    */
   private void recordFailure(String incarnation, Message request, long invoked, Status status) {
     long returned = System.nanoTime();

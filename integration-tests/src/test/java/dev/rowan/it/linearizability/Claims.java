@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Matches each revision to the operation that wrote it. Single use, not thread-safe.
  *
- * <p>An acknowledged write names its revision. Every other revision must match a write of unknown
- * outcome. That write must produce the same events at that state, and must have started before any
- * client saw the revision.
+ * <p>The response to an acknowledged write contains its revision. Every other revision must match a
+ * write with an unknown outcome. That write must produce the same events when applied to the
+ * preceding state, and must have started before any client saw the revision.
  *
- * <p>Several writes may fit, such as two deletions of the same key. Augmenting paths then find a
- * maximum matching, so that an unlucky guess never causes a finding.
+ * <p>Several writes may fit the same revision, such as two deletions of the same key. The class
+ * therefore computes a maximum matching with augmenting paths, so that an unlucky guess never
+ * causes a false finding.
  */
 final class Claims {
   private final Log log;
@@ -31,7 +32,7 @@ final class Claims {
   private final Map<Long, Operation> writers = new HashMap<>();
   private final Map<Integer, Long> unknowns = new HashMap<>();
 
-  /** Leases with an acknowledged revocation. */
+  /** The ids of the leases whose revocation was acknowledged. */
   private final Set<Long> revoked = new HashSet<>();
 
   /** For each lease, the last revision that attached a key to it. */
@@ -63,7 +64,10 @@ final class Claims {
     }
   }
 
-  /** A revocation wrote the revision in its response only if the lease had keys. */
+  /**
+   * Attributes the revision in a revocation's response to that revocation, but only if it deleted
+   * keys. Revoking a lease without keys creates no revision.
+   */
   private void claimIfRevoked(Operation revoke, long revision) {
     if (log.has(revision)
         && revision > Log.FIRST_REVISION
@@ -73,15 +77,17 @@ final class Claims {
     }
   }
 
-  /** Whether the operation produces a revision's events when applied to the preceding state. */
+  /**
+   * Returns whether the operation produces a revision's events when applied to the preceding state.
+   */
   private boolean producesEvents(Operation operation, long revision) {
     List<Event> events = log.events(revision);
     return Model.apply(operation.request(), log, revision - 1).events().equals(events);
   }
 
   /**
-   * Matches writes of unknown outcome to the remaining revisions. Adds a finding for each revision
-   * without a writer.
+   * Matches writes with an unknown outcome to the remaining revisions. Adds a finding for each
+   * revision that no write explains.
    */
   void assignUnknownWrites(RealTime time) {
     List<Operation> unknown =
@@ -111,7 +117,10 @@ final class Claims {
     }
   }
 
-  /** Reads and grants write no keys. Nor does a revocation, if another one was acknowledged. */
+  /**
+   * Returns whether the operation can have written keys. Reads and lease grants can't, and neither
+   * can a revocation if another revocation of the same lease was acknowledged.
+   */
   private boolean canWrite(Operation operation) {
     return switch (operation.request()) {
       case RangeRequest ignored -> false;
@@ -122,7 +131,8 @@ final class Claims {
   }
 
   /**
-   * A revocation can't have written the revision if a later revision attaches a key to its lease.
+   * Returns whether the operation could have written the revision. A revocation can't have done so
+   * if a later revision attaches a key to its lease.
    */
   private boolean couldHaveWritten(Operation operation, long revision) {
     boolean tooEarly =
@@ -131,7 +141,10 @@ final class Claims {
     return !tooEarly && producesEvents(operation, revision);
   }
 
-  /** Assigns a writer to a revision. Reassigns other revisions if they have another candidate. */
+  /**
+   * Assigns a writer to a revision. If that writer is already assigned to another revision, tries
+   * to find a different writer for the other revision.
+   */
   private boolean assign(
       long revision, Map<Long, List<Operation>> candidates, RealTime time, Set<Integer> tried) {
     for (Operation operation : candidates.getOrDefault(revision, List.of())) {
@@ -174,13 +187,15 @@ final class Claims {
             some.stream().anyMatch(one -> one.getKv().getValue().equals(other.getKv().getValue())));
   }
 
-  /** Whether the operation wrote the revision. */
+  /** Returns whether the operation wrote the revision. */
   boolean wrote(Operation operation, long revision) {
     Operation writer = writers.get(revision);
     return writer != null && writer.id() == operation.id();
   }
 
-  /** Returns the revision that a write of unknown outcome created; null if it created none. */
+  /**
+   * Returns the revision that a write with an unknown outcome created, or null if it created none.
+   */
   @Nullable Long revisionOf(Operation unknown) {
     return unknowns.get(unknown.id());
   }

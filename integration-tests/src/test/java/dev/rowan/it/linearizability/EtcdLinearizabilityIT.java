@@ -5,7 +5,10 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import java.util.List;
 
-/** A real etcd must pass. That validates the checkers. */
+/**
+ * Runs the linearizability test against a real etcd server. etcd must pass, which validates the
+ * checkers.
+ */
 @Suite.Etcd
 final class EtcdLinearizabilityIT extends LinearizabilityContract {
   @Override

@@ -4,7 +4,10 @@ import dev.rowan.harness.Suite;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Three etcd members must pass. That validates the faults. */
+/**
+ * Runs the linearizability test against a three-member etcd cluster. etcd must pass, which
+ * validates the fault injection.
+ */
 @Suite.Etcd
 final class EtcdQuorumLinearizabilityIT extends LinearizabilityContract {
   @Override

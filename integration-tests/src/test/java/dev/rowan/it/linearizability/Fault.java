@@ -12,24 +12,24 @@ import java.util.function.Supplier;
  *     begin}
  */
 record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>> unaffected) {
-  /** A fault that may affect every instance. */
+  /** Creates a fault that may affect every instance. */
   Fault(String name, Runnable begin, Runnable end) {
     this(name, begin, end, List::of);
   }
 
-  /** A fault without a duration. */
+  /** Creates an instantaneous fault, which needs no action to end it. */
   static Fault momentary(String name, Runnable moment) {
     return new Fault(name, moment, () -> {});
   }
 
-  /** A fault that is chosen each time it begins. */
+  /** Creates a fault that delegates to another fault, which is chosen each time it is injected. */
   static Fault deferred(String name, Supplier<Fault> choice) {
     Chosen chosen = new Chosen(choice);
     return new Fault(
         name, chosen::begin, () -> chosen.fault.end().run(), () -> chosen.fault.unaffected().get());
   }
 
-  /** Holds the latest choice. */
+  /** Stores the most recently chosen fault. */
   private static final class Chosen {
     private final Supplier<Fault> choice;
     private Fault fault = momentary("nothing yet", () -> {});
@@ -45,7 +45,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
     }
   }
 
-  /** Returns the same fault, during which these instances must keep serving. */
+  /** Returns a copy of this fault during which the given instances must keep serving. */
   Fault sparing(List<Instance> others) {
     return new Fault(name, begin, end, () -> others);
   }

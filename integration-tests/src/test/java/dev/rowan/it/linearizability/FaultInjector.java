@@ -13,31 +13,40 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Injects faults one at a time, in rounds. Each round has all faults in random order. During a
- * fault, the unaffected instances must respond. After it, every instance must recover by itself.
- * Not thread-safe.
+ * Injects faults one at a time, in rounds. Each round contains every fault once, in random order.
+ * During a fault, the unaffected instances must keep responding. Afterwards, every instance must
+ * recover without intervention. Not thread-safe.
  */
 final class FaultInjector {
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
   private static final long HOLD_MILLIS_MAX = 4000;
 
-  /** Faults are shorter in the first round, so that all of them occur early. */
+  /** Faults are shorter in the first round, so that each fault occurs early in the run. */
   private static final long FIRST_HOLD_MILLIS_MAX = 1500;
 
-  /** Some faults outlast the server's request timeout (7 s). */
+  /** The duration of an occasional long fault, which exceeds the server's request timeout (7 s). */
   private static final long LONG_HOLD_MILLIS = 9000;
 
-  /** Responses of each instance between two faults. A cold server on a busy machine gives few. */
+  /**
+   * The number of responses that each instance must return between two faults. It is low because a
+   * newly started server on a busy machine is slow.
+   */
   private static final int RESPONSES_BETWEEN = 10;
 
   private final Subject subject;
   private final SplittableRandom random;
   private final CountDownLatch firstRoundDone = new CountDownLatch(1);
 
-  /** The time in which faults began or ended, without the one that does so now. */
+  /**
+   * The total time spent injecting and removing faults, excluding any such change that is still in
+   * progress.
+   */
   private long changingNanos;
 
-  /** Since when a fault begins or ends; empty between such changes. */
+  /**
+   * The time at which the current injection or removal of a fault started, or empty if none is in
+   * progress.
+   */
   private OptionalLong changeNanos = OptionalLong.empty();
 
   FaultInjector(Subject subject, SplittableRandom random) {
@@ -45,7 +54,10 @@ final class FaultInjector {
     this.random = random;
   }
 
-  /** Injects faults until the latch opens, and leaves none active. Returns the number of faults. */
+  /**
+   * Injects faults until the latch is released, and leaves no fault active. Returns the number of
+   * faults injected.
+   */
   int run(CountDownLatch stop) throws InterruptedException {
     int count = 0;
     List<Fault> next = new ArrayList<>();
@@ -62,7 +74,7 @@ final class FaultInjector {
     return count;
   }
 
-  /** Whether each fault has happened once. */
+  /** Returns whether every fault has been injected at least once. */
   boolean hasInjectedAll() {
     return firstRoundDone.getCount() == 0;
   }
@@ -102,8 +114,9 @@ final class FaultInjector {
   }
 
   /**
-   * A clock that stands still while a fault begins or ends. Restarting all members twice takes
-   * minutes on a busy machine, and nothing is served meanwhile. Any thread.
+   * Reads a clock that is paused while a fault is being injected or removed. That time is excluded
+   * because restarting all members twice takes minutes on a busy machine, during which no requests
+   * are served. May be called from any thread.
    */
   synchronized long nanoTime() {
     return changeNanos.orElseGet(System::nanoTime) - changingNanos;

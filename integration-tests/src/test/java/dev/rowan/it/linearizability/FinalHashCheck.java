@@ -6,9 +6,14 @@ import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import java.time.Duration;
 import java.util.List;
 
-/** Checks that all instances end a run with the same hash, which also covers old revisions. */
+/**
+ * Checks that all instances have the same hash at the end of a run. The hash also covers old
+ * revisions.
+ */
 final class FinalHashCheck {
-  /** Time for the hashes to converge. An instance may apply a compaction late. */
+  /**
+   * The time allowed for the hashes to converge, because an instance may apply a compaction late.
+   */
   private static final Duration CONVERGENCE_MAX = Duration.ofSeconds(20);
 
   private record Hash(int hash, long compactRevision) {}
@@ -16,7 +21,8 @@ final class FinalHashCheck {
   private FinalHashCheck() {}
 
   /**
-   * Compares the hashes of all instances, and returns the findings. No client may write meanwhile.
+   * Compares the hashes of all instances, and returns the findings. No client may write during the
+   * check.
    *
    * @param revision a revision that all instances have reached
    */

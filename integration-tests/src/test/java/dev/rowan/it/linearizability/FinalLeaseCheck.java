@@ -14,12 +14,12 @@ import java.util.stream.Collectors;
 
 /** Checks that every instance reports the right keys for each lease at the end of a run. */
 final class FinalLeaseCheck {
-  /** A run grants thousands of leases. Only this many of the newest are checked. */
+  /** The number of most recent leases to check, because a run grants thousands of them. */
   private static final int CHECKED_MAX = 50;
 
   private FinalLeaseCheck() {}
 
-  /** Queries every instance, and returns the findings. No client may write meanwhile. */
+  /** Queries every instance, and returns the findings. No client may write during the check. */
   static List<String> check(Subject subject, Leases leases) {
     List<String> findings = new ArrayList<>();
     List<Long> all = leases.all();

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /** One direction of a network link. Forwards, delays or drops bytes. Thread-safe. */
 final class Flow {
-  /** Longer than a commit, and much shorter than the request timeout. */
+  /** The added latency, which is longer than a commit and much shorter than the request timeout. */
   private static final Duration LATE = Duration.ofMillis(100);
 
   private static final int FLAKY_LATE_MILLIS_MAX = 200;
@@ -59,7 +59,8 @@ final class Flow {
   }
 
   /**
-   * Blocks for as long as the mode holds bytes back.
+   * Applies the current mode to a chunk of bytes, blocking for as long as the mode holds bytes
+   * back.
    *
    * @param length the number of bytes that were read
    * @return the number of bytes to forward; if it is less than {@code length}, the caller closes
@@ -87,7 +88,7 @@ final class Flow {
     }
   }
 
-  /** Waits for a delay, or until the mode changes. The caller holds the lock. */
+  /** Waits until the delay has elapsed or the mode changes. The caller must hold the lock. */
   private void delay(Duration late) throws InterruptedException {
     Mode before = mode;
     long left = late.toNanos();
@@ -97,8 +98,8 @@ final class Flow {
   }
 
   /**
-   * Blocks while the mode is {@link Mode#HOLD}, for events without bytes such as a connect or a
-   * close.
+   * Blocks while the mode is {@link Mode#HOLD}. Used for events that carry no bytes, such as
+   * opening or closing a connection.
    */
   void awaitNotHeld() throws InterruptedException {
     lock.lock();

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Clients on a real etcd and on two instances that follow it, one through a faulty network. */
+/**
+ * Runs the linearizability test with clients on a real etcd server and on two instances that mirror
+ * it. One of the instances reaches etcd through a faulty network.
+ */
 @Suite.Follow
 final class FollowerLinearizabilityIT extends LinearizabilityContract {
   @Override

@@ -38,12 +38,14 @@ final class Instance {
     return server.client();
   }
 
-  /** Identifies this instance and its current start, such as {@code 1.3}. */
+  /**
+   * Returns an id that combines the instance's number with its restart count, such as {@code 1.3}.
+   */
   String incarnation() {
     return number + "." + incarnation.get();
   }
 
-  /** The current server. */
+  /** Returns the current server. */
   Server server() {
     return server;
   }
@@ -54,17 +56,20 @@ final class Instance {
     incarnation.incrementAndGet();
   }
 
-  /** Counts a response that needed a working store, unlike a serializable read. */
+  /**
+   * Counts a response that shows that the store is working. Responses to serializable reads don't
+   * qualify.
+   */
   void countResponse() {
     responses.incrementAndGet();
   }
 
-  /** The number of counted responses. */
+  /** Returns the number of responses counted so far. */
   long responseCount() {
     return responses.get();
   }
 
-  /** Returns the Status response; empty after an error or a timeout. */
+  /** Returns the Status response, or empty if the call fails or times out. */
   Optional<StatusResponse> status() {
     try (Client client = client()) {
       return Optional.of(
@@ -111,7 +116,7 @@ final class Instance {
         () -> server.process().resume());
   }
 
-  /** Whether the process is running. */
+  /** Returns whether the process is running. */
   boolean isAlive() {
     return server.process().isAlive();
   }

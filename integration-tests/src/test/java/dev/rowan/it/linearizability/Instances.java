@@ -15,7 +15,10 @@ import java.util.stream.IntStream;
 final class Instances {
   private Instances() {}
 
-  /** Takes ownership of a newly started database server. Closing the subject stops it. */
+  /**
+   * Starts the instances on a newly started database server, and takes ownership of that server:
+   * closing the subject stops it.
+   */
   static Subject over(DatabaseServer database) {
     String endpoint = database.newDatabase();
     Route route = new Route(new Flow(), new Flow());

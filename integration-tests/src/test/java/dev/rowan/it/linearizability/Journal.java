@@ -26,7 +26,7 @@ final class Journal {
     revision.accumulateAndGet(seen, Math::max);
   }
 
-  /** The highest revision that any client received. */
+  /** Returns the highest revision that any client has received. */
   long revision() {
     return revision.get();
   }
@@ -36,7 +36,7 @@ final class Journal {
     compacted.accumulateAndGet(asked, Math::max);
   }
 
-  /** The highest revision in any compaction request; 0 for none. */
+  /** Returns the highest revision in any compaction request, or 0 if there was none. */
   long compacted() {
     return compacted.get();
   }

@@ -21,13 +21,16 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * Holds one lease after another, each with one key. Renews the lease at random instances for a
- * while, then lets it expire. Polls the key throughout. Not thread-safe.
+ * A client that holds one lease after another, each with one key. It renews the lease on random
+ * instances for a while and then lets it expire, polling the key throughout. Not thread-safe.
  */
 final class LeaseHolder implements AutoCloseable {
   private static final Duration CALL_MAX = Duration.ofSeconds(2);
 
-  /** Timeout for an expiry. Allows for many leader changes, each of which resets the TTL. */
+  /**
+   * The timeout for a lease to expire. It allows for many leader changes, each of which resets the
+   * TTL.
+   */
   private static final Duration EXPIRY_MAX = Duration.ofSeconds(90);
 
   private static final int TTL_SECONDS_MIN = 2;
@@ -46,10 +49,10 @@ final class LeaseHolder implements AutoCloseable {
   private Status lastCall = Status.OK;
 
   /**
-   * Creates a client without a lease.
+   * Creates a client that doesn't hold a lease yet.
    *
-   * @param firstId the id of the first lease; later ids count up
-   * @param expiryClock the nanoseconds by which an expiry times out
+   * @param firstId the id of the first lease; later leases get consecutive ids
+   * @param expiryClock the clock, in nanoseconds, against which the wait for an expiry times out
    */
   LeaseHolder(
       List<Instance> instances, SplittableRandom random, long firstId, LongSupplier expiryClock) {
@@ -61,22 +64,25 @@ final class LeaseHolder implements AutoCloseable {
   }
 
   /**
-   * A lease.
+   * A lease's id and granted TTL.
    *
-   * @param id also names the lease's key
+   * @param id the lease id, from which the name of the lease's key is also derived
    */
   private record Lease(long id, long ttlSeconds) {
     String key() {
       return "lease/" + id;
     }
 
-    /** The earliest valid expiry of a lease that was granted or renewed after {@code fromNanos}. */
+    /**
+     * Returns the earliest time at which the lease may expire if it was granted or renewed after
+     * {@code fromNanos}.
+     */
     long endNanos(long fromNanos) {
       return fromNanos + TimeUnit.SECONDS.toNanos(ttlSeconds);
     }
   }
 
-  /** Runs until the latch opens and the last lease has expired. */
+  /** Runs until the latch is released and the last lease has expired. */
   void run(CountDownLatch stop) {
     for (long id = firstId; stop.getCount() > 0; id++) {
       Lease lease = new Lease(id, random.nextLong(TTL_SECONDS_MIN, TTL_SECONDS_MAX + 1));
@@ -88,22 +94,25 @@ final class LeaseHolder implements AutoCloseable {
     }
   }
 
-  /** Whether this holder has had a lease with a key. Any thread. */
+  /**
+   * Returns whether this client has held at least one lease with a key. May be called from any
+   * thread.
+   */
   boolean hasHeld() {
     return granted;
   }
 
-  /** The findings. Call after {@link #run} has returned. */
+  /** Returns the findings. Call only after {@link #run} has returned. */
   List<String> findings() {
     return findings;
   }
 
-  /** The number of expired leases. Call after {@link #run} has returned. */
+  /** Returns the number of expired leases. Call only after {@link #run} has returned. */
   int expired() {
     return expired;
   }
 
-  /** The number of successful renewals. Call after {@link #run} has returned. */
+  /** Returns the number of successful renewals. Call only after {@link #run} has returned. */
   int renewed() {
     return renewed;
   }
@@ -147,7 +156,9 @@ final class LeaseHolder implements AutoCloseable {
     expired++;
   }
 
-  /** Whether a linearizable read finds the lease's key. Returns true if the read fails. */
+  /**
+   * Returns whether a linearizable read finds the lease's key. Also returns true if the read fails.
+   */
   private boolean keyExists(Lease lease) {
     RangeRequest request = Requests.get(lease.key()).build();
     return callAnyInstance(client ->
@@ -159,7 +170,9 @@ final class LeaseHolder implements AutoCloseable {
         .orElse(true);
   }
 
-  /** Returns whether the server confirmed the renewal. */
+  /**
+   * Renews the lease on a random instance, and returns whether the server confirmed the renewal.
+   */
   private boolean renew(Lease lease, long endNanos) {
     int which = random.nextInt(instances.size());
     try (LeaseSession session = clients.get(which).keepAlive()) {
@@ -187,7 +200,7 @@ final class LeaseHolder implements AutoCloseable {
     }
   }
 
-  /** Calls a random instance. Returns empty after an error. */
+  /** Calls a random instance. Returns empty if the call fails. */
   private <R> Optional<R> callAnyInstance(Function<Client, R> request) {
     int which = random.nextInt(instances.size());
     clients.get(which).channel().resetConnectBackoff();

@@ -16,11 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks leases against the order of the writes. Single use, not thread-safe.
+ * Checks lease operations against the order of the writes. Single use, not thread-safe.
  *
- * <p>Leases have no revisions. But each id is granted once, so a lease exists during one interval
- * of the order. A key may be attached only inside that interval, and "not found" may be returned
- * only outside it.
+ * <p>Leases have no revisions. However, each id is granted only once, so a lease exists during a
+ * single interval of that order. A key may be attached to the lease only inside that interval, and
+ * "not found" may be returned only outside it.
  */
 final class LeaseRules {
   private final List<String> findings;
@@ -33,7 +33,7 @@ final class LeaseRules {
     private final List<Operation> revokes = new ArrayList<>();
     private @Nullable Placed revoked;
 
-    /** Whether the lease may have been absent at some moment during the operation. */
+    /** Returns whether the lease may have been absent at some point during the operation. */
     boolean mayBeAbsent(Operation asked) {
       boolean maybeNotYet = grant == null || granted == null || grant.returned() >= asked.invoked();
       return maybeNotYet
@@ -94,7 +94,7 @@ final class LeaseRules {
     }
   }
 
-  /** Adds a finding for each "not found" about a lease that must have existed. */
+  /** Adds a finding for each "not found" error about a lease that must have existed at the time. */
   void checkRejections(List<Operation> operations) {
     for (Operation operation : operations) {
       if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
@@ -106,8 +106,8 @@ final class LeaseRules {
   }
 
   /**
-   * Returns the observed revocations. A "not found" shows a revocation if the grant had finished
-   * and only one revocation was requested.
+   * Returns the revocations that clients observed. A "not found" error proves a revocation if the
+   * grant had already completed and only one revocation was requested.
    */
   List<Observation> observations(List<Operation> operations) {
     List<Observation> all = new ArrayList<>();
@@ -129,7 +129,7 @@ final class LeaseRules {
     return all;
   }
 
-  /** The leases whose absence could have caused a rejection. */
+  /** Returns the leases whose absence could have caused the operation to be rejected. */
   private static Stream<Long> leases(Operation operation) {
     return switch (operation.request()) {
       case PutRequest put -> Stream.of(put.getLease());

@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 
 /** The lease ids that clients share. Each id is granted once. Thread-safe. */
 final class Leases {
-  /** Requests choose among this many live leases, and as many revoked ones. */
+  /** Requests choose from at most this many live leases, and the same number of revoked ones. */
   private static final int KEPT_MAX = 5;
 
   private final List<Long> all = new ArrayList<>();
@@ -42,7 +42,7 @@ final class Leases {
     return from.isEmpty() ? 1 : from.get(random.nextInt(from.size()));
   }
 
-  /** All ids that were handed out. */
+  /** Returns all ids that have been handed out. */
   synchronized List<Long> all() {
     return List.copyOf(all);
   }

@@ -12,25 +12,25 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Checks that the recorded operations of a run are linearizable. They are if one total order
- * explains every response and agrees with real time.
+ * Checks that the recorded operations of a run are linearizable, that is, that a single total order
+ * explains every response and is consistent with real time.
  *
  * <p>In general, a checker must search all orders of overlapping operations (Wing and Gong; Lowe
- * and Porcupine prune the search with a cache of states). This one needs no search, because the
- * revision in each response fixes the operation's place. A write acknowledged at revision 7 is at
- * 7. A read, or a write that changed nothing, with revision 7 lies between the writes at 7 and 8.
- * The responses therefore allow only one order, and the checker verifies it:
- *
+ * and Porcupine prune the search with a cache of states). This checker needs no search, because the
+ * revision in each response fixes the operation's position in the order. A write acknowledged at
+ * revision 7 is placed at that revision. A read, or a write that changed nothing, whose response
+ * has revision 7 lies between the writes at revisions 7 and 8. The responses therefore allow only
+ * one order, which the checker verifies:
  * <ol>
- *   <li>The log holds the events that a watcher of all keys received. For each write, the {@link
- *       Model} must produce the same events and the same response from the preceding state.
- *   <li>For each other operation, the model must produce the same response at that revision.
- *   <li>No operation is placed before one that had finished when it started. A place counts as seen
- *       once a client has received a response or an event for it. A serializable read may lag
- *       further, but not behind its own instance's earlier responses.
- *   <li>Each unclaimed revision must match a write of unknown outcome that started before any
- *       client saw the revision ({@link Claims}). Each such write matches at most one revision.
- *       Unmatched writes did not happen.
+ * <li>The log contains the events that a watcher of all keys received. For each write, the {@link
+ *     Model} must produce the same events and the same response from the preceding state.
+ * <li>For every other operation, the model must produce the same response at that revision.
+ * <li>No operation is placed before an operation that had already finished when it started. A
+ *     position counts as seen once a client has received a response or an event for it. A
+ *     serializable read may lag further, but not behind the earlier responses of its own instance.
+ * <li>Each unclaimed revision must match a write with an unknown outcome that started before any
+ *     client saw the revision ({@link Claims}). Each such write matches at most one revision.
+ *     Unmatched writes are considered not to have happened.
  * </ol>
  *
  * <pre>
@@ -38,19 +38,18 @@ import java.util.stream.Collectors;
  *     client 2        |------ put a=2: connection lost (unknown)
  *     client 3                                          |-- get a: a=1 at rev 2 --|
  *     watcher          2: a=1    3: a=2                                     --> time
- *
- *     log      2: a=1    3: a=2
- *     place 4  put a=1 (client 1)
- *     place 5  get a=1 (client 3): correct for revision 2. But the read started after the watcher
- *              had received revision 3 (place 7 > 5). Finding: the read is stale.
- *     place 6  unclaimed. Only client 2's put produces this event, and it started before revision
- *              3 was first seen. That put therefore wrote revision 3.
- *     place 7  get a=2 (client 1): correct for revision 3.
+ *     log         2: a=1    3: a=2
+ *     position 4  put a=1 (client 1)
+ *     position 5  get a=1 (client 3): correct for revision 2. But the read started after the
+ *                 watcher had received revision 3 (position 7 > 5). Finding: the read is stale.
+ *     position 6  unclaimed. Only client 2's put produces this event, and it started before
+ *                 revision 3 was first seen. That put therefore wrote revision 3.
+ *     position 7  get a=2 (client 1): correct for revision 3.
  * </pre>
  *
- * <p>A run without findings is linearizable, because the order exists. A run with a finding is not,
- * because no other order is possible. Only leases have no revisions. {@link LeaseRules} checks
- * them, using the fact that each id is granted once.
+ * <p>A run without findings is linearizable, because a valid order exists. A run with a finding is
+ * not, because no other order is possible. Lease operations are the only ones without revisions.
+ * {@link LeaseRules} checks them, using the fact that each lease id is granted only once.
  */
 final class Linearizability {
   private final Log log;
@@ -68,10 +67,10 @@ final class Linearizability {
   }
 
   /**
-   * Returns the findings for a run; empty if the run is linearizable.
+   * Returns the findings for a run. The list is empty if the run is linearizable.
    *
-   * @param watched the revisions that watchers received, and when
-   * @param compacted the highest revision in any compaction request; 0 for none
+   * @param watched the revisions that watchers received, and when they received them
+   * @param compacted the highest revision in any compaction request, or 0 if there was none
    */
   static List<String> check(
       Log log, List<Operation> operations, List<Observation> watched, long compacted) {
@@ -152,7 +151,7 @@ final class Linearizability {
 
   private boolean mayBeRejected(Operation operation, Rejected rejected) {
     if (rejected.code() == Status.Code.NOT_FOUND) {
-      return true; // LeaseRules checks these.
+      return true; // LeaseRules checks "not found" errors.
     }
     if (rejected.code() != Status.Code.OUT_OF_RANGE
         || !(operation.request() instanceof RangeRequest range)

@@ -17,29 +17,38 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Random runs of concurrent clients and faults. Each run starts with an empty store.
- *
+ * Runs concurrent clients with random requests while injecting random faults, and checks the
+ * recorded history. Each run starts with an empty store.
  * <ul>
- *   <li>{@code -Drowan.linearizability.seconds} sets the total duration.
- *   <li>{@code -Drowan.seed} repeats the random choices, but not their timing.
- *   <li>{@code -Drowan.linearizability.compact=true} adds compactions.
+ * <li>{@code -Drowan.linearizability.seconds} sets the total duration.
+ * <li>{@code -Drowan.seed} repeats the random choices, but not their timing.
+ * <li>{@code -Drowan.linearizability.compact=true} adds compactions.
  * </ul>
  */
 abstract class LinearizabilityContract {
-  /** A small request limit makes the server send fragments to watchers that catch up. */
+  /**
+   * The small request size limit makes the server send fragmented responses to watchers that are
+   * catching up.
+   */
   static final String[] FLAGS = {
     "--max-request-bytes=65536", "--watch-progress-notify-interval=200ms"
   };
 
-  /** The longest single run. A run keeps everything that it records in memory. */
+  /**
+   * The maximum duration of a single run, which is limited because a run keeps everything that it
+   * records in memory.
+   */
   private static final int RUN_SECONDS_MAX = 90;
 
   private static final int FINDINGS_SHOWN_MAX = 20;
 
-  /** The default duration of the clients and faults. Setup and the final checks take extra time. */
+  /**
+   * Returns how long the clients and faults run by default. Setup and the final checks take
+   * additional time.
+   */
   abstract int defaultSeconds();
 
-  /** Whether a run continues until each fault has occurred once. */
+  /** Returns whether a run must continue until every fault has occurred at least once. */
   boolean eachFault() {
     return false;
   }
@@ -48,7 +57,7 @@ abstract class LinearizabilityContract {
   abstract Subject start();
 
   @TestFactory
-  Stream<DynamicTest> everyHistoryIsLinearizableAndWatchedCompletely() {
+  Stream<DynamicTest> historiesAreLinearizableAndWatchersMissNoEvents() {
     long seed = Seed.get();
     SplittableRandom random = new SplittableRandom(seed);
     int seconds = Integer.getInteger("rowan.linearizability.seconds", defaultSeconds());

@@ -25,7 +25,7 @@ import io.grpc.Status;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The checker finds each kind of violation, and accepts correct runs. */
+/** Tests that the checker detects each kind of violation, and accepts correct histories. */
 final class LinearizabilityTest {
   private final ScriptedRun run = new ScriptedRun();
 
@@ -53,7 +53,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void rightHistoryHasNoFindings() {
+  void correctHistoryHasNoFindings() {
     run.applyAndRecord(grant(7), 1, 3);
     run.applyAndRecord(put("a", "1").setLease(7).setPrevKv(true).build(), 2, 4);
     run.applyAndRecord(put("b", "2").build(), 5, 9);
@@ -82,7 +82,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void lostWriteIsFound() {
+  void lostWriteIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 4);
     run.transactions.remove(3L);
@@ -91,7 +91,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void writeWhosePlaceAnotherTookIsFound() {
+  void twoWritesAtSameRevisionAreDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     Message response = run.applyAndRecord(put("b", "2").build(), 3, 4);
     run.recordResponse(put("a", "3").build(), 3, 4, response);
@@ -100,7 +100,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void staleReadIsFound() {
+  void staleReadIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 4);
     run.recordReadAt(2, get("a").build(), 5, 6);
@@ -109,7 +109,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void staleReadOfWhatOnlyAWatcherSawIsFound() {
+  void readOlderThanEarlierWatchEventIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 9);
     run.observations.add(Observation.of(5, 3, "a watcher"));
@@ -119,7 +119,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void readThatWentBackBehindAnotherReadIsFound() {
+  void readOlderThanEarlierReadIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 20);
     run.applyAndRecord(get("a").build(), 5, 6);
@@ -129,7 +129,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void staleAnswerOfAFailedCompareIsFound() {
+  void staleResponseToFailedCompareIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     Message failed = Model.apply(move("b", "c", "3"), run.log(), 2).response();
     run.applyAndRecord(put("b", "2").build(), 3, 4);
@@ -139,7 +139,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void serializableReadMayBeStaleButNotGoBack() {
+  void serializableReadMayBeStaleButMustNotGoBackwards() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 4);
     run.recordReadAt(2, get("a").setSerializable(true).build(), 1, 6);
@@ -150,7 +150,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void serializableReadOfTheFutureIsFound() {
+  void serializableReadOfFutureRevisionIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 9, 10);
     run.recordReadAt(3, get("a").setSerializable(true).build(), 3, 4);
@@ -159,7 +159,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void readOfAStateThatNeverWasIsFound() {
+  void readOfValueThatWasNeverWrittenIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     RangeResponse response =
         (RangeResponse) run.applyAndRecord(get("a").setSerializable(true).build(), 3, 4);
@@ -172,7 +172,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void readAtARevisionThatNeverWasIsFound() {
+  void readAtNonexistentRevisionIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     RangeResponse response = (RangeResponse) run.apply(get("a").build());
     RangeResponse.Builder wrong = response.toBuilder();
@@ -183,7 +183,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void revisionOrderAgainstRealTimeIsFound() {
+  void revisionOrderThatContradictsRealTimeIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 5, 6);
     run.applyAndRecord(put("b", "2").build(), 1, 2);
 
@@ -191,7 +191,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void halfAppliedTransactionIsFound() {
+  void partiallyAppliedTransactionIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(move("a", "b", "2"), 3, 4);
     run.keepFirstEvent(3);
@@ -200,7 +200,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void halfAppliedTransactionOfUnknownOutcomeIsFound() {
+  void partiallyAppliedTransactionWithUnknownOutcomeIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.recordUnknown(move("a", "b", "2"), 3);
     run.apply(move("a", "b", "2"));
@@ -211,7 +211,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void transactionWhoseCompareDidNotHoldIsFound() {
+  void transactionThatSucceededDespiteFalseCompareIsDetected() {
     TxnRequest create =
         then(op(put("a", "2")))
             .addCompare(compare(CompareResult.EQUAL, CompareTarget.MOD, "a").setModRevision(0))
@@ -228,7 +228,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void wrongPreviousValueIsFound() {
+  void wrongPreviousValueIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     PutResponse response =
         (PutResponse) run.applyAndRecord(put("a", "2").setPrevKv(true).build(), 3, 4);
@@ -241,7 +241,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void wrongVersionInTheLogIsFound() {
+  void wrongVersionInLogIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 4);
     Event.Builder wrong = run.events(3).getFirst().toBuilder();
@@ -252,7 +252,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void doubledWriteIsFound() {
+  void duplicatedWriteIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.apply(put("a", "1").build());
 
@@ -261,7 +261,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void unknownWriteMayHappenOrNot() {
+  void writeWithUnknownOutcomeMayOrMayNotBeApplied() {
     run.recordUnknown(put("a", "1").build(), 1);
     run.recordUnknown(put("a", "2").build(), 2);
     run.apply(put("a", "2").build());
@@ -270,7 +270,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void unknownWriteThatHappenedTwiceIsFound() {
+  void writeWithUnknownOutcomeAppliedTwiceIsDetected() {
     run.recordUnknown(put("a", "1").build(), 1);
     run.apply(put("a", "1").build());
     Event.Builder again = run.events(2).getFirst().toBuilder();
@@ -281,7 +281,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void unknownWriteThatWasSeenBeforeItWasAskedForIsFound() {
+  void writeObservedBeforeItWasSentIsDetected() {
     run.recordUnknown(put("a", "1").build(), 5);
     run.apply(put("a", "1").build());
     run.applyAndRecord(put("b", "2").build(), 2, 4);
@@ -290,7 +290,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void unknownDeletionsAreGivenToWhomTheyFit() {
+  void eachDeleteWithUnknownOutcomeMatchesAtMostOneRevision() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.recordUnknown(delete("a").build(), 3);
     run.apply(delete("a").build());
@@ -305,7 +305,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void unknownDeletionIsNotTakenForTheEndOfALeaseThatLivedOn() {
+  void deleteIsNotMistakenForRevocationOfLeaseThatStillExists() {
     run.applyAndRecord(grant(7), 1, 2);
     run.applyAndRecord(put("a", "1").setLease(7).build(), 3, 4);
     run.recordUnknown(revoke(7), 5);
@@ -319,13 +319,13 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void writeOfNobodyIsFound() {
+  void writeThatNoClientRequestedIsDetected() {
     run.apply(put("a", "1").build());
     assertFound("revision 2 matches no write of unknown outcome");
   }
 
   @Test
-  void rejectedWriteThatHappenedIsFound() {
+  void rejectedWriteInLogIsDetected() {
     run.applyAndRecord(grant(7), 1, 2);
     run.applyAndRecord(revoke(7), 3, 4);
     run.recordRejection(put("a", "1").setLease(7).build(), 5, 6, Status.Code.NOT_FOUND, "lease");
@@ -336,7 +336,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void revisionMissingFromTheLogIsFound() {
+  void revisionMissingFromLogIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 4);
     run.transactions.remove(2L);
@@ -345,7 +345,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void leaseThatIsThereMustBeFound() {
+  void notFoundErrorForExistingLeaseIsDetected() {
     run.applyAndRecord(grant(7), 1, 2);
     run.recordRejection(put("a", "1").setLease(7).build(), 3, 4, Status.Code.NOT_FOUND, "lease");
     assertFound("an existing lease was not found");
@@ -355,7 +355,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void leaseEndsOnceAndTakesAllItsKeys() {
+  void incompleteOrRepeatedLeaseRevocationIsDetected() {
     run.applyAndRecord(grant(7), 1, 2);
     run.applyAndRecord(put("a", "1").setLease(7).build(), 3, 4);
     run.applyAndRecord(put("b", "1").setLease(7).build(), 3, 4);
@@ -373,7 +373,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void writeAfterALeaseWasSeenToHaveEndedIsAfterItsEnd() {
+  void writeOrderedBeforeAlreadyObservedRevocationIsDetected() {
     run.applyAndRecord(grant(7), 1, 2);
     run.applyAndRecord(put("a", "0").setLease(7).build(), 3, 4);
     run.applyAndRecord(put("b", "1").build(), 8, 9);
@@ -384,7 +384,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void rejectionWithoutAReasonIsFound() {
+  void unjustifiedRejectionIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.recordRejection(get("a").build(), 3, 4, Status.Code.INTERNAL, "rowan: internal error");
     run.recordRejection(get("a").setRevision(2).build(), 3, 4, Status.Code.OUT_OF_RANGE, "future");

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.function.IntSupplier;
 
-/** Faults of the network between the members of a quorum. */
+/** Network faults between the members of a quorum. */
 final class LinkFaults {
   private final Quorum quorum;
   private final Network network;
@@ -73,8 +73,8 @@ final class LinkFaults {
   }
 
   /**
-   * Blocks one or both directions between the leader and a follower. Both still reach the third
-   * member.
+   * Creates a fault that blocks one or both directions between the leader and a follower. Both can
+   * still reach the third member.
    */
   private Fault betweenPair(String name, boolean fromLeader, boolean toLeader) {
     return Fault.deferred(

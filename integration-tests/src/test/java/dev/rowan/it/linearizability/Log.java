@@ -11,8 +11,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * All transactions of a store, and the state after each. Events omit previous values, which follow
- * from the preceding state. Immutable.
+ * All transactions of a store, and the state after each transaction. Events omit their previous
+ * values, which can be derived from the preceding state. Immutable.
  */
 final class Log {
   /** The revision of an empty store. */
@@ -58,22 +58,22 @@ final class Log {
     states.add(Collections.unmodifiableNavigableMap(state));
   }
 
-  /** The newest revision. */
+  /** Returns the latest revision. */
   long last() {
     return FIRST_REVISION + transactions.size() - 1;
   }
 
-  /** Whether the log contains the revision. */
+  /** Returns whether the log contains the revision. */
   boolean has(long revision) {
     return revision >= FIRST_REVISION && revision <= last();
   }
 
-  /** The events of a revision, in order. The first revision has none. */
+  /** Returns the events of a revision, in order. The first revision has no events. */
   List<Event> events(long revision) {
     return transactions.get((int) (revision - FIRST_REVISION));
   }
 
-  /** All keys after a revision. */
+  /** Returns all keys and values as of a revision. */
   NavigableMap<ByteString, KeyValue> at(long revision) {
     return states.get((int) (revision - FIRST_REVISION));
   }

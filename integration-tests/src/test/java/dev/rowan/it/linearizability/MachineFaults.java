@@ -17,20 +17,23 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Faults of the machines that run a quorum: clocks jump by more than any lease's TTL, and disks
- * become slow.
+ * Faults of the hosts that run a quorum: clocks that jump by more than any lease's TTL, and slow
+ * disks.
  */
 final class MachineFaults {
-  /** Longer than the TTL of any lease in a run. */
+  /** The size of a clock jump, which exceeds the TTL of every lease in a run. */
   private static final Duration JUMP = Duration.ofDays(30);
 
-  /** Tolerance for a member's clock. Far less than a jump, and more than a response takes. */
+  /**
+   * The tolerance when verifying a member's clock. It is much smaller than a jump, but larger than
+   * the response time.
+   */
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(2);
 
   private static final Duration FORCE = Duration.ofMillis(300);
   private static final Duration COMMIT = Duration.ofMillis(20);
 
-  /** Longer than an election timeout. */
+  /** The duration of a disk hang, which exceeds the election timeout. */
   private static final Duration HANG = Duration.ofSeconds(3);
 
   /** A member with a slow disk must call fsync within this time. */
@@ -41,7 +44,7 @@ final class MachineFaults {
       Stream.of("0", "1", "2").map(name -> FaultSettings.open(folder.resolve(name))).toList();
   private final Quorum quorum;
 
-  /** Starts a quorum without active faults. */
+  /** Starts a quorum with no faults active. */
   MachineFaults(String... flags) {
     quorum =
         Quorum.of((slot, cluster, state) ->
@@ -83,7 +86,7 @@ final class MachineFaults {
     };
   }
 
-  /** All members must keep serving during a clock fault. */
+  /** Creates a clock fault, during which all members must keep serving. */
   private Fault clockFault(String name, Offsets offsets) {
     return Fault.deferred(
         name,
@@ -133,7 +136,7 @@ final class MachineFaults {
         quorum::instances);
   }
 
-  /** Adds a delay to each fsync of these members. */
+  /** Adds a delay to every fsync on the given members. */
   void slowDown(Duration force, List<Instance> members) {
     for (Instance member : members) {
       settings.get(quorum.instances().indexOf(member)).setDiskDelays(force, Duration.ZERO);

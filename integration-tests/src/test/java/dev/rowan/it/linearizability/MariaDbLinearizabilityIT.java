@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Suite;
 
-/** Rowan over MariaDB. */
+/** Runs the linearizability test against Rowan on MariaDB. */
 @Suite.Ci
 @Suite.Seeds
 final class MariaDbLinearizabilityIT extends LinearizabilityContract {

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Membership changes while a quorum serves. Each added member is new and starts empty. */
+/**
+ * Faults that change a quorum's membership while it is serving requests. Every added member is new
+ * and starts with no data.
+ */
 final class MemberFaults {
   private static final Duration CHANGE_MAX = Duration.ofSeconds(60);
 
@@ -34,7 +37,10 @@ final class MemberFaults {
         Fault.momentary("leadership moves", faults::moveLeader));
   }
 
-  /** Removes the member in a slot, then adds a new one. The quorum has two members in between. */
+  /**
+   * Removes the member in a slot, and then adds a new member in the same slot. The quorum has two
+   * members in between.
+   */
   static void replace(Quorum quorum, int slot) {
     new MemberFaults(quorum).replace(slot);
   }
@@ -80,7 +86,10 @@ final class MemberFaults {
     promote(via, slot);
   }
 
-  /** Retries, because the leader rejects a promotion until the learner has caught up. */
+  /**
+   * Promotes a learner. The request is retried, because the leader rejects it until the learner has
+   * caught up.
+   */
   private void promote(int via, int slot) {
     long id = id(via, slot).orElseThrow();
     MemberPromoteRequest request = MemberPromoteRequest.newBuilder().setID(id).build();
@@ -105,7 +114,8 @@ final class MemberFaults {
   }
 
   /**
-   * Retries until the condition holds. A response may be lost, or a change temporarily rejected.
+   * Retries a request until the condition is true, because a response may be lost or a membership
+   * change may be temporarily rejected.
    */
   private void retryUntil(String what, int via, Consumer<Client> request, Holds holds) {
     await(what)
@@ -130,7 +140,10 @@ final class MemberFaults {
     return find(via, slot).map(Member::getID);
   }
 
-  /** Finds a slot's member in another member's linearizable member list. */
+  /**
+   * Looks up the member in the given slot, using a linearizable member list from member {@code
+   * via}.
+   */
   private Optional<Member> find(int via, int slot) {
     String url = quorum.slot(slot).peerUrl();
     return await("the list of members")

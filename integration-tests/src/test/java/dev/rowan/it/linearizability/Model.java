@@ -27,8 +27,9 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * A model of the part of etcd's API that these tests use. Computes a request's response and events
- * at a given state. It follows the contract, not Rowan's code. Each instance handles one request.
+ * A model of the part of etcd's API that these tests use. It computes the response and events that
+ * a request produces in a given state. The model is based on the compatibility contract, not on
+ * Rowan's code. Each instance handles one request.
  */
 final class Model {
   private final Log log;
@@ -45,8 +46,8 @@ final class Model {
   /**
    * The result of a request.
    *
-   * @param response its headers contain only the revision
-   * @param events empty if the request changes nothing
+   * @param response the response, whose headers contain only the revision
+   * @param events the resulting events, which are empty if the request changes nothing
    */
   record Result(Message response, List<Event> events) {}
 

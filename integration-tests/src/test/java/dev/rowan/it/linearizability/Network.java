@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 final class Network implements AutoCloseable {
   private final List<Proxy> proxies = new ArrayList<>();
 
-  /** Indexed by sender, then by receiver. */
+  /** The flows, indexed first by sender and then by receiver. */
   private final List<List<Flow>> flows;
 
   private final IntToLongFunction pids;
@@ -30,7 +30,7 @@ final class Network implements AutoCloseable {
    * Creates a network without faults.
    *
    * @param listen the ports that the members listen on
-   * @param pids returns the process id of a running member; called on any thread
+   * @param pids returns the process id of a running member; may be called from any thread
    */
   Network(List<Integer> listen, IntToLongFunction pids) {
     this.pids = pids;
@@ -55,7 +55,7 @@ final class Network implements AutoCloseable {
         .map(caller -> new Route(flows.get(caller).get(called), flows.get(called).get(caller)));
   }
 
-  /** The proxy port through which the others reach a member. */
+  /** Returns the proxy port through which the other members reach the given member. */
   int port(int member) {
     return proxies.get(member).port();
   }

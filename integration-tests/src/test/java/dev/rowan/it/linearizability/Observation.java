@@ -1,14 +1,15 @@
 package dev.rowan.it.linearizability;
 
 /**
- * A moment at which a client knew that the store had reached a place in the order.
+ * A point in time at which a client knew that the store had reached a certain position in the total
+ * order.
  *
- * @param time in {@link System#nanoTime}
- * @param place the observed place, see {@link Placed}
- * @param by the observer, for findings
+ * @param time the time of the observation, from {@link System#nanoTime}
+ * @param place the observed position; see {@link Placed}
+ * @param by a description of the observer, for use in findings
  */
 record Observation(long time, long place, String by) {
-  /** A client received a revision. */
+  /** Creates the observation that a client received a revision. */
   static Observation of(long time, long revision, String by) {
     return new Observation(time, Placed.after(revision), by);
   }

@@ -6,12 +6,12 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import io.grpc.Status;
 
 /**
- * One client request and its outcome.
+ * A client request and its outcome.
  *
- * @param id the operation's number in the run
- * @param instance the instance and its start, from {@link Instance#incarnation}; empty if the
- *     instance restarted during the call
- * @param invoked when the request was sent, in {@link System#nanoTime}
+ * @param id the operation's sequence number in the run
+ * @param instance the {@link Instance#incarnation} that served the request; empty if the instance
+ *     restarted during the call
+ * @param invoked when the request was sent, from {@link System#nanoTime}
  * @param returned when the response arrived; {@link Long#MAX_VALUE} if the outcome is unknown
  */
 record Operation(
@@ -30,7 +30,7 @@ record Operation(
   /** The request may have taken effect, or may still do so. */
   record Unknown(String status) implements Outcome {}
 
-  /** Whether this is a serializable read, which may return an older state. */
+  /** Returns whether this is a serializable read, which may return stale data. */
   boolean serializable() {
     return request instanceof RangeRequest range && range.getSerializable();
   }

@@ -1,13 +1,14 @@
 package dev.rowan.it.linearizability;
 
 /**
- * An operation and its place in the total order. A write is at its revision. Any other operation is
- * directly after the revision in its response.
+ * An operation and its position in the total order. A write is placed at its revision. Any other
+ * operation is placed directly after the revision in its response.
  */
 record Placed(Operation operation, long revision, boolean wrote) {
   /**
-   * The place as a number: {@code 2 * revision} for a write, and one more for other operations.
-   * Operations between the same two writes change nothing, so they share a place.
+   * Returns the position as a number: {@code 2 * revision} for a write, and one more than that for
+   * any other operation. Operations between the same two writes share a position, because they
+   * change nothing.
    */
   long place() {
     return wrote ? at(revision) : after(revision);

@@ -3,7 +3,7 @@ package dev.rowan.it.linearizability;
 import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.Suite;
 
-/** Rowan over PostgreSQL. */
+/** Runs the linearizability test against Rowan on PostgreSQL. */
 @Suite.Ci
 @Suite.Seeds
 final class PostgresLinearizabilityIT extends LinearizabilityContract {

@@ -7,7 +7,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 
-/** Faults that kill or suspend the processes of a quorum, chosen by role. */
+/** Faults that kill or suspend quorum members, which are chosen by their Raft role. */
 final class ProcessFaults {
   private static final int KILLS_IN_A_ROW = 2;
 
@@ -37,8 +37,8 @@ final class ProcessFaults {
   }
 
   /**
-   * Kills all members, and kills them again as soon as they are ready. They restart in parallel,
-   * because no member is ready until another one runs.
+   * Creates a fault that kills all members, and kills them again as soon as they have restarted.
+   * The members are restarted in parallel, because none becomes ready until another one is running.
    */
   private Fault killAllFault() {
     List<Fault> each = quorum.instances().stream().map(Instance::killFault).toList();

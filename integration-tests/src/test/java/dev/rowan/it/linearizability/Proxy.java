@@ -38,7 +38,7 @@ final class Proxy implements AutoCloseable {
     this.routes = routes;
   }
 
-  /** Two connected sockets. */
+  /** The two sockets of a proxied connection. */
   private record Link(Socket client, Socket server) {
     void cut() {
       closeQuietly(client);
@@ -57,7 +57,7 @@ final class Proxy implements AutoCloseable {
   /**
    * Listens on a free loopback port, and forwards connections to the target port.
    *
-   * @param routes returns the flows for an accepted connection; empty closes the connection
+   * @param routes returns the flows for an accepted connection, or empty to close the connection
    */
   static Proxy to(int target, Function<Socket, Optional<Route>> routes) {
     try {
@@ -80,7 +80,7 @@ final class Proxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** The faults of the shared flows, and a fault that cuts all connections. */
+  /** Returns the faults that act on the shared flows, plus a fault that cuts all connections. */
   List<Fault> faults(Route route) {
     return List.of(
         cutFault(),
@@ -108,7 +108,10 @@ final class Proxy implements AutoCloseable {
     links.forEach(Link::cut);
   }
 
-  /** Virtual threads would wait for as long as the test's clients spin on a server that is down. */
+  /**
+   * Starts a platform thread. A virtual thread would be starved while the test's clients busy-loop
+   * against a server that is down.
+   */
   private static void start(Runnable work) {
     Thread.ofPlatform().daemon().name("proxy").start(work);
   }
@@ -145,7 +148,10 @@ final class Proxy implements AutoCloseable {
     pump(link, link.client, link.server, route.requests);
   }
 
-  /** Copies bytes in one direction. A flow that holds bytes back also holds back the close. */
+  /**
+   * Copies bytes in one direction. While the flow holds bytes back, it also delays closing the
+   * connection.
+   */
   private void pump(Link link, Socket source, Socket sink, Flow flow) {
     byte[] buffer = new byte[BUFFER_BYTES];
     try {
@@ -160,7 +166,7 @@ final class Proxy implements AutoCloseable {
       }
       flow.awaitNotHeld();
     } catch (IOException | InterruptedException e) {
-      // One side has closed, so the other is closed too.
+      // One socket has been closed, so the finally block closes the other one too.
     } finally {
       disconnect(link);
     }

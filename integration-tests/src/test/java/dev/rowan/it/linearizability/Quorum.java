@@ -27,14 +27,14 @@ import java.util.stream.Stream;
 final class Quorum implements AutoCloseable {
   private static final int MEMBERS = 3;
 
-  /** The slot that starts empty. Clients never connect to it. */
+  /** The number of the spare slot, which is initially empty. Clients never connect to it. */
   static final int SPARE = 3;
 
   private static final Duration ELECTION_MAX = Duration.ofSeconds(60);
 
   private final Slot.Start start;
 
-  /** The servers by slot number. The network's threads read it at any time. */
+  /** The servers, keyed by slot number. The network's threads may read this map at any time. */
   private final Map<Integer, Server> servers = new ConcurrentSkipListMap<>();
 
   private final Network network;
@@ -98,7 +98,10 @@ final class Quorum implements AutoCloseable {
         .toArray(String[]::new);
   }
 
-  /** Returns the members and the faults as a subject. Closing the subject closes this quorum. */
+  /**
+   * Returns a test subject that consists of the members and the given faults. Closing the subject
+   * closes this quorum.
+   */
   Subject subject(List<Fault> faults) {
     return new Subject(instances, faults, this::close);
   }
@@ -111,7 +114,7 @@ final class Quorum implements AutoCloseable {
     return instances.get(number);
   }
 
-  /** All members except one. */
+  /** Returns all members except the given one. */
   List<Instance> others(int number) {
     return IntStream.range(0, MEMBERS)
         .filter(other -> other != number)
@@ -136,7 +139,8 @@ final class Quorum implements AutoCloseable {
   }
 
   /**
-   * Starts a member in an empty slot, and waits until it is ready. The cluster must have added it.
+   * Starts a member in an empty slot, and waits until it is ready. The member must already have
+   * been added to the cluster.
    */
   void join(int number) {
     String cluster =
@@ -175,12 +179,12 @@ final class Quorum implements AutoCloseable {
     return another(leader());
   }
 
-  /** Picks a random member other than this one. */
+  /** Picks a random member other than the given one. */
   int another(int number) {
     return (number + random.nextInt(1, MEMBERS)) % MEMBERS;
   }
 
-  /** Returns the member that is neither of these two. */
+  /** Returns the member that is neither of the given two. */
   int third(int one, int other) {
     return IntStream.range(0, MEMBERS)
         .filter(member -> member != one && member != other)

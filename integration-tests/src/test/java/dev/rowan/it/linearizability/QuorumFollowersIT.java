@@ -23,17 +23,25 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-/** Watchers on followers miss no events, and a follower catches up after an absence. */
+/**
+ * Tests that watchers on followers miss no events, and that a follower catches up after being down.
+ */
 @Suite.Quorum
 final class QuorumFollowersIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
-  /** Truncates the Raft log early, so that it no longer holds the missed entries. */
+  /**
+   * Flags that truncate the Raft log early, so that it doesn't contain the entries that a member
+   * missed.
+   */
   private static final String[] SHORT_LOG = {
     "--snapshot-count=100", "--snapshot-catchup-entries=20"
   };
 
-  /** Enough writes for several log files, because truncation drops whole files of 8 MiB. */
+  /**
+   * The number of missed writes. They must span several log files, because truncation only removes
+   * whole files of 8 MiB.
+   */
   private static final int MISSED = 500;
 
   private static final String VALUE = "v".repeat(64 << 10);
@@ -42,7 +50,7 @@ final class QuorumFollowersIT {
 
   /** Streams on the followers stay open when the leader is killed. */
   @Test
-  void watchesElsewhereSurviveTheLeadersEnd() {
+  void watchesOnFollowersSurviveLeaderCrash() {
     try (Quorum quorum = Quorum.ofRowan()) {
       watchWhileTheLeaderEnds(quorum);
     }
@@ -100,7 +108,7 @@ final class QuorumFollowersIT {
   }
 
   @Test
-  void memberThatWasAwayTakesOverTheStoreWhileWritesGoOn()
+  void restartedMemberCopiesLeadersStoreWhileWritesContinue()
       throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
       int away = quorum.follower();
@@ -112,7 +120,7 @@ final class QuorumFollowersIT {
   }
 
   @Test
-  void newMemberTakesOverTheStoreWhileWritesGoOn() throws InterruptedException, ExecutionException {
+  void newMemberCopiesLeadersStoreWhileWritesContinue() throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
       int slot = quorum.follower();
 
@@ -120,7 +128,10 @@ final class QuorumFollowersIT {
     }
   }
 
-  /** A member misses more entries than the log retains, then returns while writes continue. */
+  /**
+   * Makes a member miss more entries than the Raft log retains, and checks that it catches up when
+   * it rejoins while writes continue.
+   */
   private static void catchUp(Quorum quorum, int behind, Runnable comeBack)
       throws InterruptedException, ExecutionException {
     try (Client client = quorum.others(behind).getFirst().client()) {
@@ -133,7 +144,7 @@ final class QuorumFollowersIT {
     assertSame(quorum);
   }
 
-  /** Writes in sequence, so that each put is a separate log entry. */
+  /** Sends the puts one after another, so that each becomes a separate log entry. */
   private static void write(Client client, int puts) {
     for (int i = 0; i < puts; i++) {
       var _ = client.kv().put(Requests.put("k" + i % 50, VALUE).build());

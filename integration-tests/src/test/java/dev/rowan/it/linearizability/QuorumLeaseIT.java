@@ -28,7 +28,7 @@ final class QuorumLeaseIT {
   private static final int DEFAULT_SECONDS = 15;
 
   @Test
-  void noLeaseEndsEarlyAndEachEnds() throws InterruptedException, ExecutionException {
+  void everyLeaseExpiresAndNoneExpiresEarly() throws InterruptedException, ExecutionException {
     long seed = Seed.get();
     Duration time =
         Duration.ofSeconds(Integer.getInteger("rowan.linearizability.seconds", DEFAULT_SECONDS));
@@ -58,7 +58,8 @@ final class QuorumLeaseIT {
       }
       Future<Integer> faultCount =
           threads.submit(() -> {
-            // One fault may last for the whole run.
+            // The leases must be granted before the first fault, because a single fault may last
+            // for the whole run.
             awaitLeases(holders);
             return injector.run(stop);
           });
@@ -66,7 +67,7 @@ final class QuorumLeaseIT {
         awaitLeases(holders);
         faultCount.get(time.toMillis(), TimeUnit.MILLISECONDS);
       } catch (TimeoutException e) {
-        // Expected: the faults continue until the latch opens.
+        // The timeout is expected, because the faults continue until the latch is released.
       } finally {
         stop.countDown();
       }

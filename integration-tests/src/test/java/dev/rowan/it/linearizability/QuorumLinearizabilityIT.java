@@ -4,7 +4,10 @@ import dev.rowan.harness.Suite;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Three quorum members that are killed, suspended, partitioned and replaced. */
+/**
+ * Runs the linearizability test against a three-member quorum whose members are killed, suspended,
+ * partitioned and replaced.
+ */
 @Suite.Ci
 @Suite.Seeds
 final class QuorumLinearizabilityIT extends LinearizabilityContract {

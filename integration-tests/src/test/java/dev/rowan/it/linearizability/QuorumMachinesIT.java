@@ -10,12 +10,12 @@ import dev.rowan.proto.etcdserverpb.MemberListRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Three quorum members whose clocks jump and whose disks are slow. */
+/** Runs the linearizability test against a three-member quorum with clock jumps and slow disks. */
 @Suite.Quorum
 final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration SLOW = Duration.ofSeconds(1);
 
-  /** Longer than two election timeouts, after which the leader sends an entry again. */
+  /** A delay of more than two election timeouts, which is when the leader resends an entry. */
   private static final Duration VERY_SLOW = Duration.ofSeconds(4);
 
   @Override
@@ -34,10 +34,11 @@ final class QuorumMachinesIT extends LinearizabilityContract {
     return faults.quorum().subject(faults.list());
   }
 
-  /** With two slow disks out of three, every majority includes a slow one. */
+  /** With two of the three disks slowed down, every majority includes a slow disk. */
   @Test
-  void writeIsAnsweredOnceAMajorityHasItOnDisk() {
-    // With slow disks on a busy machine, an election would outlast the request.
+  void writeIsAcknowledgedOnlyAfterMajorityHasSyncedIt() {
+    // The election timeout is raised because, with slow disks on a busy machine, an election would
+    // outlast the request.
     MachineFaults machines = new MachineFaults("--election-timeout=4000");
     try (Quorum quorum = machines.quorum();
         Client client = quorum.instance(quorum.follower()).client()) {
@@ -53,9 +54,9 @@ final class QuorumMachinesIT extends LinearizabilityContract {
     }
   }
 
-  /** When the leader sends the entry again, the followers have it in memory only. */
+  /** At the time the leader resends the entry, the followers have it only in memory. */
   @Test
-  void writeThatTheLeaderSendsAgainIsAnsweredOnceAMajorityHasItOnDisk() {
+  void resentEntryIsAcknowledgedOnlyAfterMajorityHasSyncedIt() {
     MachineFaults machines = new MachineFaults();
     try (Quorum quorum = machines.quorum();
         Client client = quorum.instance(quorum.leader()).client()) {
@@ -69,8 +70,8 @@ final class QuorumMachinesIT extends LinearizabilityContract {
   }
 
   /**
-   * Waits until the member list has every member's client URLs. Each member publishes them in a
-   * separate log entry, and the put would also wait for that entry's fsync.
+   * Waits until the member list contains every member's client URLs. Each member publishes its URLs
+   * in a separate log entry, and the test's put would otherwise also wait for that entry's fsync.
    */
   private static void awaitPublished(Client client) {
     await()

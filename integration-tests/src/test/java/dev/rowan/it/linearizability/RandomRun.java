@@ -20,23 +20,28 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One random run. Clients, watchers and faults run for a while, and then all instances must
- * recover. {@link RunCheck} checks the recorded operations. Single use, not thread-safe.
+ * A single randomized test run. Clients, watchers and faults run for a while, after which all
+ * instances must recover. {@link RunCheck} checks the recorded operations. Single use, not
+ * thread-safe.
  */
 final class RandomRun {
   private static final int CALLERS = 9;
 
-  /** The maximum number of watchers in a run. Each keeps all its responses in memory. */
+  /**
+   * The maximum number of watchers in a run. It is limited because each watcher keeps all its
+   * responses in memory.
+   */
   private static final int WATCHES_MAX = 60;
 
   private static final int RESPONSES_MAX = 3000;
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
 
-  /** The longest extension of a run that has too few responses. */
+  /** The maximum time by which a run is extended if it has too few responses. */
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
-   * A run needs this many responses per second of its nominal duration. A slow machine runs longer.
+   * The number of responses that a run needs per second of its nominal duration. On a slow machine,
+   * the run is extended to reach it.
    */
   private static final int RESPONSES_PER_SECOND_MIN = 5;
 
@@ -58,7 +63,7 @@ final class RandomRun {
   private final List<Watch> watches = new ArrayList<>();
   private final List<Future<?>> watching = new ArrayList<>();
 
-  /** Findings about too few responses or faults. */
+  /** Findings that report that the run had too few responses or faults. */
   private final List<String> coverageFindings = new ArrayList<>();
 
   /**
@@ -94,7 +99,7 @@ final class RandomRun {
     return findings;
   }
 
-  /** Whether the run has had enough responses and faults for a meaningful check. */
+  /** Returns whether the run has had enough responses and faults for a meaningful check. */
   private boolean hasEnoughCoverage(Duration time, boolean eachFault, FaultInjector injector) {
     long succeeded =
         journal.operations().stream().filter(one -> one.outcome() instanceof Succeeded).count();
@@ -102,7 +107,10 @@ final class RandomRun {
         && (!eachFault || injector.hasInjectedAll());
   }
 
-  /** Each fault has its own time limits, so the first round of them takes as long as it needs. */
+  /**
+   * Returns whether the run should continue. The first round of faults has no overall time limit,
+   * because each fault has its own timeouts.
+   */
   private boolean continues(
       Duration took, Duration time, boolean eachFault, FaultInjector injector) {
     return took.compareTo(time) < 0
@@ -141,7 +149,7 @@ final class RandomRun {
     }
   }
 
-  /** The recorded operations, for diagnosing a failure. */
+  /** Returns the recorded operations, for diagnosing a failure. */
   List<Operation> operations() {
     return journal.operations();
   }
@@ -200,8 +208,9 @@ final class RandomRun {
   }
 
   /**
-   * After the last fault, each instance writes one key, which flushes its pending work. Each then
-   * reads all keys. Every watcher must reach the last of these revisions.
+   * Waits until all instances have recovered from the last fault. Each instance must write one key,
+   * which flushes its pending work, and then read all keys. Every watcher must then reach the last
+   * of the resulting revisions.
    */
   private void awaitRecovery() throws InterruptedException, ExecutionException {
     try (Caller caller = caller("end")) {

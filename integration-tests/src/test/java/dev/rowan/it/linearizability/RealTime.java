@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the total order real-time order violated: an operation that has finished precedes any that
- * starts later.
+ * Checks the total order against real time: an operation that has finished must precede every
+ * operation that starts later.
  */
 final class RealTime {
   private final List<Observation> observations;
@@ -32,12 +32,15 @@ final class RealTime {
     }
   }
 
-  /** When any client first received this revision or a later one. */
+  /** Returns the earliest time at which any client received this revision or a later one. */
   long firstSeen(long revision) {
     return firstSeen[(int) revision];
   }
 
-  /** Adds a finding for each operation that started after a client had seen a later place. */
+  /**
+   * Adds a finding for each operation that started after a client had already observed a later
+   * position in the order.
+   */
   void check(List<Placed> operations, List<String> findings) {
     List<Placed> byStart =
         operations.stream()

@@ -26,18 +26,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Generates random requests on so few keys that clients contend constantly. Each put has a unique
- * value. Remembers the last state that its client read of each key, so that about half of the
- * compares hold. Not thread-safe.
+ * value. The generator remembers the last state of each key that its client read, so that about
+ * half of the compares succeed. Not thread-safe.
  */
 final class RequestMaker {
   private static final List<String> KEYS = List.of("a0", "a1", "a2", "a3", "b0", "b1", "b2", "b3");
 
-  /** Some values are large, so that a watcher that catches up needs several fragments. */
+  /** Some values are large, so that a watcher that is catching up receives several fragments. */
   private static final int LARGE_CHARS = 2000;
 
   private static final int RECENT_REVISIONS = 500;
 
-  /** Nothing expires in these tests. */
+  /** A TTL so long that no lease expires during these tests. */
   private static final long TTL_SECONDS = 1_000_000;
 
   private final String name;
@@ -53,7 +53,7 @@ final class RequestMaker {
   }
 
   /**
-   * Makes the next request.
+   * Generates the next request.
    *
    * @param revision a revision that a client has received
    */
@@ -113,7 +113,8 @@ final class RequestMaker {
   }
 
   /**
-   * Compares some keys with their last known state. Writes on success, and reads them on failure.
+   * Generates a transaction that compares some keys with their last known state. It writes if the
+   * compares succeed, and reads the keys otherwise.
    */
   private TxnRequest txn() {
     List<String> keys = new ArrayList<>(KEYS);

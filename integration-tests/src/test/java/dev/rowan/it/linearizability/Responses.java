@@ -9,17 +9,17 @@ import dev.rowan.proto.etcdserverpb.ResponseOp;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import io.grpc.Status;
 
-/** Reads the parts that all API responses share. */
+/** Helpers that extract the information common to all API responses. */
 final class Responses {
   private Responses() {}
 
-  /** Whether a learner rejected the request. Such a request had no effect. */
+  /** Returns whether a learner rejected the request, in which case the request had no effect. */
   static boolean isLearnerRejection(Status status) {
     return status.getCode() == Status.Code.FAILED_PRECONDITION
         && "etcdserver: rpc not supported for learner".equals(status.getDescription());
   }
 
-  /** The revision in a response's header. */
+  /** Returns the revision in a response's header. */
   static long revision(Message response) {
     return ((ResponseHeader) response.getField(header(response))).getRevision();
   }
@@ -34,7 +34,10 @@ final class Responses {
     return response.getDescriptorForType().findFieldByName("header");
   }
 
-  /** Whether the response shows that a key was written. A LeaseRevoke response never does. */
+  /**
+   * Returns whether the response shows that a key was written. A LeaseRevoke response never shows
+   * this.
+   */
   static boolean wrote(Message response) {
     return switch (response) {
       case PutResponse ignored -> true;

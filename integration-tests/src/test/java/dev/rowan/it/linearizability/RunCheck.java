@@ -20,10 +20,10 @@ final class RunCheck {
   private RunCheck() {}
 
   /**
-   * Returns the findings.
+   * Runs both checks, and returns the findings.
    *
-   * @param records the log's watcher first; the watchers of all keys must together cover every
-   *     revision
+   * @param records the watch records, starting with that of the watcher that read the final log;
+   *     together, the watchers of all keys must cover every revision
    */
   static List<String> check(Journal journal, List<WatchRecord> records) {
     List<Operation> operations = journal.operations();
@@ -39,7 +39,7 @@ final class RunCheck {
     return findings;
   }
 
-  /** Takes each revision's events from the first record that has them. */
+  /** Collects each revision's events from the first record that contains them. */
   private static NavigableMap<Long, List<Event>> transactions(List<WatchRecord> records) {
     NavigableMap<Long, List<Event>> all = new TreeMap<>();
     for (WatchRecord record : records) {

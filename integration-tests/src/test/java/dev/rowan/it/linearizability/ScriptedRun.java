@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Builds the run of a correct server step by step, so that tests can corrupt it. Each step gives
- * the times of its request and response. The order of the steps is the total order. Not
+ * Builds the history of a correct server step by step, so that tests can then corrupt it. Each step
+ * specifies the times of its request and response. The order of the steps is the total order. Not
  * thread-safe.
  */
 final class ScriptedRun {
@@ -24,7 +24,7 @@ final class ScriptedRun {
     return Log.of(transactions);
   }
 
-  /** The events of a revision. */
+  /** Returns the events of a revision. */
   List<Event> events(long revision) {
     return Objects.requireNonNull(transactions.get(revision));
   }
@@ -41,7 +41,7 @@ final class ScriptedRun {
     return response;
   }
 
-  /** Records a response, which need not be correct. Applies nothing. */
+  /** Records a response, which need not be correct, without applying the request. */
   void recordResponse(Message request, long invoked, long returned, Message response) {
     add(request, invoked, returned, new Operation.Succeeded(response));
   }
@@ -52,7 +52,7 @@ final class ScriptedRun {
     add(request, invoked, returned, new Operation.Rejected(code, text));
   }
 
-  /** Records a request of unknown outcome. */
+  /** Records a request whose outcome is unknown. */
   void recordUnknown(Message request, long invoked) {
     add(request, invoked, Long.MAX_VALUE, new Operation.Unknown("UNAVAILABLE"));
   }

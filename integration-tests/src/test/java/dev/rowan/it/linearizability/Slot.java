@@ -5,7 +5,7 @@ import dev.rowan.it.Server;
 /**
  * The addresses of a quorum member. A replacement member reuses them.
  *
- * @param number counts from 0
+ * @param number the slot's number, starting at 0
  * @param port the client port
  * @param listen the peer port
  * @param peerUrl the URL that the other members connect to
@@ -15,10 +15,10 @@ record Slot(int number, int port, int listen, String peerUrl) {
   @FunctionalInterface
   interface Start {
     /**
-     * Starts a member with an empty directory. Returns at once.
+     * Starts a member with an empty data directory, and returns without waiting for it to be ready.
      *
      * @param cluster all members, as in --initial-cluster
-     * @param state new or existing, as in --initial-cluster-state
+     * @param state "new" or "existing", as in --initial-cluster-state
      */
     Server member(Slot slot, String cluster, String state);
   }
@@ -27,7 +27,7 @@ record Slot(int number, int port, int listen, String peerUrl) {
     return "m" + number;
   }
 
-  /** This member's entry in --initial-cluster. */
+  /** Returns this member's entry in --initial-cluster. */
   String clusterEntry() {
     return name() + "=" + peerUrl;
   }

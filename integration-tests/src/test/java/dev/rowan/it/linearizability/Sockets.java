@@ -12,7 +12,10 @@ import java.util.stream.Stream;
 
 /** Finds the process that opened a connection, using Linux's {@code /proc}. */
 final class Sockets {
-  /** A table may change during a read, and the read may then miss a line. */
+  /**
+   * The lookup is retried because the kernel's socket table may change during a read, which can
+   * then miss a line.
+   */
   private static final int ATTEMPTS = 3;
 
   private static final int LOCAL = 1;
@@ -21,7 +24,10 @@ final class Sockets {
 
   private Sockets() {}
 
-  /** Returns the client's socket as it is named in {@code /proc/PID/fd}; empty if it is closed. */
+  /**
+   * Returns the name of the client's socket as it appears in {@code /proc/PID/fd}, or empty if the
+   * socket is closed.
+   */
   static Optional<String> otherEnd(Socket accepted) {
     String local = ":%04X".formatted(accepted.getPort());
     String remote = ":%04X".formatted(accepted.getLocalPort());
@@ -51,7 +57,7 @@ final class Sockets {
     }
   }
 
-  /** Whether a process has a file of that name open. */
+  /** Returns whether a process has a file descriptor open that links to the given name. */
   static boolean has(long pid, String name) {
     try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(pid), "fd"))) {
       return files.anyMatch(file -> leadsTo(file, name));
@@ -66,7 +72,7 @@ final class Sockets {
     try {
       return Files.readSymbolicLink(file).toString().equals(name);
     } catch (IOException e) {
-      // The file was closed meanwhile.
+      // The file descriptor was closed in the meantime.
       return false;
     }
   }

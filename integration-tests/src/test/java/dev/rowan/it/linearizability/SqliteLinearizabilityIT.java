@@ -5,7 +5,7 @@ import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import java.util.List;
 
-/** Rowan over a SQLite file. */
+/** Runs the linearizability test against Rowan on SQLite. */
 @Suite.Quick
 @Suite.Seeds
 final class SqliteLinearizabilityIT extends LinearizabilityContract {

@@ -3,7 +3,8 @@ package dev.rowan.it.linearizability;
 import java.util.List;
 
 /**
- * The system under test: instances that serve one initially empty store, and the possible faults.
+ * The system under test: the instances that serve one initially empty store, and the faults that
+ * can be injected.
  *
  * @param stop stops all processes
  */

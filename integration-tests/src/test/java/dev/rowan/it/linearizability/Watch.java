@@ -15,10 +15,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A watcher that resumes as etcd's clients do. When its stream breaks, it reconnects to a random
- * instance and continues after the last complete revision. If that revision is compacted, it
- * continues at the compact revision. Each stream has its own record. Runs on one thread, and
- * another thread calls {@link #finish}.
+ * A watcher that resumes in the same way as etcd's clients. When its stream breaks, it reconnects
+ * to a random instance and continues after the last complete revision. If that revision has been
+ * compacted, it continues at the compact revision. Each stream is recorded separately. The watcher
+ * runs on one thread, while another thread calls {@link #finish}.
  */
 final class Watch implements Runnable {
   private static final Duration POLL = Duration.ofMillis(100);
@@ -45,8 +45,8 @@ final class Watch implements Runnable {
   /**
    * Creates a watcher. {@link #run} starts it.
    *
-   * @param instance the instance of the first stream
-   * @param responsesMax the watcher stops after this many responses
+   * @param instance the index of the instance to connect to first
+   * @param responsesMax the number of responses after which the watcher stops
    */
   Watch(
       String name,
@@ -61,7 +61,8 @@ final class Watch implements Runnable {
     this.random = random;
     this.request = request;
     this.responsesMax = responsesMax;
-    // The server sends no events before the start revision, and no progress until it reaches it.
+    // The server sends no events before the start revision, and no progress notifications until it
+    // has reached that revision.
     complete = Math.max(0, request.getStartRevision() - 1);
   }
 
@@ -73,19 +74,22 @@ final class Watch implements Runnable {
     }
   }
 
-  /** Makes the watcher stop once it has received everything up to this revision. */
+  /** Makes the watcher stop once it has received everything up to the given revision. */
   void finish(long revision) {
     last = revision;
     deadlineNanos = System.nanoTime() + FINISH_MAX.toNanos();
     finishing.countDown();
   }
 
-  /** The record of each stream. Call after {@link #run} has returned. */
+  /** Returns one record per stream. Call only after {@link #run} has returned. */
   List<WatchRecord> records() {
     return records;
   }
 
-  /** Findings that the records don't show. Call after {@link #run} has returned. */
+  /**
+   * Returns the findings that can't be derived from the records. Call only after {@link #run} has
+   * returned.
+   */
   List<String> findings() {
     return findings;
   }
@@ -170,7 +174,7 @@ final class Watch implements Runnable {
     }
   }
 
-  /** Adds a finding unless a client would retry after this status. */
+  /** Adds a finding unless the stream ended with a status after which a client would retry. */
   private void checkEndStatus(Status status) {
     String text = String.valueOf(status.getDescription());
     boolean broken =

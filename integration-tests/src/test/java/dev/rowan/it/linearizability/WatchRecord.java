@@ -13,20 +13,20 @@ import java.util.List;
  */
 record WatchRecord(String name, WatchCreateRequest request, List<Arrival> arrivals) {
   /**
-   * A response.
+   * A response and its arrival time.
    *
-   * @param time when the response arrived, in {@link System#nanoTime}
+   * @param time when the response arrived, from {@link System#nanoTime}
    */
   record Arrival(long time, WatchResponse response) {}
 
-  /** Whether the watcher must receive every event of the store. */
+  /** Returns whether the watcher must receive every event of the store. */
   boolean seesAll() {
     return request.getFiltersCount() == 0
         && request.getKey().equals(ByteString.copyFrom(new byte[1]))
         && request.getRangeEnd().equals(request.getKey());
   }
 
-  /** Whether the watcher must receive this event. */
+  /** Returns whether the watcher must receive the given event. */
   boolean sees(Event event) {
     WatchCreateRequest.FilterType filter =
         event.getType() == Event.EventType.PUT
@@ -36,7 +36,7 @@ record WatchRecord(String name, WatchCreateRequest request, List<Arrival> arriva
         && Keys.contain(request.getKey(), request.getRangeEnd(), event.getKv().getKey());
   }
 
-  /** The revisions that the watcher received, and when. */
+  /** Returns the revisions that the watcher received, with their arrival times. */
   List<Observation> observations() {
     return arrivals.stream()
         .map(arrival -> Observation.of(arrival.time(), seen(arrival.response()), name))

@@ -47,9 +47,9 @@ final class WatchRules {
   }
 
   /**
-   * Returns the findings for one watcher; empty if its responses are correct.
+   * Returns the findings for one watcher. The list is empty if the watcher's responses are correct.
    *
-   * @param compacted the highest revision in any compaction request; 0 for none
+   * @param compacted the highest revision in any compaction request, or 0 if there was none
    */
   static List<String> check(WatchRecord record, Log log, long compacted) {
     WatchRules rules = new WatchRules(record, log, compacted);
@@ -76,8 +76,8 @@ final class WatchRules {
   }
 
   /**
-   * Requested progress may overtake the created response. It then doesn't cover this watcher
-   * (W-15).
+   * Checks a response that arrives before the watcher's creation is confirmed. Only a requested
+   * progress notification may do so, and it then doesn't apply to this watcher (W-15).
    */
   private void checkBeforeCreated(WatchResponse response) {
     if (response.getWatchId() != PROGRESS_WATCH_ID || response.getEventsCount() > 0) {
@@ -102,7 +102,10 @@ final class WatchRules {
     }
   }
 
-  /** All events up to the header's revision must have arrived. */
+  /**
+   * Checks a progress notification: all events up to the revision in its header must already have
+   * arrived.
+   */
   private void checkProgress(WatchResponse response) {
     long revision = response.getHeader().getRevision();
     if (revision > log.last()) {
@@ -162,7 +165,10 @@ final class WatchRules {
     }
   }
 
-  /** Describes an old revision. It is a duplicate, or the rest of a torn transaction. */
+  /**
+   * Describes a revision that is older than expected, which is either a duplicate or the remainder
+   * of a torn transaction.
+   */
   private String describeOldRevision(long revision, List<Event> events) {
     if (revision < record.request().getStartRevision()) {
       return "revision " + revision + " is before the start";
@@ -190,7 +196,10 @@ final class WatchRules {
         : event;
   }
 
-  /** A compacted previous value may be missing (W-8). */
+  /**
+   * Compares two lists of events, allowing a previous value to be missing if it has been compacted
+   * (W-8).
+   */
   private boolean equal(List<Event> expected, List<Event> events) {
     if (expected.equals(events)) {
       return true;

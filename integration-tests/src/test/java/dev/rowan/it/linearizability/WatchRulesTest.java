@@ -19,12 +19,14 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The checker finds each kind of wrong watch response, and accepts correct ones. */
+/**
+ * Tests that the checker detects each kind of incorrect watch response, and accepts correct ones.
+ */
 final class WatchRulesTest {
   private final ScriptedRun run = new ScriptedRun();
   private final List<Arrival> arrivals = new ArrayList<>();
 
-  /** 2: a, 3: a and b, 4: b deleted, 5: a. */
+  /** Writes the test's log: revision 2 puts a, 3 puts a and b, 4 deletes b, and 5 puts a. */
   @BeforeEach
   void write() {
     run.apply(put("a", "1").build());
@@ -74,7 +76,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void rightWatchersHaveNoFindings() {
+  void correctResponsesHaveNoFindings() {
     receiveCreatedAt(1);
     receive(2);
     receive(3);
@@ -88,7 +90,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void catchUpMayBringSeveralRevisionsInOneResponse() {
+  void catchUpMayDeliverSeveralRevisionsInOneResponse() {
     receiveCreatedAt(5);
     receive(at(5).addAllEvents(events(2)).addAllEvents(events(3)).addAllEvents(events(4)));
     receive(5);
@@ -97,7 +99,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void rangeAndFiltersLeaveOutTheRest() {
+  void eventsExcludedByRangeOrFilterAreNotExpected() {
     receiveCreatedAt(1);
     receive(at(3).addEvents(event(3, 1)));
     receive(at(5));
@@ -109,7 +111,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void lostEventIsFound() {
+  void lostEventIsDetected() {
     receiveCreatedAt(1);
     receive(2);
     receive(3);
@@ -119,7 +121,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void lostFirstEventIsFound() {
+  void lostFirstEventIsDetected() {
     receiveCreatedAt(1);
     receive(3);
 
@@ -128,7 +130,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void lostLastEventIsFoundByProgress() {
+  void lostLastEventIsDetectedByProgressNotification() {
     receiveCreatedAt(3);
     receive(4);
     receive(at(5));
@@ -137,7 +139,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void progressAheadOfItsEventsIsFound() {
+  void progressNotificationBeforeItsEventsIsDetected() {
     receiveCreatedAt(3);
     receive(at(4));
     receive(4);
@@ -146,7 +148,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void progressMayOvertakeCreatedOnlyIfItWasAskedFor() {
+  void onlyRequestedProgressMayPrecedeCreatedResponse() {
     receive(at(5).setWatchId(-1));
     receiveCreatedAt(4);
     receive(5);
@@ -158,7 +160,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void progressToARevisionThatNeverWasIsFound() {
+  void progressToNonexistentRevisionIsDetected() {
     receiveCreatedAt(5);
     receive(at(9));
 
@@ -166,7 +168,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void doubledEventIsFound() {
+  void duplicateEventIsDetected() {
     receiveCreatedAt(1);
     receive(2);
     receive(2);
@@ -175,7 +177,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void eventsOutOfOrderAreFound() {
+  void outOfOrderEventsAreDetected() {
     receiveCreatedAt(2);
     receive(4);
     receive(3);
@@ -184,7 +186,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void eventsOfATransactionOutOfOrderAreFound() {
+  void outOfOrderEventsWithinTransactionAreDetected() {
     receiveCreatedAt(2);
     receive(at(3).addEvents(event(3, 1)).addEvents(event(3, 0)));
 
@@ -192,7 +194,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void tornTransactionIsFound() {
+  void transactionSplitAcrossResponsesIsDetected() {
     receiveCreatedAt(2);
     receive(at(3).addEvents(event(3, 0)));
     receive(at(3).addEvents(event(3, 1)));
@@ -204,7 +206,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void fragmentsAreOneResponse() {
+  void requestedFragmentsAreTreatedAsOneResponse() {
     receiveCreatedAt(2);
     receive(at(3).addEvents(event(3, 0)).setFragment(true));
     receive(at(3).addEvents(event(3, 1)));
@@ -214,7 +216,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void previousValuesAreThoseBefore() {
+  void wrongOrUnrequestedPreviousValueIsDetected() {
     receiveCreatedAt(4);
     Event right = event(5, 0).toBuilder().setPrevKv(event(3, 0).getKv()).build();
     receive(at(5).addEvents(right));
@@ -228,7 +230,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void previousValueMayLackOnlyWhereItIsCompacted() {
+  void previousValueMayBeMissingOnlyIfCompacted() {
     receiveCreatedAt(4);
     receive(5);
     assertFound(all().setPrevKv(true), "revision 5 has wrong events");
@@ -238,7 +240,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void wrongCreateRevisionVersionOrLeaseIsFound() {
+  void wrongCreateRevisionVersionOrLeaseIsDetected() {
     receiveCreatedAt(4);
     for (String field : List.of("create_revision", "version", "lease")) {
       Event.Builder wrong = event(5, 0).toBuilder();
@@ -252,7 +254,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void eventThatNeverWasIsFound() {
+  void eventThatIsNotInLogIsDetected() {
     receiveCreatedAt(5);
     Event.Builder never = event(5, 0).toBuilder();
     never.getKvBuilder().setModRevision(6).setValue(bytes("9"));
@@ -262,7 +264,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void eventBeforeTheStartIsFound() {
+  void eventBeforeStartRevisionIsDetected() {
     receiveCreatedAt(5);
     receive(4);
 
@@ -270,7 +272,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void headerBehindItsEventsIsFound() {
+  void headerRevisionOlderThanEventsIsDetected() {
     receiveCreatedAt(4);
     receive(at(4).addAllEvents(events(5)));
 
@@ -278,7 +280,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void endWithoutAReasonIsFound() {
+  void unjustifiedCancellationIsDetected() {
     receiveCreatedAt(5);
     receive(at(0).setCanceled(true).setCompactRevision(4));
     assertFound(all().setStartRevision(2), "cancelled without a reason");
@@ -289,7 +291,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void eventBeforeCreatedOrAfterTheEndIsFound() {
+  void eventBeforeCreationOrAfterCancellationIsDetected() {
     receive(2);
     assertFound(all().setStartRevision(2), "before the watcher was created");
 

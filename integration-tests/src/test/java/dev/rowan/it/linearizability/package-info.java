@@ -1,7 +1,7 @@
 /**
- * Runs concurrent clients against several instances while faults occur. Checks their responses and
- * all watch events against one total order of the writes. The checks use only etcd's API, so they
- * work for any server that implements it.
+ * Tests that run concurrent clients against several instances while injecting faults, and check the
+ * responses and all watch events against a single total order of the writes. The checks use only
+ * etcd's API, so they work for any server that implements it.
  */
 @NullMarked
 package dev.rowan.it.linearizability;

@@ -43,7 +43,10 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** H-7 and H-8: what a real etcd exports, after the same calls to both. */
+/**
+ * Compares Rowan's metrics with those of a real etcd server, after sending the same calls to both
+ * (H-7, H-8).
+ */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Clients
 class MetricsIT {
@@ -51,20 +54,23 @@ class MetricsIT {
   private static final Pattern LEFT_OUT = Pattern.compile("\\| (`.+`) \\| (.*) \\|");
   private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"([^\"]*)\"");
 
-  /** Which cannot be otherwise: our library lets counters end in _total only. */
+  /**
+   * The etcd counters that Rowan has to export as gauges, because its metrics library requires
+   * counter names to end in _total.
+   */
   private static final Set<String> GAUGES_INSTEAD =
       Set.of(
           "etcd_server_learner_promote_successes",
           "etcd_server_health_success",
           "etcd_server_health_failures");
 
-  /** What only members of a quorum export. */
+  /** Matches the metrics that only quorum members export. */
   private static final Pattern OF_A_QUORUM =
       Pattern.compile(
           "etcd_network_(active_peers|known_peers|peer_|snapshot_)|etcd_snap_|rowan_early_elections"
               + "|etcd_server_(slow_)?read_indexes");
 
-  /** A method that the health service of our gRPC library lacks. */
+  /** A method that is missing from the health service of Rowan's gRPC library. */
   private static final String HEALTH_LIST = "grpc_method=List, grpc_service=grpc.health.v1.Health";
 
   private final int metricsPort = Ports.free();
@@ -129,7 +135,7 @@ class MetricsIT {
   }
 
   @Test
-  void everyNameOfEtcdsIsExportedOrListedAsLeftOut() throws IOException {
+  void everyEtcdMetricIsExportedOrDocumentedAsOmitted() throws IOException {
     Set<String> missing = new TreeSet<>(expected.names());
     missing.removeAll(actual.names());
     missing.removeIf(name -> name.startsWith("go_"));
@@ -140,7 +146,7 @@ class MetricsIT {
     assertThat(missing).containsExactlyElementsOf(listed);
   }
 
-  /** The metrics that the documentation lists as left out, and why. */
+  /** Returns the metrics that the documentation lists as omitted, each with its reason. */
   static Map<String, String> leftOut() throws IOException {
     Map<String, String> reasons = new TreeMap<>();
     boolean within = false;
@@ -157,7 +163,7 @@ class MetricsIT {
   }
 
   @Test
-  void typesAreEtcds() {
+  void metricTypesMatchEtcd() {
     Map<String, String> types =
         actual.types().entrySet().stream()
             .filter(metric -> expected.names().contains(metric.getKey()))
@@ -171,9 +177,12 @@ class MetricsIT {
             GAUGES_INSTEAD.stream().collect(Collectors.toMap(name -> name, name -> "gauge")));
   }
 
-  /** Of the services that are served, with a zero for each method and code before it occurs. */
+  /**
+   * For every service that Rowan serves, each combination of method and status code is exported as
+   * zero before it first occurs.
+   */
   @Test
-  void everySeriesOfCallsIsThere() {
+  void everyGrpcSeriesOfEtcdIsExported() {
     Set<String> served =
         series(actual, name -> name.startsWith("grpc_server_started_total"))
             .map(MetricsIT::service)
@@ -190,7 +199,7 @@ class MetricsIT {
   }
 
   @Test
-  void callsAreCountedAlike() {
+  void grpcCallCountersMatchEtcd() {
     for (String counter :
         List.of(
             "grpc_server_started_total",
@@ -215,7 +224,7 @@ class MetricsIT {
   }
 
   @Test
-  void whatHappenedToKeysAndLeasesIsCountedAlike() {
+  void keyAndLeaseMetricsMatchEtcd() {
     for (String name :
         List.of(
             "etcd_mvcc_put_total",
@@ -243,9 +252,9 @@ class MetricsIT {
     assertThat(actual.value("etcd_disk_wal_fsync_duration_seconds_count")).isPositive();
   }
 
-  /** Prometheus' own parser takes them. */
+  /** The expressions are checked with Prometheus's own parser. */
   @Test
-  void ourOwnDashboardAndAlertsArePromQl() throws IOException {
+  void dashboardAndAlertExpressionsAreValidPromQl() throws IOException {
     List<String> expressions = Queries.expressions();
 
     Program check =
@@ -255,9 +264,12 @@ class MetricsIT {
     assertThat(check.status()).isZero();
   }
 
-  /** Prometheus' own engine evaluates them; each fires in a scenario, and is quiet in others. */
+  /**
+   * The rules are evaluated by Prometheus's own engine. Each alert must fire in one scenario and
+   * stay silent in others.
+   */
   @Test
-  void ourOwnAlertsFireWhenTheyShould() {
+  void alertsFireInExpectedScenarios() {
     Program evaluation =
         Program.run(
             GoProgram.RULECHECK,
@@ -268,16 +280,19 @@ class MetricsIT {
     assertThat(evaluation.output()).matches("[1-9][0-9]+ alerts\n");
   }
 
-  /** But for what only members of a quorum have; {@link QuorumMetricsIT} finds that too. */
+  /**
+   * The series that only quorum members export are excluded here; {@link QuorumMetricsIT} checks
+   * those.
+   */
   @Test
-  void ourOwnDashboardAndAlertsFindTheirSeries() throws IOException {
+  void seriesUsedByRowanDashboardAndAlertsAreExported() throws IOException {
     assertThat(Queries.missing(actual))
         .isNotEmpty()
         .allMatch(query -> OF_A_QUORUM.matcher(query).lookingAt() || Queries.isConditional(query));
   }
 
   @Test
-  void aFollowerHasTheSeriesThatOnlyItNeeds() throws IOException {
+  void mirrorExportsMirrorSpecificSeries() throws IOException {
     try (Server source = Embedded.overSqlite();
         Server follower = Embedded.overSqlite("--follow=" + Members.url(source.port()))) {
       Scrape scrape = Scrape.of(follower.port());
@@ -293,7 +308,7 @@ class MetricsIT {
   }
 
   @Test
-  void floodedStoreHasTheSeriesOfItsOwners() throws IOException {
+  void storeAtQuotaLimitExportsPerOwnerSeries() throws IOException {
     try (Server flooded = Embedded.overSqlite("--quota-policy=fair", "--quota-limits=/a/=100KiB");
         Client client = flooded.client()) {
       var put = Requests.put("/a/report", "x".repeat(60_000)).build();
@@ -310,7 +325,7 @@ class MetricsIT {
     }
   }
 
-  /** The series that etcd's own dashboard and alert rules select. */
+  /** Returns the series that etcd's own dashboard and alert rules select. */
   static Stream<String> selectors() {
     return Stream.of(
         "etcd_server_has_leader",
@@ -338,7 +353,7 @@ class MetricsIT {
 
   @ParameterizedTest
   @MethodSource("selectors")
-  void dashboardsAndAlertsFindTheirSeries(String selector) {
+  void seriesUsedByEtcdDashboardAndAlertsAreExported(String selector) {
     for (Scrape scrape : List.of(expected, actual)) {
       assertThat(scrape.series().keySet()).anyMatch(series -> selects(selector, series));
     }
@@ -373,9 +388,9 @@ class MetricsIT {
         .collect(Collectors.toMap(label -> label.group(1), label -> label.group(2)));
   }
 
-  /** The service's name in the metrics is that of the wire. */
+  /** The service names in the metrics must be the ones used on the wire. */
   @Test
-  void servicesAreNamedAsOnTheWire() {
+  void serviceLabelUsesFullGrpcServiceName() {
     assertThat(series(actual, name -> name.startsWith("grpc_server_started_total")))
         .anyMatch(name -> service(name).equals(KVGrpc.SERVICE_NAME));
   }

@@ -15,21 +15,24 @@ import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** What the dashboard, the alerts and the pages for operators ask of the metrics. */
+/**
+ * Extracts the metrics and labels that the dashboard, the alert rules and the operator
+ * documentation refer to.
+ */
 final class Queries {
   private static final Path FILES = Path.of("../charts/rowan/files");
 
-  /** The alerts. */
+  /** The file that contains the alert rules. */
   static final Path RULES = FILES.resolve("rules.yaml");
 
   private static final Path TROUBLESHOOTING = Path.of("../docs/troubleshooting.md");
   private static final Path METRICS = Path.of("../docs/metrics.md");
   private static final Path OF_ETCD = Path.of("../docs/dev/etcd-metrics.md");
 
-  /** Those that Prometheus gives to whatever it scrapes. */
+  /** The labels that Prometheus adds to every target that it scrapes. */
   private static final Set<String> OF_TARGETS = Set.of("job", "instance");
 
-  /** Prometheus' own, of each target. */
+  /** The metric that Prometheus itself generates for each target. */
   private static final String SCRAPED = "up";
 
   private static final Set<String> OPERATORS = Set.of("and", "or", "unless", "bool", "offset");
@@ -48,13 +51,13 @@ final class Queries {
 
   private Queries() {}
 
-  /** An expression, and the text of the panel or the alert that has it. */
+  /** A PromQL expression, and the text of the panel or alert that contains it. */
   private record Query(String expression, String around) {}
 
   private static List<Query> all() throws IOException {
     List<Query> all = new ArrayList<>();
     for (String file : List.of("dashboard.json", "rules.yaml")) {
-      // JSON is YAML too.
+      // The YAML parser reads both files, because JSON is valid YAML.
       String text = Files.readString(FILES.resolve(file));
       collect(new Load(LoadSettings.builder().build()).loadFromString(text), all);
     }
@@ -76,12 +79,18 @@ final class Queries {
     }
   }
 
-  /** Their expressions, with a time in the place of what Grafana puts there. */
+  /**
+   * Returns the expressions of the dashboard and the alerts, with Grafana's rate interval variable
+   * replaced by a fixed duration.
+   */
   static List<String> expressions() throws IOException {
     return all().stream().map(query -> query.expression.replace("$__rate_interval", "5m")).toList();
   }
 
-  /** What they select and group by, and a server doesn't have; each with what asks for it. */
+  /**
+   * Returns the series and labels that the queries use but the server doesn't export, each with the
+   * expression that uses it.
+   */
   static Set<String> missing(Scrape scrape) throws IOException {
     Set<String> missing = new TreeSet<>();
     for (Query query : all()) {
@@ -90,22 +99,34 @@ final class Queries {
     return missing;
   }
 
-  /** Whether a text begins with a metric that only a server with --follow has. */
+  /**
+   * Returns whether the string starts with the name of a metric that only a server with --follow
+   * exports.
+   */
   static boolean isOfFollower(String text) {
     return text.startsWith("rowan_follow_");
   }
 
-  /** Whether a text begins with a metric that exists only while an owner grows or is limited. */
+  /**
+   * Returns whether the string starts with the name of a metric that exists only while a quota
+   * owner is growing or has a limit.
+   */
   static boolean isOfOwner(String text) {
     return text.matches("rowan_quota_(growth|seconds|refused|limit)_.*");
   }
 
-  /** Whether {@link MetricsIT} checks such a metric on a server of its own. */
+  /**
+   * Returns whether the metric is exported only under special conditions, so that {@link MetricsIT}
+   * checks it on a separate server.
+   */
   static boolean isConditional(String text) {
     return isOfFollower(text) || isOfOwner(text);
   }
 
-  /** Likewise, of an expression and of what is said around it. */
+  /**
+   * Returns the series and labels that a single expression or its surrounding text uses but the
+   * server doesn't export.
+   */
   static Set<String> missing(String expression, String around, Scrape scrape) {
     Set<String> missing = new TreeSet<>();
     missing(new Query(expression, around), scrape, missing);
@@ -143,7 +164,10 @@ final class Queries {
     }
   }
 
-  /** The labels of the series that a selector finds, whatever its target is called. */
+  /**
+   * Returns the labels of each series that a selector matches, ignoring any matchers on the job and
+   * instance labels.
+   */
   private static List<Map<String, String>> selected(Matcher selector, Scrape scrape) {
     List<Map<String, String>> selected = new ArrayList<>();
     for (String series : scrape.series().keySet()) {
@@ -182,7 +206,10 @@ final class Queries {
         });
   }
 
-  /** The metrics that the pages for operators name, without those that are left out. */
+  /**
+   * Returns the metrics that the operator documentation mentions, except those that it lists as
+   * omitted.
+   */
   static Set<String> named() throws IOException {
     String metrics =
         Files.readString(METRICS) + Files.readString(OF_ETCD).split("## Left out", 2)[0];

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is wrong in an expression is found. */
+/**
+ * Tests that {@link Queries} detects the series and labels that an expression uses but a server
+ * doesn't export.
+ */
 class QueriesTest {
   private static final Scrape SCRAPE =
       new Scrape(
@@ -28,7 +31,7 @@ class QueriesTest {
         "increase(calls_total{method=~\"Put|Txn\"}[5m]) > 0",
         "histogram_quantile(0.99, sum by (job, le) (rate(seconds_bucket[5m])))"
       })
-  void whatIsThereIsNotMissed(String expression) {
+  void exportedSeriesAreNotReportedAsMissing(String expression) {
     assertThat(Queries.missing(expression, "{{method}}", withMethods())).isEmpty();
   }
 
@@ -51,12 +54,12 @@ class QueriesTest {
         "up_since and on (job, method) up_since",
         "up_since / up_until"
       })
-  void whatIsNotThereIsMissed(String expression) {
+  void missingSeriesOrLabelIsReported(String expression) {
     assertThat(Queries.missing(expression, "", SCRAPE)).hasSize(1);
   }
 
   @Test
-  void labelsOfTextsAreLookedAtToo() {
+  void labelsInTextTemplatesAreCheckedToo() {
     assertThat(Queries.missing("up_since", "It is {{ $labels.instance }}.", SCRAPE)).isEmpty();
     assertThat(Queries.missing("up_since", "It is {{ $labels.method }}.", SCRAPE)).hasSize(1);
     assertThat(Queries.missing("calls_total", "{{method}} {{verb}}", SCRAPE)).hasSize(1);

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
- * H-7 and H-8: what the members of a cluster export, of etcd and of Rowan, after the same calls.
+ * Compares the metrics of a Rowan quorum's members with those of an etcd cluster's members, after
+ * sending the same calls to both (H-7, H-8).
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Quorum
@@ -35,10 +36,13 @@ final class QuorumMetricsIT {
   private static final int PUTS = 20;
   private static final String[] FLAGS = SteadyLeader.flags("--metrics=extensive");
 
-  /** How the documentation begins the reason for what a quorum's members do have. */
+  /**
+   * The prefix of the documented reason for metrics that a single instance omits but quorum members
+   * do export.
+   */
   private static final String OF_A_QUORUM = "Exported in a quorum only";
 
-  /** Of which the documentation says that a quorum's members don't have it. */
+  /** A metric that, according to the documentation, not even quorum members export. */
   private static final String HEARTBEATS = "etcd_server_heartbeat_send_failures_total";
 
   private final List<Server> etcd = new ArrayList<>();
@@ -74,7 +78,8 @@ final class QuorumMetricsIT {
       }
     }
     members.forEach(member -> assertThat(Scrape.ask(member.port(), "/readyz")).isEqualTo("ok\n"));
-    // Members are pinged every few seconds.
+    // The round-trip metric takes a while to appear, because members are pinged only every few
+    // seconds.
     for (Server member : members) {
       await()
           .atMost(Duration.ofSeconds(30))
@@ -92,7 +97,7 @@ final class QuorumMetricsIT {
   }
 
   @Test
-  void everyNameOfEtcdsIsExportedOrListedAsLeftOut() throws IOException {
+  void everyEtcdMetricIsExportedOrDocumentedAsOmitted() throws IOException {
     Map<String, String> reasons = MetricsIT.leftOut();
     Set<String> listed =
         reasons.entrySet().stream()
@@ -112,7 +117,7 @@ final class QuorumMetricsIT {
   }
 
   @Test
-  void typesAndBucketsAreEtcds() {
+  void metricTypesAndBucketsMatchEtcd() {
     for (String name :
         List.of(
             "etcd_network_peer_sent_bytes_total",
@@ -142,7 +147,7 @@ final class QuorumMetricsIT {
   }
 
   @Test
-  void leadershipIsToldAlike() {
+  void leadershipMetricsMatchEtcd() {
     for (int i = 0; i < MEMBERS; i++) {
       for (String name :
           List.of(
@@ -155,7 +160,8 @@ final class QuorumMetricsIT {
               "etcd_debugging_mvcc_current_revision")) {
         assertThat(actual.get(i).value(name)).as(name).isEqualTo(expected.get(i).value(name));
       }
-      // On a busy machine the first leader may not be the last, nor be there in time.
+      // These counters aren't compared with etcd's, because on a busy machine the leader may change
+      // or be elected late.
       assertThat(actual.get(i).value("etcd_server_leader_changes_seen_total")).isPositive();
       assertThat(actual.get(i).value("etcd_server_read_indexes_failed_total")).isNotNegative();
       for (String name : List.of("etcd_network_known_peers{", "etcd_network_active_peers{")) {
@@ -164,9 +170,12 @@ final class QuorumMetricsIT {
     }
   }
 
-  /** A member has all that Rowan exports, but for what says that there are no peers. */
+  /**
+   * A quorum member exports every metric that the dashboard, the alerts and the documentation refer
+   * to, except those specific to mirrors or quota owners.
+   */
   @Test
-  void ourOwnDashboardAlertsAndPageForOperatorsNameWhatIsThere() throws IOException {
+  void metricsUsedByDashboardAlertsAndDocsAreExported() throws IOException {
     for (Scrape member : actual) {
       assertThat(Queries.missing(member)).allMatch(Queries::isConditional);
       assertThat(Queries.named())
@@ -176,9 +185,9 @@ final class QuorumMetricsIT {
     assertThat(Queries.named()).hasSizeGreaterThan(30);
   }
 
-  /** Every member has what the leader proposed, and waits for its own disk. */
+  /** Every member receives the leader's proposals, and waits for its own disk to sync them. */
   @Test
-  void whatEveryMemberDoesIsCountedThere() {
+  void everyMemberCountsItsOwnCommitsTrafficAndSyncs() {
     for (List<Scrape> members : List.of(expected, actual)) {
       for (Scrape member : members) {
         double committed = member.value("etcd_server_proposals_committed_total");
@@ -189,7 +198,8 @@ final class QuorumMetricsIT {
         assertThat(member.value("etcd_disk_backend_commit_duration_seconds_count")).isPositive();
       }
     }
-    // Each put was on two disks before the next one. A third member may sync several at once.
+    // Each put was synced to two disks before the next put was sent. The third member may sync
+    // several puts at a time.
     double syncs = 0;
     for (Scrape member : actual) {
       syncs += member.value("etcd_disk_wal_fsync_duration_seconds_count");

@@ -1,4 +1,4 @@
-/** What servers report of themselves. */
+/** Tests of the metrics that servers export. */
 @NullMarked
 package dev.rowan.it.metrics;
 

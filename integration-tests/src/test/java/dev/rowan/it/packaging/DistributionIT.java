@@ -23,13 +23,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The distribution, unpacked where there is no JDK to be found. */
+/** Tests the distribution tarball, unpacked and run in an environment without a JDK. */
 @Suite.Packages
 final class DistributionIT {
-  /** The JVM ends if it can't use the cache. */
+  /** Makes the JVM exit if it can't use the AOT class cache. */
   private static final String CACHE_OR_END = "ROWAN_JAVA_OPTS=-XX:AOTMode=on";
 
-  /** An abstract name: a path in the directory may be too long for a socket. */
+  /**
+   * An abstract socket name is used, because a path in the test directory may be too long for a
+   * socket.
+   */
   private static final String NOTIFY_SOCKET =
       "@rowan-distribution-" + ProcessHandle.current().pid();
 
@@ -46,7 +49,7 @@ final class DistributionIT {
     tree = folder.resolve(tar.getFileName().toString().replace(".tar.gz", ""));
   }
 
-  /** Hundreds of megabytes; the log stays. */
+  /** Deletes the unpacked distribution, which takes up hundreds of megabytes. The logs are kept. */
   @AfterAll
   static void delete() throws IOException {
     Packages.delete(tree);
@@ -64,7 +67,7 @@ final class DistributionIT {
   }
 
   @Test
-  void itServesWithNothingButItself() throws Exception {
+  void distributionServesWithoutInstalledJdk() throws Exception {
     int port = Ports.free();
     try (NotifySocket systemd = new NotifySocket(NOTIFY_SOCKET.replace('@', '\0'));
         ServerProcess server =
@@ -86,7 +89,7 @@ final class DistributionIT {
   }
 
   @Test
-  void bothCachesAreOfItsJarsAndRuntime() throws IOException {
+  void bothAotCachesMatchBundledJarsAndRuntime() throws IOException {
     assertThat(Packages.run(rowan("--version"))).contains("etcd");
     assertThat(Packages.run(rowan("--version", "--initial-cluster="))).contains("etcd");
   }
@@ -102,7 +105,7 @@ final class DistributionIT {
   }
 
   @Test
-  void itHoldsWhatUsersLookFor() throws IOException {
+  void distributionContainsLicensesDocsUnitAndSbom() throws IOException {
     assertThat(tree.resolve("LICENSE")).exists();
     assertThat(tree.resolve("README.md")).content().contains("bin/rowan");
     assertThat(tree.resolve("licenses/LGPL-2.1.txt")).exists();
@@ -122,7 +125,7 @@ final class DistributionIT {
   }
 
   @Test
-  void theTarSaysNothingOfWhoMadeItAndWhen() throws IOException {
+  void tarballHasFixedOwnerAndTimestamps() throws IOException {
     List<String> lines =
         Packages.run(
                 List.of(
@@ -137,12 +140,13 @@ final class DistributionIT {
   }
 
   @Test
-  void theUnitIsOneOfSystemds() throws IOException {
+  void systemdUnitIsValidAndHardened() throws IOException {
     Path unit = Files.copy(tree.resolve("systemd/rowan.service"), folder.resolve("rowan.service"));
     String text = Files.readString(unit).replace("/opt/rowan", tree.toString());
     Files.writeString(unit, text);
     if (Files.isExecutable(Path.of("/usr/bin/systemd-analyze"))) {
-      // Whatever is wrong with other units of this machine.
+      // The exit status is ignored, because other units on this machine may have errors of their
+      // own.
       String verify = "systemd-analyze verify --man=no \"$0\" 2>&1 || true";
       assertThat(Packages.run(List.of("sh", "-c", verify, unit.toString())))
           .doesNotContain("rowan.service");
@@ -157,9 +161,12 @@ final class DistributionIT {
             "ProtectSystem=strict");
   }
 
-  /** The unit of Debian's etcd, on the data of that etcd, as the page changes it. */
+  /**
+   * Runs Rowan from the systemd unit of Debian's etcd package, modified as the manual describes, on
+   * data that this etcd wrote.
+   */
   @Test
-  void itRunsInTheUnitOfAnEtcd() throws Exception {
+  void rowanReplacesEtcdInDebianSystemdUnit() throws Exception {
     Path etcd = DebianPackages.unpacked("etcd-server").root();
     String unit = Files.readString(etcd.resolve("lib/systemd/system/etcd.service"));
     String page = Files.readString(UNIT_PAGE);
@@ -195,7 +202,10 @@ final class DistributionIT {
     return matcher.group(1);
   }
 
-  /** Starts what systemd would: the last command of a unit, with the unit's variables. */
+  /**
+   * Starts a service as systemd would, by running the unit's last ExecStart command with the unit's
+   * environment variables.
+   */
   private static ServerProcess service(String unit, int port, String log) {
     String url = "http://127.0.0.1:" + port;
     List<String> variables =

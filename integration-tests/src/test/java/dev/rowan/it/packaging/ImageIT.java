@@ -27,10 +27,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The image: its description, and what runs from its layers where there is nothing else. */
+/**
+ * Tests the container image: its configuration, and the programs that run from its unpacked layers
+ * in an otherwise empty root.
+ */
 @Suite.Packages
 final class ImageIT {
-  /** It takes root, with rights that root in a container may lack. */
+  /** Mounting requires root, with capabilities that root inside a container may not have. */
   private static final boolean MAY_MOUNT = mayMount();
 
   private static Path folder = Path.of("");
@@ -46,7 +49,8 @@ final class ImageIT {
     for (String mounted : List.of("proc", "dev")) {
       Files.createDirectories(root.resolve(mounted));
     }
-    // Whatever this machine's mask is, the image's user is to get in.
+    // The image's user must be able to enter the root directory, regardless of this machine's
+    // umask.
     Files.setPosixFilePermissions(root, PosixFilePermissions.fromString("rwxr-xr-x"));
   }
 
@@ -67,22 +71,25 @@ final class ImageIT {
     }
   }
 
-  /** Hundreds of megabytes; the logs stay. */
+  /** Deletes the unpacked image, which takes up hundreds of megabytes. The logs are kept. */
   @AfterAll
   static void delete() throws IOException {
     Packages.delete(root);
   }
 
-  /** The command in a container's stead: the image's files, its user, /proc and /dev. */
+  /**
+   * Wraps a command so that it runs as it would in a container: with the image's files and user,
+   * and with /proc and /dev mounted.
+   */
   private static List<String> contained(String... command) throws IOException {
     return containedWith("", "", command);
   }
 
   /**
-   * The same with a volume.
+   * Like {@link #contained}, but with a volume and environment variables.
    *
-   * @param volume the directory at which it is mounted; empty for none
-   * @param variables as in front of a shell's command
+   * @param volume the directory at which the volume is mounted, or empty for no volume
+   * @param variables variable assignments, written as they would be in front of a shell command
    */
   private static List<String> containedWith(String volume, String variables, String... command)
       throws IOException {
@@ -107,7 +114,7 @@ final class ImageIT {
     return all;
   }
 
-  /** A directory that the image's user may write to, as a volume is. */
+  /** Creates a directory that the image's user can write to, like a volume. */
   private static Path volume(String name) throws IOException {
     Path volume = Files.createDirectories(root.resolve(name));
     Files.setPosixFilePermissions(volume, PosixFilePermissions.fromString("rwxrwxrwx"));
@@ -115,7 +122,7 @@ final class ImageIT {
   }
 
   @Test
-  void itIsForThisMachineAndNobodysUser() {
+  void imageTargetsHostArchitectureAndRunsAsNonRootUser() {
     JsonObject run = config.getAsJsonObject("config");
 
     assertThat(config.get("architecture").getAsString()).isEqualTo(Packages.machine());
@@ -127,7 +134,7 @@ final class ImageIT {
   }
 
   @Test
-  void nothingRunsAsSomebodyElseOrIsEverybodys() throws IOException {
+  void imageHasNoSetuidOrWorldWritableFiles() throws IOException {
     String found =
         Packages.run(
             List.of(
@@ -150,7 +157,7 @@ final class ImageIT {
   }
 
   @Test
-  void whatItIsMadeOfIsListedWithItsLicence() throws IOException {
+  void sbomListsComponentsWithTheirLicenses() throws IOException {
     assertThat(components("opt/rowan/sbom.json"))
         .contains("grpc-netty", "sqlite-jdbc", "mariadb-java-client", "openjdk");
     assertThat(components("licenses/sbom.json"))
@@ -177,9 +184,9 @@ final class ImageIT {
   }
 
   @Test
-  void itServesFromItsLayers() throws IOException {
+  void serverRunsFromUnpackedImageLayers() throws IOException {
     int port = Ports.free();
-    // A name in another script, where there is no locale for it.
+    // The data directory has a non-ASCII name, which the C locale can't represent.
     String variables = "LANG=C ETCD_DATA_DIR=\"$(printf 'data/\\346\\225\\260')\"";
     try (ServerProcess server =
         ServerProcess.start(
@@ -197,9 +204,9 @@ final class ImageIT {
     }
   }
 
-  /** A health check of a Compose file that was made for etcd's image. */
+  /** The health check in a Compose file that was written for etcd's image needs these tools. */
   @Test
-  void itHasEtcdsTools() throws IOException {
+  void imageContainsEtcdctlAndEtcdutl() throws IOException {
     assertThat(Packages.run(contained("etcdctl", "version"))).startsWith("etcdctl version: 3.7.");
     assertThat(Packages.run(contained("/bin/rowan", "etcdctl", "version")))
         .startsWith("etcdctl version: 3.7.");
@@ -207,10 +214,13 @@ final class ImageIT {
         .startsWith("etcdutl version: 3.7.");
   }
 
-  /** The image's own program recognises kine's flags, which a Compose file may give it alone. */
+  /**
+   * The image's entrypoint also recognizes kine's flags, because a Compose file may pass only flags
+   * and no command.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"/bin/kine", "/bin/rowan"})
-  void itStandsWhereKineStood(String program) throws IOException {
+  void imageWorksAsDropInReplacementForKine(String program) throws IOException {
     Path uds = volume("uds");
     try (ServerProcess server =
         ServerProcess.start(
@@ -222,7 +232,7 @@ final class ImageIT {
             folder.resolve("kine.log"))) {
       server.awaitReady();
 
-      // A socket's whole path may be too long.
+      // The socket is addressed by a relative path, because its absolute path may be too long.
       assertThat(Packages.etcdctl(uds, "unix://kine.sock", "put", "greeting", "hello"))
           .isEqualTo("OK\n");
       assertThat(Packages.etcdctl(uds, "unix://kine.sock", "get", "greeting"))
@@ -231,9 +241,12 @@ final class ImageIT {
     }
   }
 
-  /** Both programs use the volume of kine's image, and the first needs no word. */
+  /**
+   * Both executables store their data in the volume that kine's image uses, and /bin/rowan needs no
+   * arguments to do so.
+   */
   @Test
-  void aVolumeForKinesDataIsUsed() throws IOException {
+  void dataIsStoredInKinesDefaultVolume() throws IOException {
     Path db = root.resolve("db");
     String variables = "KINE_LISTEN_ADDRESS=unix:///db/kine.sock KINE_METRICS_BIND_ADDRESS=0";
     for (String program : List.of("/bin/rowan", "/bin/kine")) {
@@ -251,10 +264,10 @@ final class ImageIT {
     assertThat(db.resolve("state.db")).exists();
   }
 
-  /** Where etcd's image has its data by default, and Bitnami's. */
+  /** The two paths are the default data directories of etcd's image and of Bitnami's image. */
   @ParameterizedTest
   @ValueSource(strings = {"var/lib/etcd/default.etcd", "bitnami/etcd/data"})
-  void noEmptyStoreTakesThePlaceOfAnotherImages(String name) throws IOException {
+  void startupFailsIfEtcdDataFromAnotherImageExists(String name) throws IOException {
     Path data = root.resolve(name);
     Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
 
@@ -278,10 +291,10 @@ final class ImageIT {
     }
   }
 
-  /** As Kamaji starts it, but for the names of its files. */
+  /** Starts the image as Kamaji does, except for the file names. */
   @ParameterizedTest
   @EnumSource
-  void itStandsWhereKineStoodOverADatabaseWithTls(TlsDatabase.Product product) throws IOException {
+  void imageReplacesKineOnDatabaseWithTls(TlsDatabase.Product product) throws IOException {
     String name = product.name().toLowerCase(Locale.ROOT);
     Path certs = volume(name);
     try (TlsDatabase database = TlsDatabase.start(product, certs)) {
@@ -308,7 +321,7 @@ final class ImageIT {
   }
 
   @Test
-  void anInitContainerCopiesSecretsWithItsShell() throws IOException {
+  void initContainerCanCopySecretsWithImagesShell() throws IOException {
     Path secret = volume("kine");
     Files.writeString(Files.createDirectory(secret.resolve("..data")).resolve("server.key"), "key");
     Files.createSymbolicLink(secret.resolve("server.key"), Path.of("..data/server.key"));
@@ -322,7 +335,7 @@ final class ImageIT {
   }
 
   @Test
-  void etcdIsAnotherOfItsNames() throws IOException {
+  void etcdCommandIsAliasForRowan() throws IOException {
     assertThat(Packages.run(contained("etcd", "--version")))
         .isEqualTo(Packages.run(contained("/bin/rowan", "--version")));
   }

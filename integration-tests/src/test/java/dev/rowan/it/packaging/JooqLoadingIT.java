@@ -25,35 +25,38 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** A server without a history runs only statements that the build has rendered. */
+/**
+ * Tests that a server without history retention doesn't load jOOQ, because it runs only SQL that
+ * was generated at build time.
+ */
 @Suite.Databases
 final class JooqLoadingIT {
   @Test
-  void serverOverSqliteLoadsJooqOnlyWithAHistory() throws IOException {
+  void sqliteServerLoadsJooqOnlyWithHistoryRetention() throws IOException {
     assertThat(loadedClasses(Rowan.newFile())).doesNotContain("org.jooq.");
     assertThat(loadedClasses(Rowan.newFile(), "--history-retention=1h")).contains("org.jooq.");
   }
 
   @Test
-  void serverOverPostgresLoadsNoJooq() throws IOException {
+  void postgresServerDoesNotLoadJooq() throws IOException {
     assertThat(loadedClasses(PostgresServer.shared().newDatabase())).doesNotContain("org.jooq.");
   }
 
   @Test
-  void serverOverMariaDbLoadsNoJooq() throws IOException {
+  void mariaDbServerDoesNotLoadJooq() throws IOException {
     assertThat(loadedClasses(MariaDbServer.shared().newDatabase())).doesNotContain("org.jooq.");
   }
 
   @Test
-  void backupIntoAFolderLoadsNeitherJooqNorAwsNorTink() throws IOException {
+  void backupToDirectoryDoesNotLoadJooqAwsOrTink() throws IOException {
     String url = "--backup-url=file://" + Server.newFolder("archive");
 
     assertThat(loadedClasses(Rowan.newFile(), url)).isEmpty();
   }
 
   /**
-   * Runs a server through its start, writes, upkeep and stop. Returns its classes of optional
-   * libraries.
+   * Runs a server through startup, writes, maintenance and shutdown. Returns the classes that it
+   * loaded from optional libraries.
    */
   private static String loadedClasses(String endpoint, String... flags) throws IOException {
     Path folder = Server.newFolder("jooq");

@@ -13,7 +13,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The packages that the build made, and programs that look at them. */
+/** Locates the packages that the build produced, and runs external programs on them. */
 final class Packages {
   private static final Path FOLDER =
       Path.of(System.getProperty("rowan.packages", "../packaging/target"))
@@ -30,7 +30,7 @@ final class Packages {
     return find("-linux-" + machine() + "-image.tar");
   }
 
-  /** This machine's name in packages. */
+  /** Returns this machine's CPU architecture, as it appears in package names. */
   static String machine() {
     return System.getProperty("os.arch", "").equals("aarch64") ? "arm64" : "amd64";
   }
@@ -54,7 +54,10 @@ final class Packages {
     run(List.of("tar", "-xpf", tar.toString(), "-C", folder.toString()));
   }
 
-  /** Deletes a directory, unless it is the one where this runs: that of no package. */
+  /**
+   * Deletes a directory tree. Ignores relative paths, because a test that found no package passes
+   * the empty path, which denotes the working directory.
+   */
   static void delete(Path folder) throws IOException {
     if (!folder.isAbsolute() || !Files.exists(folder)) {
       return;
@@ -66,7 +69,7 @@ final class Packages {
     }
   }
 
-  /** Runs a program to its end and returns what it printed; it has to end well. */
+  /** Runs a program to completion and returns its output. Throws if the exit status isn't zero. */
   static String run(List<String> command) throws IOException {
     return run(Path.of("."), command);
   }
@@ -86,7 +89,7 @@ final class Packages {
     return output;
   }
 
-  /** Runs etcdctl to its end and returns what it printed; it has to end well. */
+  /** Runs etcdctl to completion and returns its output. Throws if the exit status isn't zero. */
   static String etcdctl(Path where, String endpoint, String... arguments) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(GoBinaries.path(GoProgram.ETCDCTL).toString());
@@ -95,7 +98,9 @@ final class Packages {
     return run(where, Etcdctl.prepare(new ProcessBuilder(command)));
   }
 
-  /** A command in an environment that has nothing but this. */
+  /**
+   * Wraps a command so that its environment contains only a minimal PATH and the given variables.
+   */
   static List<String> bare(List<String> variables, List<String> command) {
     List<String> all = new ArrayList<>(List.of("env", "-i", "PATH=/usr/bin:/bin"));
     all.addAll(variables);

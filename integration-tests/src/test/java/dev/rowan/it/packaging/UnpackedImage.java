@@ -8,13 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * An image's files and its description.
+ * The files and configuration of an unpacked container image.
  *
- * @param root where its files are
- * @param config the configuration that its manifest names
+ * @param root the image's root directory
+ * @param config the configuration that the image's manifest refers to
  */
 record UnpackedImage(Path root, JsonObject config) {
-  /** Unpacks an image below a directory. */
+  /** Unpacks an image into the given directory. */
   static UnpackedImage of(Path tar, Path folder) throws IOException {
     Path layout = Files.createDirectory(folder.resolve("layout"));
     Packages.unpack(tar, layout);

@@ -1,4 +1,7 @@
-/** What users install: the distribution and the image, unpacked and run. */
+/**
+ * Tests that unpack and run the packages that users install: the distribution tarball and the
+ * container image.
+ */
 @NullMarked
 package dev.rowan.it.packaging;
 

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands and files of docs/embedding.md, in a copy of the sources and a new repository. */
+/**
+ * Runs the commands and example files from docs/embedding.md, using a copy of the sources and a new
+ * Maven repository.
+ */
 @Suite.Packages
 final class EmbeddingPageIT {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -87,7 +90,7 @@ final class EmbeddingPageIT {
   }
 
   @Test
-  void theExamplePassesAndKeepsItsLibraries() throws Exception {
+  void examplePassesWithoutChangingHostProjectsDependencies() throws Exception {
     Path project = project("plain", "", block("xml"));
     Files.writeString(project.resolve("src/test/java/HostTest.java"), hostTest(Ports.free()));
     String without = block("xml").replaceFirst("(?s)<dependency>.*?</dependency>", "");
@@ -100,7 +103,7 @@ final class EmbeddingPageIT {
   }
 
   @Test
-  void theExamplePassesUnderSpringBoot() throws Exception {
+  void examplePassesUnderSpringBoot() throws Exception {
     String xml =
         block("xml")
             .replaceFirst("(junit-jupiter</artifactId>)\\s*<version>.*", "$1")
@@ -125,7 +128,10 @@ final class EmbeddingPageIT {
     return Files.readAllLines(project.resolve("libraries"));
   }
 
-  /** Maven installs into the test's repository, and reads the user's too. */
+  /**
+   * Runs a shell command. Maven installs into the test's own repository, but also reads from the
+   * user's.
+   */
   private static String run(Path place, String command) throws Exception {
     ProcessBuilder shell =
         new ProcessBuilder("sh", "-c", command).directory(place.toFile()).redirectErrorStream(true);

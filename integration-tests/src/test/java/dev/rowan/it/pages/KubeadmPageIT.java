@@ -19,7 +19,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Rowan in the static pod that kubeadm 1.37 writes for its etcd, on the data of that etcd. */
+/**
+ * Runs Rowan with the command of the static pod that kubeadm 1.37 generates for etcd, on data that
+ * etcd wrote.
+ */
 @Suite.Backup
 final class KubeadmPageIT {
   private static final Path PAGE = Path.of("../docs/systems/kubeadm.md");
@@ -33,7 +36,10 @@ final class KubeadmPageIT {
   private final int port = Ports.free();
   private final int probes = Ports.free();
 
-  /** The command of the page that moves the data. */
+  /**
+   * Returns the manual's command for migrating the data, adapted to this test's paths and
+   * addresses.
+   */
   private List<String> restore(Path data) throws Exception {
     Matcher command = RESTORE.matcher(Files.readString(PAGE));
     assertThat(command.find()).isTrue();
@@ -46,7 +52,10 @@ final class KubeadmPageIT {
     return List.of(here.split("\\s+", -1));
   }
 
-  /** All that kubeadm writes; the node has the address 127.0.0.2. */
+  /**
+   * Returns the complete etcd command line that kubeadm generates, for a node with the address
+   * 127.0.0.2.
+   */
   private List<String> pod(Path data) {
     List<Path> server = Authority.write(pki, "server", authority.server());
     List<Path> member = Authority.write(pki, "peer", authority.server());
@@ -74,7 +83,7 @@ final class KubeadmPageIT {
   }
 
   @Test
-  void rowanRunsInThePodOfKubeadmsEtcd() throws Exception {
+  void rowanReplacesEtcdInKubeadmStaticPod() throws Exception {
     try (Server etcd = Etcd.start()) {
       String plain = "--endpoints=http://127.0.0.1:" + etcd.port();
       assertThat(etcdctl(plain, "put", "greeting", "hello")).isEqualTo("OK\n");

@@ -21,15 +21,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shell in a new directory that has {@code ./rowan}, with etcd's tools on its path. Each port of the
- * commands is another one here, which is free, or the server's that the page takes for granted. Not
- * thread-safe.
+ * A shell that runs the commands of a documentation page in a new directory that contains {@code
+ * ./rowan}, with etcd's tools on its path. Each port in the commands is replaced with a free port,
+ * or with the port of the server that the page assumes to be running. Not thread-safe.
  */
 final class PageShell implements AutoCloseable {
   private static final String CLIENT_PORT = "2379";
   private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:(\\d+)");
 
-  /** Ends with the processes that the commands left in the background. */
+  /** The script's preamble, which kills any remaining background processes when the shell exits. */
   private static final String BEGIN = "trap 'kill -9 $(jobs -p) 2>/dev/null' EXIT\nset -eu\n";
 
   private static final String DONE = "every command was run";
@@ -39,13 +39,13 @@ final class PageShell implements AutoCloseable {
   private final Map<String, Integer> ports = new HashMap<>();
   private @Nullable Process shell;
 
-  /** For a page that starts its servers itself. */
+  /** Creates a shell for a page that starts its own servers. */
   PageShell(String name) throws IOException {
     folder = Server.newFolder("page-" + name);
     Files.createSymbolicLink(folder.resolve("rowan"), Launcher.script());
   }
 
-  /** For a page whose commands ask a server that runs. */
+  /** Creates a shell for a page whose commands connect to an already running server. */
   PageShell(String name, Server server) throws IOException {
     this(name);
     ports.put(CLIENT_PORT, server.port());
@@ -55,7 +55,7 @@ final class PageShell implements AutoCloseable {
     return folder;
   }
 
-  /** Runs the commands and returns what they printed; fails if one fails. */
+  /** Runs the commands and returns their output. Fails the test if any command fails. */
   String run(String commands) throws IOException, InterruptedException {
     Path output = folder.resolve("log");
     String clients = "127.0.0.1:" + port(CLIENT_PORT);
@@ -69,7 +69,8 @@ final class PageShell implements AutoCloseable {
         .hasParent(GoBinaries.path(GoProgram.ETCDCTL).getParent());
     Map<String, String> environment = Etcdctl.prepare(builder).environment();
     environment.put("ETCDCTL_ENDPOINTS", clients);
-    // What ./rowan serves without flags.
+    // These variables make ./rowan listen on the substituted client port when it is run without
+    // flags.
     environment.put("ETCD_LISTEN_CLIENT_URLS", "http://" + clients);
     environment.put("ETCD_ADVERTISE_CLIENT_URLS", "http://" + clients);
     shell = builder.start();

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * The blocks marked {@code sh} of README and the documents: one after the other in one shell, in a
- * new directory, on ports that are free here. Blocks marked {@code shell} need root, a service or
- * another machine, and are not run.
+ * Runs the code blocks marked {@code sh} in the README and the documentation. The blocks of a page
+ * run in order in one shell, in a new directory and on free ports. Blocks marked {@code shell} are
+ * not run, because they need root, a service or another machine.
  */
 @Suite.Clients
 class PagesIT {
@@ -35,7 +35,7 @@ class PagesIT {
   private static final Set<String> MARKS =
       Set.of("", "sh", "shell", "console", "yaml", "xml", "java", "kotlin");
 
-  /** Pages whose commands are run here. */
+  /** The pages whose commands this class runs. */
   private static final Set<String> RUN =
       Set.of(
           "README.md",
@@ -47,7 +47,7 @@ class PagesIT {
           "docs/systems/kamaji.md",
           "docs/troubleshooting.md");
 
-  /** What Kamaji does for each tenant, and then what the tenants do. */
+  /** The commands that Kamaji runs for each tenant, followed by the tenants' own requests. */
   private static final String TENANTS =
       """
 
@@ -78,7 +78,7 @@ class PagesIT {
   }
 
   @Test
-  void noPageIsForgotten() throws IOException {
+  void everyPageWithShellCommandsIsTested() throws IOException {
     Set<String> withCommands = new TreeSet<>();
     List<Path> pages = new ArrayList<>(List.of(ROOT.resolve("README.md")));
     try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
@@ -97,9 +97,12 @@ class PagesIT {
     assertThat(withCommands).isEqualTo(RUN);
   }
 
-  /** The server of the first terminal serves what is pasted into the second. */
+  /**
+   * The server that the README starts in one terminal must serve the commands that are pasted into
+   * a second terminal.
+   */
   @Test
-  void readmeStartsAServer() throws Exception {
+  void readmeCommandStartsServer() throws Exception {
     try (PageShell shell = new PageShell("readme")) {
       assertThat(blocks("README.md")).isEqualTo("./rowan\n");
       String printed =
@@ -120,7 +123,7 @@ class PagesIT {
   }
 
   @Test
-  void history() throws Exception {
+  void historyPageCommandsSucceed() throws Exception {
     try (PageShell shell = new PageShell("history")) {
       String printed =
           shell.run(
@@ -139,7 +142,7 @@ class PagesIT {
   }
 
   @Test
-  void quorum() throws Exception {
+  void quorumPageCommandsSucceed() throws Exception {
     try (PageShell shell = new PageShell("quorum")) {
       String printed = shell.run(blocks("docs/quorum.md"));
 
@@ -148,7 +151,7 @@ class PagesIT {
   }
 
   @Test
-  void migration() throws Exception {
+  void migrationPageCommandsSucceed() throws Exception {
     try (Server etcd = Etcd.start();
         PageShell shell = new PageShell("migrate", etcd)) {
       put(etcd, "/registry/a", "/registry/b");
@@ -160,7 +163,7 @@ class PagesIT {
   }
 
   @Test
-  void operations() throws Exception {
+  void operationsPageCommandsSucceed() throws Exception {
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("operations", server)) {
       put(server, "a", "b");
@@ -172,7 +175,7 @@ class PagesIT {
   }
 
   @Test
-  void chartsRestoreKeepsTheOldDataWhateverTheSnapshotIs() throws Exception {
+  void chartRestoreScriptKeepsOldDataWithValidOrTruncatedSnapshot() throws Exception {
     Matcher script =
         Pattern.compile("(?s)sh -c '(rowan restore .*?)'")
             .matcher(Files.readString(Path.of("../charts/rowan/README.md")));
@@ -199,7 +202,7 @@ class PagesIT {
   }
 
   @Test
-  void security() throws Exception {
+  void securityPageCommandsSucceed() throws Exception {
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("security", server)) {
       put(server, "/config/a");
@@ -210,7 +213,7 @@ class PagesIT {
   }
 
   @Test
-  void noTenantOfKamajiReadsTheKeysOfAnother() throws Exception {
+  void kamajiTenantCannotReadAnotherTenantsKeys() throws Exception {
     Authority authority = new Authority();
     try (PageShell shell = new PageShell("kamaji")) {
       Path folder = shell.folder();
@@ -222,7 +225,8 @@ class PagesIT {
       String commands = blocks("docs/systems/kamaji.md");
       String printed = shell.run(commands + TENANTS);
 
-      // Nobody else compacts, and all tenants share the quota.
+      // The page must set these flags, because nothing else compacts the store and all tenants
+      // share the quota.
       assertThat(commands).contains("--auto-compaction-retention 5m", "--quota-backend-bytes");
       assertThat(printed)
           .contains("Authentication Enabled", "blue reads: hidden\n")
@@ -236,7 +240,7 @@ class PagesIT {
   }
 
   @Test
-  void troubleshooting() throws Exception {
+  void troubleshootingPageCommandsSucceed() throws Exception {
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("troubleshooting", server)) {
       put(server, "a", "b");

@@ -1,4 +1,4 @@
-/** The documentation's commands, as a reader pastes them. */
+/** Tests that run the commands in the documentation as a reader would paste them. */
 @NullMarked
 package dev.rowan.it.pages;
 

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Calls to the only surviving member of three. */
+/** Scripts that call the only surviving member of a three-member cluster. */
 final class LeaderlessScripts {
   private static final int SURVIVOR = 1;
 

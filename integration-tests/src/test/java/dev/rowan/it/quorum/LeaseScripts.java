@@ -13,16 +13,16 @@ import dev.rowan.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Grants a lease at one member, and uses it at the others. */
+/** Scripts that grant a lease on one member, and use it on the other members. */
 final class LeaseScripts {
   private static final long LEASE = 77;
   private static final long SHORT = 78;
   private static final long TTL_SECONDS = 1000;
 
-  /** A lease with more than this TTL left counts as just granted. */
+  /** A lease with more than this many seconds left is considered newly granted. */
   private static final long FRESH_SECONDS = 900;
 
-  /** Long enough for a put on a busy machine, and above the minimum TTL. */
+  /** A TTL that is long enough for a put on a busy machine, and above the minimum TTL. */
   private static final long SHORT_TTL_SECONDS = 10;
 
   private LeaseScripts() {}
@@ -85,7 +85,7 @@ final class LeaseScripts {
     }
   }
 
-  /** Each member's watchers see the deletion when the lease expires. */
+  /** Lets a lease expire, and records the deletion that a watcher on each member receives. */
   static void ended(Trio trio) {
     List<WatchSession> watches = new ArrayList<>();
     for (int i = 0; i < trio.size(); i++) {

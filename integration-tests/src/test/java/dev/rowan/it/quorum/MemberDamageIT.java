@@ -28,8 +28,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What becomes of a member whose files a power cut, a disk or an operator has damaged. All tests
- * use one follower of one quorum. Those that change the quorum run last.
+ * Tests how a member behaves after its files were damaged by a power failure, a disk fault or an
+ * operator. All tests use the same follower of the same quorum, so the tests that change the quorum
+ * run last.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @TestMethodOrder(OrderAnnotation.class)
@@ -42,7 +43,7 @@ final class MemberDamageIT {
   private int damaged;
   private long damagedId;
 
-  /** A copy of the member's data from before the test. */
+  /** An undamaged copy of the member's data, taken before the test. */
   private Path whole;
 
   @BeforeAll
@@ -66,7 +67,10 @@ final class MemberDamageIT {
     Folders.copy(data(), whole);
   }
 
-  /** A member that refused to start has acknowledged nothing since the copy. */
+  /**
+   * Restores the undamaged copy. This is safe because a member that refused to start has
+   * acknowledged nothing since the copy was taken.
+   */
   @AfterEach
   void repair() throws IOException {
     if (!group.member(damaged).process().isAlive()) {
@@ -75,7 +79,9 @@ final class MemberDamageIT {
     }
   }
 
-  /** More entries follow while the member is stopped. */
+  /**
+   * Writes some entries, stops the member, and then writes another entry that the member misses.
+   */
   private void stopAfterSomeEntries() {
     for (int i = 0; i < 20; i++) {
       group.put(damaged, "key" + i, "v".repeat(500));
@@ -97,7 +103,7 @@ final class MemberDamageIT {
     }
   }
 
-  /** Where the zeros begin that are set aside for more. */
+  /** Returns the offset at which a segment's entries end and its preallocated zeros begin. */
   private static int end(Path segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
     int end = bytes.length;
@@ -113,7 +119,10 @@ final class MemberDamageIT {
     }
   }
 
-  /** Starts a member that cannot; returns why. */
+  /**
+   * Starts the damaged member, asserts that it exits with an error, and returns the last line of
+   * its log.
+   */
   private String rejection() {
     ServerProcess process = group.start(damaged);
     assertThat(process.awaitExit()).as(process.log()).isEqualTo(1);
@@ -128,9 +137,10 @@ final class MemberDamageIT {
   }
 
   @Test
-  void entryThatAPowerCutToreIsGivenByTheOthers() throws Exception {
+  void memberWithTornLastEntryStartsAndCatchesUp() throws Exception {
     Path segment = newestSegment();
-    // The length of an entry of 500 bytes, and a fifth of the entry.
+    // The torn entry consists of a length prefix for 500 bytes, followed by only a fifth of those
+    // bytes.
     byte[] part = new byte[102];
     Arrays.fill(part, (byte) 'v');
     part[0] = (byte) 0xF4;
@@ -143,9 +153,12 @@ final class MemberDamageIT {
     group.awaitSame();
   }
 
-  /** A power cut can't take an applied entry, because the entry was on disk before. */
+  /**
+   * A power failure can't cause the loss of an applied entry, because entries are synced to disk
+   * before they are applied.
+   */
   @Test
-  void lossOfAnAppliedEntryIsNamed() throws Exception {
+  void startupFailsIfAppliedEntryIsLost() throws Exception {
     Path segment = newestSegment();
     try (FileChannel channel = FileChannel.open(segment, StandardOpenOption.WRITE)) {
       channel.truncate(end(segment) - 100);
@@ -154,10 +167,10 @@ final class MemberDamageIT {
     assertThat(rejection()).contains("which was applied", WHAT_TO_DO);
   }
 
-  /** And what the message says to do about it helps. */
+  /** Also checks that the remedy in the error message works. */
   @Test
   @Order(Order.DEFAULT + 3)
-  void flippedByteIsNamedAndTheMemberIsReplaced() throws Exception {
+  void corruptLogByteFailsStartupAndMemberCanBeReplaced() throws Exception {
     Path segment = newestSegment();
     int middle = end(segment) / 2;
     byte there = Files.readAllBytes(segment)[middle];
@@ -174,7 +187,7 @@ final class MemberDamageIT {
   }
 
   @Test
-  void damagedDatabaseIsNamed() throws Exception {
+  void startupFailsIfDatabaseIsCorrupt() throws Exception {
     Path database = data().resolve("rowan.db");
     byte[] noise = new byte[Math.toIntExact(Files.size(database)) - HEADER_BYTES];
     Arrays.fill(noise, (byte) 0xA5);
@@ -183,9 +196,9 @@ final class MemberDamageIT {
     assertThat(rejection()).contains(database.toString(), WHAT_TO_DO);
   }
 
-  /** As long as the log has all that was in it. */
+  /** The database can be rebuilt only as long as the Raft log still contains all of its entries. */
   @Test
-  void missingDatabaseIsMadeAgainFromTheLog() throws Exception {
+  void missingDatabaseIsRebuiltFromRaftLog() throws Exception {
     deleteDatabase();
 
     group.start(damaged).awaitReady();
@@ -196,7 +209,7 @@ final class MemberDamageIT {
 
   @Test
   @Order(Order.DEFAULT + 1)
-  void missingDatabaseThatTheLogHasNotIsNamed() throws Exception {
+  void startupFailsIfDatabaseIsMissingAndRaftLogIsTruncated() throws Exception {
     group.start(damaged, "--snapshot-count=10", "--snapshot-catchup-entries=1").awaitReady();
     for (int i = 0; i < 40; i++) {
       group.put(0, "key" + i, "v".repeat(1 << 20));
@@ -207,10 +220,13 @@ final class MemberDamageIT {
     assertThat(rejection()).contains("entries from 0 on are missing", WHAT_TO_DO);
   }
 
-  /** It might vote twice in a term, and not know of what it has acknowledged. */
+  /**
+   * Without its Raft log, the member might vote twice in a term, and wouldn't know which entries it
+   * has acknowledged.
+   */
   @Test
   @Order(Order.DEFAULT + 2)
-  void missingLogIsNamedWhetherTheOthersRunOrNot() throws Exception {
+  void startupFailsWithoutRaftLogWhetherOrNotPeersAreRunning() throws Exception {
     QuorumGroup.delete(data().resolve("raft"));
 
     assertThat(rejection()).contains("has already been bootstrapped");
@@ -220,7 +236,8 @@ final class MemberDamageIT {
     try {
       assertThat(rejection()).contains("is missing, though its state is at entry", WHAT_TO_DO);
     } finally {
-      // Neither is ready before the other runs.
+      // Both members are started before waiting, because neither becomes ready until the other is
+      // running.
       others.stream().map(group::start).toList().forEach(ServerProcess::awaitReady);
     }
   }

@@ -19,10 +19,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** How a member ends: removed by the others, or stopped. */
+/** Tests how a member exits when it is removed from the cluster or stopped. */
 @Suite.Quorum
 final class MemberEndIT {
-  /** etcd's words. */
+  /** The message is the same as etcd's. */
   private static final String REMOVED = "the member has been permanently removed from the cluster";
 
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -32,9 +32,12 @@ final class MemberEndIT {
     return log.substring(log.lastIndexOf('\n') + 1);
   }
 
-  /** As of etcd's: exit status 0 where it is removed, 1 where it is started again. */
+  /**
+   * As with etcd, the exit status is 0 when the member is removed, and 1 when it is restarted
+   * afterwards.
+   */
   @Test
-  void removedFollowerStopsAndIsNotStartedAgain() {
+  void removedFollowerExitsAndRefusesToRestart() {
     try (QuorumGroup group = QuorumGroup.started(3)) {
       int leader = group.leader();
       int gone = group.follower();
@@ -51,7 +54,7 @@ final class MemberEndIT {
   }
 
   @Test
-  void removedLeaderStopsAndTheOthersGoOn() {
+  void removedLeaderExitsAndOtherMembersKeepServing() {
     try (QuorumGroup group = QuorumGroup.started(3)) {
       int gone = group.leader();
       int other = group.follower();
@@ -68,7 +71,7 @@ final class MemberEndIT {
   }
 
   @Test
-  void memberThatIsRemovedWhileItIsAwayIsNotStartedAgain() {
+  void memberRemovedWhileDownRefusesToRestart() {
     try (QuorumGroup group = QuorumGroup.started(3)) {
       int gone = group.follower();
       int leader = group.leader();
@@ -88,9 +91,12 @@ final class MemberEndIT {
     assertThat(lastLine(again)).contains("fatal", REMOVED, "must be deleted");
   }
 
-  /** The leader waits three election timeouts for the next: on a busy machine long ones. */
+  /**
+   * A stopping leader waits three election timeouts for its successor, so the test uses long
+   * timeouts to allow for a busy machine.
+   */
   @Test
-  void leaderThatIsStoppedHandsOverAndNoWriteIsRejected() throws Exception {
+  void stoppingLeaderTransfersLeadershipWithoutFailingWrites() throws Exception {
     try (QuorumGroup group = QuorumGroup.started(3, SteadyLeader.flags());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       int leader = group.leader();
@@ -127,7 +133,7 @@ final class MemberEndIT {
   }
 
   @Test
-  void onlyMemberStopsWithoutSayingThatItHandsOver() {
+  void singleMemberStopsWithoutLoggingLeadershipTransfer() {
     try (QuorumGroup group = QuorumGroup.started(1)) {
       ServerProcess process = group.member(0).process();
 
@@ -137,7 +143,7 @@ final class MemberEndIT {
   }
 
   @Test
-  void memberThatWaitsForTheOthersCanBeStopped() {
+  void memberWaitingForPeersCanBeStopped() {
     try (QuorumGroup group = QuorumGroup.of(3)) {
       ServerProcess process = group.start(0);
       Path begun = group.folder(0).resolve("data").resolve("raft").resolve("member");

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** C-6: the ids of etcd's members are those that Rowan would give them. */
+/** Tests that Rowan computes the same member ids as etcd (C-6). */
 @Suite.Quorum
 final class MemberIdsIT {
   @Test
-  void idsAreComputedAsEtcdDoes() {
+  void memberAndClusterIdsMatchEtcd() {
     int peerPort = Ports.free();
     List<String> urls = List.of("http://127.0.0.1:" + peerPort);
     try (Server etcd =
@@ -34,7 +34,7 @@ final class MemberIdsIT {
       assertThat(header.getMemberId()).isEqualTo(id);
       assertThat(header.getClusterId()).isEqualTo(MemberIds.cluster(List.of(id)));
 
-      // Two URLs, which etcd sorts.
+      // The two URLs are out of order, because etcd sorts them before it computes the id.
       List<String> added = List.of("http://127.0.0.2:1", "http://127.0.0.1:1");
       Instant before = Instant.now();
       MemberAddResponse answer =

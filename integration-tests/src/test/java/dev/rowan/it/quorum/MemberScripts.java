@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Calls of the Cluster service, Status and MoveLeader, at each of three members. */
+/** Scripts that call the Cluster service, Status and MoveLeader on each of three members. */
 final class MemberScripts {
   private static final int LEADER = 0;
   private static final int FOLLOWER = 1;
@@ -94,8 +94,8 @@ final class MemberScripts {
   }
 
   /**
-   * Adds a member. Retries while etcd reports an unhealthy cluster, as it does for some seconds
-   * after its start.
+   * Adds a member. Retries while etcd reports an unhealthy cluster, as it does for a few seconds
+   * after startup.
    */
   static MemberAddResponse add(Trio trio, int at, MemberAddRequest request) {
     MemberAddResponse[] added = new MemberAddResponse[1];

@@ -18,8 +18,9 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * What three members answer, of etcd and of Rowan, each asked at its own: CL-1 to CL-6, M-1, M-7,
- * C-7, C-8 and what leases and watches have to do with several members. One story, in order.
+ * Compares the responses of each member of a three-member Rowan quorum with those of a three-member
+ * etcd cluster. Covers CL-1 to CL-6, M-1, M-7, C-7 and C-8, and the behavior of leases and watches
+ * across members. The tests build on each other, and run in order.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -42,28 +43,28 @@ final class QuorumCallsIT {
 
   @Test
   @Order(1)
-  void everyMemberTellsTheSameOfAllAndItsOwnStatus() {
+  void memberListAndStatusMatchEtcdOnEveryMember() {
     bothSay(MemberScripts::list);
     bothSay(MemberScripts::status);
   }
 
   @Test
   @Order(2)
-  void leasesAreTheSameAtEveryMember() {
+  void leaseOperationsMatchEtcdOnEveryMember() {
     bothSay(LeaseScripts::grantedAndKept);
     bothSay(LeaseScripts::ended);
   }
 
   @Test
   @Order(3)
-  void watchesAtEveryMemberSeeTheSame() {
+  void watchEventsAndHashesMatchEtcdOnEveryMember() {
     bothSay(WatchScripts::everywhere);
     bothSay(WatchScripts::hashes);
   }
 
   @Test
   @Order(4)
-  void membersAreAddedMovedAndRemoved() {
+  void addingUpdatingAndRemovingMembersMatchesEtcd() {
     bothSay(MemberScripts::rejectedChanges);
     bothSay(MemberScripts::addedAndRemoved);
     bothSay(MemberScripts::tooFewStarted);
@@ -71,20 +72,20 @@ final class QuorumCallsIT {
 
   @Test
   @Order(5)
-  void leaderMovesToAVoter() {
+  void moveLeaderMatchesEtcd() {
     bothSay(MemberScripts::moveLeader);
   }
 
   @Test
   @Order(6)
-  void learnerLearnsAndIsPromoted() {
+  void addingAndPromotingLearnerMatchesEtcd() {
     bothSay(LearnerScripts::joins);
     bothSay(LearnerScripts::isPromotedAndLeaves);
   }
 
   @Test
   @Order(7)
-  void withoutAMajorityNobodyLeads() {
+  void responsesWithoutMajorityMatchEtcd() {
     bothSay(LeaderlessScripts::majorityGone);
   }
 

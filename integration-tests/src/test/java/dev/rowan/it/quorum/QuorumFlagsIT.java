@@ -16,7 +16,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** CFG-2: flags of members that contradict each other end either server, with the same words. */
+/**
+ * Tests that contradictory cluster flags make both etcd and Rowan exit with the same error message
+ * (CFG-2).
+ */
 @Suite.Quorum
 final class QuorumFlagsIT {
   @ParameterizedTest
@@ -38,7 +41,7 @@ final class QuorumFlagsIT {
             + " --initial-advertise-peer-urls has http://127.0.0.1:2 but missing from"
             + " --initial-cluster=a=http://127.0.0.1:1"
       })
-  void bothRejectWithTheSameWords(String line, String words) {
+  void contradictoryFlagsFailWithSameMessageAsEtcd(String line, String words) {
     String[] flags = (line + " --listen-peer-urls=http://127.0.0.1:" + Ports.free()).split(" ");
 
     assertThat(rejection(etcd(flags))).contains(words);
@@ -63,7 +66,7 @@ final class QuorumFlagsIT {
     return ServerProcess.start(command, folder.resolve("log"));
   }
 
-  /** What it says when it ends, which it does with an error. */
+  /** Waits for the process to exit with an error, and returns its log. */
   private static String rejection(ServerProcess process) {
     try (process) {
       assertThat(process.awaitExit()).isNotZero();

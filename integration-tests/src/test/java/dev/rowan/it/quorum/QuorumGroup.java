@@ -32,8 +32,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The processes of one quorum, with the actions of an operator. A member keeps its number, name,
- * ports and directory across restarts. Not thread-safe.
+ * The processes of a quorum, with methods for the actions that an operator performs on them. A
+ * member keeps its number, name, ports and directory across restarts. Not thread-safe.
  */
 public final class QuorumGroup implements AutoCloseable {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
@@ -53,7 +53,7 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** Allocates ports and directories for the members, and starts none of them. */
+  /** Allocates ports and directories for the members, without starting them. */
   public static QuorumGroup of(int members) {
     return new QuorumGroup(members);
   }
@@ -61,7 +61,7 @@ public final class QuorumGroup implements AutoCloseable {
   /**
    * Starts the members, and waits until they are ready.
    *
-   * @param flags passed at each start of a member
+   * @param flags the flags to pass whenever a member is started
    */
   public static QuorumGroup started(int members, String... flags) {
     QuorumGroup group = new QuorumGroup(members, flags);
@@ -85,12 +85,14 @@ public final class QuorumGroup implements AutoCloseable {
     return place;
   }
 
-  /** The directory that holds a member's log and its data directory, {@code data}. */
+  /**
+   * Returns the directory that contains a member's log file and its data directory, {@code data}.
+   */
   public Path folder(int i) {
     return folders.get(i);
   }
 
-  /** Deletes a directory of a stopped member, as an operator does. */
+  /** Deletes a directory of a stopped member, as an operator would. */
   public static void delete(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> found = Files.walk(folder)) {
@@ -101,7 +103,7 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** A member's flags for the initial cluster. */
+  /** Returns the flags that make a member part of the initial cluster. */
   public List<String> flags(int i) {
     return List.of(
         "--name=m" + i,
@@ -119,7 +121,7 @@ public final class QuorumGroup implements AutoCloseable {
     return "http://127.0.0.1:" + peerPorts.get(i);
   }
 
-  /** Starts a member. Returns at once. */
+  /** Starts a member, and returns without waiting for it to be ready. */
   public ServerProcess start(int i, String... more) {
     List<String> all = new ArrayList<>(flags(i));
     all.add("--listen-peer-urls=" + peerUrl(i));
@@ -134,7 +136,7 @@ public final class QuorumGroup implements AutoCloseable {
     return started.process();
   }
 
-  /** A started member, with its latest process. */
+  /** Returns the most recently started server of a member. */
   public Server member(int i) {
     return servers.get(i);
   }
@@ -144,14 +146,14 @@ public final class QuorumGroup implements AutoCloseable {
     servers.get(i).process().kill();
   }
 
-  /** A member's Status response. */
+  /** Returns a member's Status response. */
   public StatusResponse status(int i) {
     try (Client client = servers.get(i).client()) {
       return client.maintenance().status(StatusRequest.getDefaultInstance());
     }
   }
 
-  /** A member's id. */
+  /** Returns a member's id. */
   public long id(int i) {
     return status(i).getHeader().getMemberId();
   }
@@ -198,7 +200,10 @@ public final class QuorumGroup implements AutoCloseable {
     }
   }
 
-  /** Removes a member through member {@code at}. Retries until the member list no longer has it. */
+  /**
+   * Removes a member through member {@code at}. Retries until the removed member is gone from the
+   * member list.
+   */
   public void remove(int at, long memberId) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(memberId).build();
     changeMembership(
@@ -232,7 +237,7 @@ public final class QuorumGroup implements AutoCloseable {
   }
 
   /**
-   * Adds a member through member {@code at}, and starts it. Returns its number when it is ready.
+   * Adds a member through member {@code at}, starts it, and returns its number once it is ready.
    */
   public int join(int at) {
     int place = allocatePlace();
@@ -240,7 +245,7 @@ public final class QuorumGroup implements AutoCloseable {
     return place;
   }
 
-  /** Adds a member in the place of a removed one, whose data must have been deleted. */
+  /** Adds a member that replaces a removed member, whose data must already have been deleted. */
   public void joinAgain(int at, int place) {
     add(at, place);
   }
@@ -278,7 +283,7 @@ public final class QuorumGroup implements AutoCloseable {
         .until(() -> running().stream().map(i -> hash(i, revision)).distinct().count() == 1);
   }
 
-  /** A member's hash up to a revision, with its compact revision. */
+  /** Returns a member's hash up to a revision, together with its compact revision. */
   private String hash(int i, long revision) {
     try (Client client = servers.get(i).client()) {
       HashKVResponse hash =

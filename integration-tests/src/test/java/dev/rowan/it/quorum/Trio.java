@@ -28,9 +28,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Three members of etcd or Rowan, and a record of their responses. The record replaces ids and
- * addresses with names, so equal behaviour gives equal records. The initial leader is {@code A},
- * and remains the leader even on a busy machine. Not thread-safe.
+ * A three-member cluster of etcd or Rowan, and a record of its responses. The record replaces ids
+ * and addresses with names, so that identical behavior produces identical records. The initial
+ * leader is named {@code A}, and remains the leader even on a busy machine. Not thread-safe.
  */
 final class Trio implements AutoCloseable {
   private static final int MEMBERS = 3;
@@ -101,7 +101,10 @@ final class Trio implements AutoCloseable {
     return "http://127.0.0.1:" + port;
   }
 
-  /** Starts a member that was added. Returns its number when it is ready. */
+  /**
+   * Starts a member that has already been added to the cluster, and returns its number once it is
+   * ready.
+   */
   int join(int peerPort, List<Member> members) {
     String own = NAMES.get(servers.size());
     String cluster =
@@ -142,7 +145,7 @@ final class Trio implements AutoCloseable {
         .memberList(MemberListRequest.newBuilder().setLinearizable(true).build());
   }
 
-  /** Replaces this id with the name in all later records. */
+  /** Registers a name that replaces the given id in everything recorded afterwards. */
   void name(long id, String name) {
     names.put(Long.toUnsignedString(id), name);
   }
@@ -166,7 +169,7 @@ final class Trio implements AutoCloseable {
     return notes;
   }
 
-  /** Renders a response with names in place of ids. Members are sorted by their text. */
+  /** Renders a response with names instead of ids. Members are sorted by their rendered text. */
   String text(MessageOrBuilder answer) {
     String text =
         switch (answer) {
@@ -194,7 +197,7 @@ final class Trio implements AutoCloseable {
     return text.replaceAll("raft_term: \\d+", "raft_term: (term)");
   }
 
-  /** Waits until the cluster reaches a condition. */
+  /** Waits until a condition is true. */
   void awaitUntil(Callable<Boolean> condition) {
     await().atMost(WAIT_MAX).until(condition);
   }

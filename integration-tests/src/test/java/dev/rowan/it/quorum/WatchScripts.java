@@ -9,7 +9,7 @@ import dev.rowan.proto.etcdserverpb.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes at each member, and watches the writes at every member. */
+/** Scripts that write through each member, and watch those writes on every member. */
 final class WatchScripts {
   private WatchScripts() {}
 
@@ -43,7 +43,9 @@ final class WatchScripts {
     }
   }
 
-  /** All members have the same hash, and Rowan's hash equals etcd's. */
+  /**
+   * Records each member's hash. All members must have the same hash, and Rowan's must equal etcd's.
+   */
   static void hashes(Trio trio) {
     long revision = trio.client(0).kv().range(Requests.get("w").build()).getHeader().getRevision();
     for (int i = 0; i < trio.size(); i++) {

@@ -1,4 +1,4 @@
-/** Tests of quorum members, some of them in comparison with etcd's. */
+/** Tests of quorum members. Some of the tests compare their behavior with that of etcd members. */
 @NullMarked
 package dev.rowan.it.quorum;
 

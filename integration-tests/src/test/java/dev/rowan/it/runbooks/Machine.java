@@ -19,14 +19,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine of the runbooks. It runs Rowan as the systemd unit does: the unit's command, in its
- * working directory, with the variables of its environment file. Not thread-safe.
+ * Simulates one of the hosts in the runbooks. It runs Rowan as the systemd unit does: with the
+ * unit's command and working directory, and with the variables from the unit's environment file.
+ * Not thread-safe.
  */
 final class Machine implements AutoCloseable {
   private static final Path UNIT = Path.of("../packaging/src/main/dist/systemd/rowan.service");
   private static final Pattern ADDRESS = Pattern.compile("10\\.0\\.0\\.\\d+:\\d+");
 
-  /** The port of this host that stands for each address of the page. */
+  /** Maps each address in the runbook page to the local port that stands in for it. */
   private static final Map<String, Integer> PORTS = new HashMap<>();
 
   private final String name;
@@ -54,7 +55,10 @@ final class Machine implements AutoCloseable {
     return Path.of(here("DATA"));
   }
 
-  /** Fills in the page's placeholders, and replaces its addresses and directories with this host's. */
+  /**
+   * Fills in the runbook's placeholders, and replaces its addresses and directories with local
+   * ones.
+   */
   String here(String text) {
     String filled =
         text.replaceAll("\\bNAME\\b", name)
@@ -70,20 +74,20 @@ final class Machine implements AutoCloseable {
     return PORTS.computeIfAbsent(address, _ -> Ports.free());
   }
 
-  /** Replaces the environment file. */
+  /** Replaces the contents of the environment file. */
   void write(List<String> lines) {
     variables.clear();
     lines.forEach(this::set);
   }
 
-  /** Changes a line of the environment file. */
+  /** Adds or changes one line of the environment file. */
   void set(String line) {
     int equals = line.indexOf('=');
     variables.put(
         line.substring(0, equals), here(line.substring(equals + 1).replaceAll("^\"|\"$", "")));
   }
 
-  /** Starts the service. Returns at once. */
+  /** Starts the service, and returns without waiting for it to be ready. */
   ServerProcess start() throws IOException {
     assertThat(runs()).as("%s runs", name).isFalse();
     Path directory = Path.of(here(unit("WorkingDirectory").replace("%S", "/var/lib")));

@@ -19,10 +19,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Does what a row of a runbook says, and nothing else. A command that fails ends the test.
+ * Simulates an operator who does exactly what each row of a runbook's table says. A command that
+ * fails makes the test fail.
  *
- * <p>The operator stops the members of the second cell. Then it follows the third cell at each of
- * them, or at the members that the cell names first: "On b, then c:".
+ * <p>The operator stops the members named in the row's second cell. It then follows the
+ * instructions in the third cell on each of those members, or on the members that the cell names at
+ * its start, as in "On b, then c:".
  */
 final class Operator {
   private static final Pattern PLACE = Pattern.compile("^On ([^:]+):");
@@ -71,7 +73,8 @@ final class Operator {
     if (places.isEmpty()) {
       places = machines.subList(0, 1);
     }
-    // What the operator waits for needs all of them.
+    // The steps before "Wait for" run on every host first, because the awaited condition depends on
+    // all of the hosts.
     String[] parts = row.run().split("(?=Wait for `)", 2);
     for (String part : parts) {
       for (Machine machine : places) {
@@ -137,7 +140,7 @@ final class Operator {
         .collect(onlyElement());
   }
 
-  /** Runs a command that must succeed, with etcdctl pointed at the members that run. */
+  /** Runs a command that must succeed, with etcdctl pointed at the running members. */
   String shell(String command) {
     ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(folder.toFile());
     shell.environment().put("ETCDCTL_ENDPOINTS", endpoints());
