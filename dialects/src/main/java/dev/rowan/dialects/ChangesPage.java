@@ -70,7 +70,7 @@ public final class ChangesPage {
               + known.revision()
               + ", position "
               + known.position()
-              + " and is at revision "
+              + ", and is now at revision "
               + head.revision()
               + ", position "
               + head.position()
@@ -95,9 +95,9 @@ public final class ChangesPage {
     }
     if (tokenThere != known.token()) {
       throw new LogException.Rewound(
-          "the database went backwards and was written on: what it has at position "
+          "the database went backwards and then received new writes: its batch at position "
               + known.position()
-              + " differs from what was there at revision "
+              + " differs from the one that was there at revision "
               + known.revision()
               + ". Was a backup restored, or an old replica promoted?");
     }

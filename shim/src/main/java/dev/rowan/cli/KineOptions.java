@@ -50,7 +50,7 @@ final class KineOptions {
 
       Starts the server with kine's flags, as a replacement for kine. Each flag can also be set as an
       environment variable: --listen-address as KINE_LISTEN_ADDRESS. Set the server's other flags as
-      variables: --quota-backend-bytes as ETCD_QUOTA_BACKEND_BYTES (rowan --help lists them).
+      variables: --quota-backend-bytes as ETCD_QUOTA_BACKEND_BYTES (rowan help flags lists them).
 
         --endpoint <URL>
             URL of the database. Default: sqlite://./db/state.db.

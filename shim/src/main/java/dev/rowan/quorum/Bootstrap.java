@@ -185,8 +185,8 @@ public final class Bootstrap {
     throw rejection != null
         ? rejection
         : new StartException(
-            "cannot fetch cluster info from peer urls: none of --initial-cluster's other members"
-                + " answers");
+            "cannot fetch cluster info from peer urls: no other member in --initial-cluster"
+                + " responds");
   }
 
   private @Nullable StartException disagreement(Answer answer) {

@@ -40,7 +40,8 @@ final class QuorumMetrics implements RaftMeasures.Observer {
     roundTripSeconds =
         histogram(
                 "etcd_network_peer_round_trip_time_seconds",
-                "Time of a ping's round trip, behind what else the member was asked.",
+                "Round-trip time of a ping to a member, including time queued behind other"
+                    + " requests.",
                 1e-4,
                 16)
             .labelNames(TO)
@@ -48,12 +49,13 @@ final class QuorumMetrics implements RaftMeasures.Observer {
     stateSeconds =
         histogram(
                 "etcd_snap_db_save_total_duration_seconds",
-                "Time in which another member's whole state was received and saved.",
+                "Time taken to receive and save a snapshot from another member.",
                 0.1,
                 10)
             .register(registry);
     stateSyncSeconds =
-        histogram("etcd_snap_db_fsync_duration_seconds", "Of it, the time of the fsync.", 1e-3, 14)
+        histogram("etcd_snap_db_fsync_duration_seconds",
+            "Time taken to fsync a snapshot received from another member.", 1e-3, 14)
             .register(registry);
   }
 
@@ -73,7 +75,7 @@ final class QuorumMetrics implements RaftMeasures.Observer {
     states();
     gauge(
         "etcd_server_snapshot_apply_in_progress_total",
-        "Whether another member's state is being taken over.",
+        "1 while a snapshot from another member is being installed, else 0.",
         () -> machine.installing() ? 1 : 0);
     metrics.reportLogAndFileSeparately();
     machine.setCommitObserver(metrics::fileWritten);
@@ -83,11 +85,11 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   private void reads() {
     counter(
         "etcd_server_read_indexes_failed_total",
-        "Linearizable reads' questions that no leader answered in time.",
+        "Read index requests that got no response from a leader in time.",
         measures::readsFailed);
     counter(
         "etcd_server_slow_read_indexes_total",
-        "Those that took more than half a second.",
+        "Read index requests that took more than half a second.",
         measures::readsSlow);
   }
 
@@ -100,10 +102,11 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   }
 
   private void peers() {
-    ofPeers("etcd_network_peer_sent_bytes_total", "Bytes to members.", TO, OfPeer::bytesSent);
+    ofPeers("etcd_network_peer_sent_bytes_total",
+        "Bytes sent to other members.", TO, OfPeer::bytesSent);
     ofPeers(
         "etcd_network_peer_received_bytes_total",
-        "Bytes from members.",
+        "Bytes received from other members.",
         FROM,
         OfPeer::bytesReceived);
     ofPeers(
@@ -118,7 +121,7 @@ final class QuorumMetrics implements RaftMeasures.Observer {
         OfPeer::receiveFailures);
     GaugeWithCallback.builder()
         .name("etcd_network_known_peers")
-        .help("The members.")
+        .help("1 for each known member.")
         .labelNames("Local", "Remote")
         .callback(gauge ->
             membership
@@ -128,7 +131,7 @@ final class QuorumMetrics implements RaftMeasures.Observer {
         .register(registry);
     GaugeWithCallback.builder()
         .name("etcd_network_active_peers")
-        .help("Whether a member answered its last ping.")
+        .help("1 if the member responded to the last ping, else 0.")
         .labelNames("Local", "Remote")
         .callback(gauge ->
             measures
@@ -138,11 +141,15 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   }
 
   private void states() {
-    stateOfPeers("send_success", "Whole states sent.", TO, OfPeer::statesSent);
-    stateOfPeers("send_failures", "States not sent to the end.", TO, OfPeer::statesNotSent);
-    stateOfPeers("send_inflights_total", "States being sent.", TO, OfPeer::statesUnderWay);
-    stateOfPeers("receive_success", "Whole states received.", FROM, OfPeer::statesReceived);
-    stateOfPeers("receive_failures", "States not received well.", FROM, OfPeer::statesNotReceived);
+    stateOfPeers("send_success", "Snapshots sent successfully.", TO, OfPeer::statesSent);
+    stateOfPeers("send_failures",
+        "Snapshots that could not be sent completely.", TO, OfPeer::statesNotSent);
+    stateOfPeers("send_inflights_total",
+        "Snapshots currently being sent.", TO, OfPeer::statesUnderWay);
+    stateOfPeers("receive_success",
+        "Snapshots received successfully.", FROM, OfPeer::statesReceived);
+    stateOfPeers("receive_failures",
+        "Snapshots that could not be received.", FROM, OfPeer::statesNotReceived);
   }
 
   private static String hex(long id) {

@@ -111,9 +111,13 @@ public final class InstanceCluster implements Cluster {
   public void start(CommandQueue sequencer, Threads threads, Metrics metrics) {
     Registrar register = metrics.register();
     register.counter(
-        "Always 0 without a quorum.", () -> 0, "etcd_server_heartbeat_send_failures_total");
+        "Always 0, because this server is not a quorum member.",
+        () -> 0,
+        "etcd_server_heartbeat_send_failures_total");
     register.gauge(
-        "Always 0 without a quorum.", () -> 0, "etcd_server_snapshot_apply_in_progress_total");
+        "Always 0, because this server is not a quorum member.",
+        () -> 0,
+        "etcd_server_snapshot_apply_in_progress_total");
     // A failure is harmless: the next startup then uses the same term, which is visible only in
     // response headers.
     var _ = sequencer.submit(new Command.BeginTerm(term));

@@ -50,8 +50,8 @@ public final class LostWrites {
         recorded != null && recorded.owner() && recorded.revision() > log.head().revision();
     if (follows && !lostSwitch && !Failover.hasReportedLoss(log)) {
       throw new IllegalArgumentException(
-          "the store mirrors another store, and must keep the revisions of its source. If"
-              + " this copy predates rowan switch, run rowan switch --force first");
+          "the store mirrors another store, and must keep the revisions of its source. If this"
+              + " database's contents predate rowan switch, run rowan switch --force first");
     }
     return Failover.bump(log, amount, recorded);
   }

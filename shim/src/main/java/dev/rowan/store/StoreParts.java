@@ -276,7 +276,7 @@ final class StoreParts {
     String minor = Version.ETCD.substring(0, Version.ETCD.lastIndexOf('.'));
     register.info(
         "etcd_cluster_version",
-        "Version of etcd's API, without the patch.",
+        "Major and minor version of etcd's API.",
         "cluster_version",
         minor);
   }

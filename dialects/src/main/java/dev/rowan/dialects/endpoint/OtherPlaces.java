@@ -74,7 +74,8 @@ public final class OtherPlaces {
             place
                 .endpoint()
                 .warning(
-                    "%s has no effect: the store is at %s, and Rowan found none at %s. Name the store in the endpoint"
+                    ("%s has no effect: the store is at %s, and Rowan found none at %s. Specify the"
+                        + " store's location in the endpoint")
                         .formatted(place.without(), place.endpoint(), named));
       } else if (other != null && !other.equals(store)) {
         String message =

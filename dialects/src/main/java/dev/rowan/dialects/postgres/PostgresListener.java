@@ -129,7 +129,7 @@ final class PostgresListener implements AutoCloseable {
     try {
       return Long.parseLong(text.substring(text.indexOf(SEPARATOR) + 1));
     } catch (NumberFormatException e) {
-      LOG.debug("a notification that is not Rowan's", e);
+      LOG.debug("ignoring a notification that was not sent by Rowan", e);
       return SharedLog.NO_NOTIFICATION;
     }
   }

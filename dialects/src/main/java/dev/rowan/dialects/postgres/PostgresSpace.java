@@ -116,7 +116,7 @@ final class PostgresSpace {
       for (SQLWarning warning = statement.getWarnings();
           warning != null;
           warning = warning.getNextWarning()) {
-        LOG.atWarn().addKeyValue("warning", warning.getMessage()).log("VACUUM gave a warning");
+        LOG.atWarn().addKeyValue("warning", warning.getMessage()).log("VACUUM reported a warning");
       }
     }
   }

@@ -285,7 +285,7 @@ final class Ownership {
             taken.size() == 1 ? "that name" : "those names",
             ways,
             wanted == Schema.HISTORY
-                ? ". Only --history-retention needs the names that begin with history or moment"
+                ? ". Only --history-retention needs the names that start with history or moment"
                 : "");
   }
 

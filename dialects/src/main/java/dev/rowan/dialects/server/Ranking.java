@@ -215,7 +215,8 @@ final class Ranking {
 
   private static Undecided unordered(String servers) {
     return new Undecided(
-        "several hosts accept writes, and nothing shows which has the current data: %s. Stop the others, or make them read-only"
+        ("several hosts accept writes, and nothing shows which has the current data: %s. Keep one"
+            + " host writable, and stop the others or make them read-only")
             .formatted(servers));
   }
 }

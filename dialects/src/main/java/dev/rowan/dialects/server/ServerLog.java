@@ -420,7 +420,7 @@ public abstract class ServerLog implements FailoverLog {
 
   final void prune(long[] ids, HistoryStatements toHistory) throws LogException {
     if (ids.length > PRUNE_ROWS_MAX) {
-      throw new IllegalArgumentException(ids.length + " rows to prune at once");
+      throw new IllegalArgumentException(ids.length + " rows are too many to prune in one call");
     }
     connections.call(
         "pruning",

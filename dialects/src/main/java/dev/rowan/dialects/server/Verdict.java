@@ -43,7 +43,8 @@ public record Verdict(
     }
     if (expects(batch)) {
       throw new LogException.Corrupt(
-          "the log is damaged, or went backwards: it has rows after its head. " + positions, null);
+          "the log is damaged, or went backwards: it contains rows beyond its head. " + positions,
+          null);
     }
     throw new LogException.Conflict(positions);
   }

@@ -43,7 +43,7 @@ public final class ExistingFile {
   public static SqliteLog openAny(Path file) throws LogException {
     if (file.toFile().length() == 0) {
       throw new LogException.Unavailable(
-          "there is no file " + file, new NoSuchFileException(file.toString()));
+          "the file is missing or empty: " + file, new NoSuchFileException(file.toString()));
     }
     return SqliteLog.open(file, true);
   }

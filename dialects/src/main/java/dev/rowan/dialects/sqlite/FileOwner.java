@@ -149,8 +149,8 @@ final class FileOwner {
       return false;
     }
     throw new LogException.Corrupt(
-        ("%s is not Rowan's, but the store %s needs that name; it was left as it is. Move it away,"
-                + " or name another file for the store")
+        ("%s is not Rowan's, but the store %s needs that name; it was left unchanged. Move it"
+            + " away, or specify a different file for the store")
             .formatted(file, database.getFileName()),
         null);
   }

@@ -394,8 +394,8 @@ final class RaftNode implements RaftMember, Ratis.Events {
                 leadership.members().otherVoters(self).stream().map(Peers::id).toList())
             .addKeyValue("lostVotes", votes.takeRefusals())
             .log(
-                "this member has no leader. Start the members that are down. If a majority runs,"
-                    + " see docs/quorum.md#a-majority-runs-without-a-leader");
+                "this member has no leader. Start the members that are down. If a majority is"
+                    + " running, see docs/quorum.md#a-majority-runs-without-a-leader");
       }
     }
   }

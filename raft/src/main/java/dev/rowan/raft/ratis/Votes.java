@@ -238,8 +238,9 @@ public final class Votes {
       LOG.atWarn()
           .addKeyValue("member", Peers.id(holder.get()))
           .log(
-              "another member has data and this one has none, so this one waits. Start the other"
-                  + " members with data, or restore this one from the same snapshot");
+              "another member has data and this one has none, so this member is waiting. Start the"
+                  + " other members that have data, or restore this member from the same"
+                  + " snapshot");
     }
   }
 

@@ -252,7 +252,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
       release(whole.large);
     }
     if (running) {
-      call.cancel("the HTTP request has ended", null);
+      call.cancel("the HTTP request has already finished", null);
     }
   }
 }

@@ -81,7 +81,10 @@ public record Chain(List<Point> points, long revision) {
               ? "revision " + at.getRevision()
               : "a state from before " + Instant.ofEpochMilli(at.getTimeMs());
       throw new ArchiveException(
-          archive + " does not have " + moment + ". Run rowan backup list to see what can be restored");
+          archive
+              + " does not contain "
+              + moment
+              + ". Run rowan backup list to see what can be restored");
     }
     return found;
   }

@@ -195,7 +195,7 @@ final class S3Bucket implements Bucket {
   private String explain(String error, String what) {
     if (error.startsWith("Unable to load credentials")) {
       return "there are no credentials for S3: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or"
-          + " another source of AWS' default chain. "
+          + " use another provider in the default AWS credential chain. "
           + error.replaceFirst("(?s)^.*? : \\[", "[");
     }
     String advice = "";

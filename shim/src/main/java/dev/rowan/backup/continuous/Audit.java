@@ -64,7 +64,8 @@ final class Audit {
     if (!gaps.isEmpty()) {
       throw new ArchiveException(
           String.join("; ", gaps)
-              + ". Some moments cannot be restored. This error ends when their generation is deleted");
+              + ". Some moments cannot be restored. This error clears once the affected generation"
+              + " is deleted");
     }
   }
 

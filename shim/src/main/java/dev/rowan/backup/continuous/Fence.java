@@ -210,7 +210,7 @@ final class Fence {
     if (newest != null && !isOwn(newest) && claims.getLast() >= Generation.number(generation)) {
       heartbeat.setHolding(false);
       throw new ArchiveException(
-          "another process has begun generation " + newest.getGeneration() + " in " + archive);
+          "another process has started generation " + newest.getGeneration() + " in " + archive);
     }
     if (!claims.contains(Generation.number(generation))) {
       throw new ArchiveException("generation " + generation + " was deleted from " + archive);

@@ -98,7 +98,8 @@ public final class MissingBackup {
     status.registerTasks(register);
     var failure =
         new ArchiveException(
-            "this store was archived to %s, and this server has no --backup-url. Set it. To end the backup, set --backup-url=off"
+            ("this store was archived to %s, but this server has no --backup-url. Set that flag, or"
+                + " set --backup-url=off to discontinue the backup")
                 .formatted(url));
     status.failed(BackupTask.WRITER, failure);
     store.threads().every(Archiver.FENCE_PERIOD, () -> status.failed(BackupTask.WRITER, failure));

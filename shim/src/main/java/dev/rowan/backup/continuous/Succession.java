@@ -121,7 +121,7 @@ final class Succession {
     }
     if (known == null && last.getClusterId() != opened.clusterId()) {
       throw new ArchiveException(
-          "%s holds another store, with cluster id %x; this one has %x%s%s"
+          "%s holds another store, with cluster id %x; this store has cluster id %x%s%s"
               .formatted(
                   archive,
                   last.getClusterId(),

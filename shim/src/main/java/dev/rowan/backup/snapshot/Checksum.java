@@ -84,7 +84,7 @@ final class Checksum {
           name
               + " is damaged: its SHA-256 is "
               + hex.formatHex(actual)
-              + ", and should be "
+              + ", but should be "
               + hex.formatHex(expected.array()));
     }
   }

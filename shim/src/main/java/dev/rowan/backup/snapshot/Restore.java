@@ -107,7 +107,7 @@ public final class Restore {
         return restore(source, target, opening);
       }
     } catch (NoSuchFileException e) {
-      throw new CommandException("there is no file " + e.getFile(), e);
+      throw new CommandException("no such file: " + e.getFile(), e);
     } catch (IOException e) {
       throw unreadable(from.path().toString(), e);
     }

@@ -124,7 +124,7 @@ public final class LiveImport {
       Thread.currentThread().interrupt();
       throw new CommandException("interrupted", e);
     } finally {
-      parts.cancel("the download has ended", null);
+      parts.cancel("the download has finished", null);
     }
   }
 

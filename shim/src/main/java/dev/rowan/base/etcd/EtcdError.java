@@ -90,7 +90,7 @@ public enum EtcdError {
   PASSWORD_TOO_LONG(Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
   VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
   /** Specific to Rowan: such a request crashes etcd (M-2). */
-  UNKNOWN_ALARM_ACTION(Code.INVALID_ARGUMENT, "rowan: unknown action of an alarm request"),
+  UNKNOWN_ALARM_ACTION(Code.INVALID_ARGUMENT, "rowan: unknown action in an alarm request"),
   /** Specific to Rowan: etcd would add the member. */
   NO_PEERS(
       Code.FAILED_PRECONDITION,
@@ -107,10 +107,11 @@ public enum EtcdError {
   /** Specific to Rowan: a response of the JSON gateway doesn't fit into memory. */
   JSON_TOO_LARGE(
       Code.RESOURCE_EXHAUSTED,
-      "rowan: the answer is too large for JSON: ask for less, or use gRPC"),
+      "rowan: the response is too large for JSON: request less data, or use gRPC"),
   /** Specific to Rowan: etcd accepts requests from web pages of any origin. */
   OTHER_ORIGIN(
-      Code.PERMISSION_DENIED, "rowan: the page's origin is neither this server's nor in --cors"),
+      Code.PERMISSION_DENIED,
+      "rowan: the request's origin is not this server, and is not listed in --cors"),
   /** Specific to Rowan: the database can't store a value that the request contains. */
   REFUSED(
       Code.INVALID_ARGUMENT,
@@ -120,7 +121,7 @@ public enum EtcdError {
    */
   NOT_OWNER(
       Code.FAILED_PRECONDITION,
-      "rowan: this store follows another one, or is frozen. Change this after rowan switch"),
+      "rowan: this store is a mirror, or is frozen. Make this change after running rowan switch"),
   /**
    * Specific to Rowan: the command had no effect, and the mirror routes it again. This error is
    * never sent to a client.

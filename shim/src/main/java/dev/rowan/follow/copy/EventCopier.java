@@ -233,7 +233,8 @@ public final class EventCopier implements AutoCloseable {
           .addKeyValue("compactRevision", compactRevision)
           .addKeyValue("revision", copy.revision())
           .log(
-              "the source was compacted past the copy, and serves the reads until it is copied again");
+              "the source was compacted past the copy, so reads are forwarded to the source until"
+                  + " it has been copied again");
     }
   }
 

@@ -137,7 +137,7 @@ public final class FirstCopy implements AutoCloseable {
     if (!errors.isEmpty() && (logged.passes() || !answering.isEmpty())) {
       log.atWarn()
           .addKeyValue("errors", errors)
-          .log("members of the source don't answer. Check --follow and its flags for TLS");
+          .log("members of the source don't answer. Check --follow and its TLS flags");
     }
     return answering;
   }

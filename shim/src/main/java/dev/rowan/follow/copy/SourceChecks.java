@@ -192,7 +192,9 @@ public final class SourceChecks {
       throw new CommandException(
           "the users or roles of "
               + member
-              + " have changed since the copy, or authentication was on meanwhile. Point the clients at the source, delete Rowan's store, and follow again");
+              + " have changed since they were copied, or authentication was enabled in the"
+              + " meantime. Point the clients at the source, delete Rowan's store, and restart"
+              + " Rowan to create a new mirror");
     }
   }
 }

@@ -229,7 +229,7 @@ public final class Member implements AutoCloseable {
 
   public SourceLost wentBackwards(long revision, long known) {
     return SourceLost.diverged(
-        "the source went backwards: %s is at revision %d, and the copy has revision %d"
+        "the source went backwards: %s is at revision %d, but the mirror is at revision %d"
             .formatted(this, revision, known));
   }
 

@@ -24,9 +24,10 @@ public final class SourceLost extends RuntimeException {
   private SourceLost(String reason, boolean diverged) {
     super(
         reason
-            + ". Point the clients at the source, delete Rowan's store, and start Rowan again for a"
-            + " new copy. If the source has lost data that Rowan has, or if a failover or a restore"
-            + " has taken back rowan switch, stop the source instead, start Rowan and run rowan switch --force");
+            + ". Point the clients at the source, delete Rowan's store, and restart Rowan to"
+            + " create a new mirror. If the source has lost data that Rowan has, or if a failover"
+            + " or a restore has rolled back an earlier rowan switch, stop the source instead,"
+            + " start Rowan, and run rowan switch --force");
     this.reason = reason;
     this.diverged = diverged;
   }

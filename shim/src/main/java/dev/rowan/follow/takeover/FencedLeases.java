@@ -139,7 +139,8 @@ final class FencedLeases {
       log.atWarn()
           .addKeyValue("lease", Long.toHexString(there.getID()))
           .log(
-              "a client still renews leases at the fenced source, so they are kept. Stop the source");
+              "a client still renews leases at the fenced source, so Rowan is keeping those"
+                  + " leases. Stop the source");
     }
     boolean endsEarly = before.endHere.remaining().compareTo(leftAtMost) < 0;
     return new Lease(before.firstEnd, endsEarly ? afterRenewal : before.endHere, nextCheck);

@@ -143,7 +143,9 @@ public final class FormerSource {
           .addKeyValue("url", member)
           .addKeyValue("revision", revision)
           .addKeyValue("takenRevision", ownership.getTakenRevision())
-          .log("the source takes writes after the switch, which Rowan doesn't get. Stop it");
+          .log(
+              "the source takes writes after the switch, and Rowan does not receive them. Stop the"
+                  + " source");
     }
   }
 }

@@ -157,7 +157,8 @@ public final class Switch {
       throw new CommandException(
           ownership.getPhase() == Ownership.Phase.SWITCHING
               ? "another switch is running. Run rowan switch --status in a few seconds"
-              : "the store is frozen. Run rowan switch --follow URLS, or end the freeze with --force");
+              : "the store is frozen. Run rowan switch --follow URLS, or lift the freeze with"
+                  + " --force");
     }
     report.accept(status(ownership));
     if (ownership.getSourceAuthenticates()) {

@@ -105,7 +105,7 @@ final class ConfigFile {
       String yaml = TextFile.decode(Files.readAllBytes(Path.of(file.text())));
       root = new Load(SETTINGS).loadFromString(yaml);
     } catch (NoSuchFileException e) {
-      throw file.error(": there is no file " + file.text());
+      throw file.error(": no such file: " + file.text());
     } catch (IOException e) {
       throw file.error(": cannot read " + file.text() + ": " + e);
     } catch (YamlEngineException e) {

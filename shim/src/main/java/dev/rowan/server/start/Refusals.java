@@ -79,7 +79,9 @@ final class Refusals {
           store.location()
               + (member == null
                   ? " follows another store, or is frozen. Start Rowan with --follow. Only rowan switch makes it the owner"
-                  : " follows another store, and a quorum cannot. Start it with --follow and without --initial-cluster, run rowan switch, and grow it into a quorum afterwards");
+                  : " is a mirror of another store, and a quorum cannot be a mirror. Start it with"
+                      + " --follow and without --initial-cluster, run rowan switch, and grow it"
+                      + " into a quorum afterwards");
       case NotMember(RowanStore store) ->
           store.location()
               + " was restored for a member of a quorum, but its directory doesn't list the"
@@ -132,10 +134,10 @@ final class Refusals {
           "%s cannot be read, and may contain a store or etcd's data.%s"
               .formatted(etcd.directory(), owner(etcd.directory()));
       case EtcdData etcd ->
-          "%s has the data of an etcd.%s To move it, %s"
+          "%s has the data of an etcd.%s To import it, %s"
               .formatted(etcd.directory(), owner(etcd.directory()), importing(etcd));
       case KineData kine ->
-          "%s has the data of a kine. To move it, %s".formatted(kine.location(), importing(kine));
+          "%s has the data of a kine. To import it, %s".formatted(kine.location(), importing(kine));
       case RowanStore store ->
           "%s already contains a store. To use it, %s".formatted(store.location(), naming(store));
       case Unreadable(Endpoint location, LogException cause) ->

@@ -510,7 +510,7 @@ public final class Startup {
         LOG.atInfo()
             .addKeyValue("file", config.endpoint())
             .addKeyValue("kineData", Objects.toString(file.kept(), "none"))
-            .log("moved the store into the file that --endpoint names");
+            .log("moved the store into the file specified by --endpoint");
       }
     } catch (LogException e) {
       surveyor.failedToMove(e);

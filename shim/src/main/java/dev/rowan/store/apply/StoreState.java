@@ -203,7 +203,7 @@ public final class StoreState {
         "rowan_index_keys",
         "etcd_debugging_mvcc_keys_total");
     register.gauge(
-        "Newest revision.",
+        "Current revision of the store.",
         () -> index.view().revision(),
         "rowan_revision",
         "etcd_debugging_mvcc_current_revision");

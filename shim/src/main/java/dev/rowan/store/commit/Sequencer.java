@@ -208,7 +208,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     register.gauge(
         "Bytes of requests waiting for the sequencer.", backlog::bytes, "rowan_queue_bytes");
     register.gauge(
-        "Requests that wait for the sequencer. On a follower, also those that wait for the leader.",
+        "Requests waiting for the sequencer. On a follower, includes requests waiting for the"
+            + " leader.",
         () -> backlog.size() + forwarding.waiting(),
         "etcd_server_proposals_pending");
   }

@@ -185,7 +185,7 @@ public final class Failover {
         () -> failover == null ? 0 : failover.replayed.get(),
         "rowan_replayed_batches_total");
     register.gauge(
-        "When the store last skipped revisions because writes may be lost; 0 if never.",
+        "Time when the store last skipped revisions because writes may have been lost; 0 if never.",
         () -> {
           RevisionSkip skip = failover == null ? null : failover.lastSkip();
           boolean lost = skip != null && skip.cause() != RevisionSkip.Cause.COMMAND;

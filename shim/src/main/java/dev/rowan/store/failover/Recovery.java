@@ -209,7 +209,7 @@ final class Recovery {
   private boolean stepOfMirror(boolean changed) throws LogException {
     if (!has(report(known))) {
       throw new LogException.Corrupt(
-          "the database went backwards: it was at revision %d and is at revision %d"
+          "the database went backwards: it was at revision %d, and is now at revision %d"
               .formatted(known.revision(), now.head().revision()),
           null);
     }
@@ -393,7 +393,9 @@ final class Recovery {
     String evidence = evidence(before, missing);
     if (config.stops()) {
       throw new LogException.Corrupt(
-          "the database may have lost acknowledged writes: %s. Find the current database, or accept the loss with rowan bump. With --on-lost-writes=continue, Rowan does that by itself"
+          ("the database may have lost acknowledged writes: %s. Find the current database, or"
+              + " accept the loss with rowan bump. With --on-lost-writes=continue, Rowan accepts"
+              + " the loss automatically")
               .formatted(evidence),
           null);
     }
@@ -421,7 +423,7 @@ final class Recovery {
     if (!missing.isEmpty()) {
       KnownState recorded = self.recorded();
       boolean ofRecord = recorded != null && !ownReport().equals(report(known));
-      return "it went backwards to revision %d, and %s has revision %d"
+      return "it went backwards to revision %d, but %s has seen revision %d"
           .formatted(
               now.head().revision(),
               recorded != null && ofRecord ? recorded.source() : "an instance",

@@ -41,7 +41,7 @@ public interface Leadership {
         () -> place().learner() ? 1 : 0,
         "etcd_server_is_learner");
     register.counter(
-        "Changes of the leader.",
+        "Number of leader changes seen.",
         () -> seen().leaderChanges(),
         "etcd_server_leader_changes_seen_total");
     register.gauge(
@@ -49,11 +49,11 @@ public interface Leadership {
         () -> seen().promotions(),
         "etcd_server_learner_promote_successes");
     register.gauge(
-        "Newest committed batch in the log.",
+        "Position of the latest committed batch in the log.",
         () -> place().index(),
         "etcd_server_proposals_committed_total");
     register.gauge(
-        "Newest batch in the log that this member has applied.",
+        "Position of the latest batch that this member has applied.",
         () -> place().appliedIndex(),
         "etcd_server_proposals_applied_total");
   }

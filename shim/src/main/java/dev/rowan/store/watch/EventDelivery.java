@@ -64,7 +64,8 @@ final class EventDelivery {
     } catch (LogException e) {
       log.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("cannot read previous values; watchers catch up when the database is available");
+          .log(
+              "cannot read previous values; watchers will catch up once the database is available");
       unsynced.unsyncAll(next);
     } catch (RuntimeException e) {
       receivers.forEach(watcher -> watcher.pending().clear());

@@ -101,7 +101,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
         "rowan_watchers",
         "etcd_debugging_mvcc_watcher_total");
     register.gauge(
-        "Watchers that are behind and read history.",
+        "Watchers that are lagging and catching up on past events.",
         () -> counts.unsynced(),
         "rowan_watchers_slow",
         "etcd_debugging_mvcc_slow_watcher_total");
@@ -112,7 +112,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     register.gauge(
         "Watch streams.", () -> counts.streams(), "etcd_debugging_mvcc_watch_stream_total");
     register.gauge(
-        "Committed events that are not yet with the watchers.",
+        "Committed events not yet delivered to watchers.",
         queuedEvents::get,
         "etcd_debugging_mvcc_pending_events_total");
   }

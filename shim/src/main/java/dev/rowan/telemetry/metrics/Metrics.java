@@ -73,7 +73,7 @@ public final class Metrics {
           DISK_SECONDS);
   private final LongAdder commitConflicts =
       register.counter(
-          "Batches applied again because another instance had written.",
+          "Batches that were retried because another instance had written first.",
           "rowan_commit_conflicts_total");
   private final LongAdder commitFailures =
       register.counter(
@@ -86,7 +86,7 @@ public final class Metrics {
           "etcd_server_slow_apply_total");
 
   // Keys and watches.
-  private final LongAdder puts = register.counter("Keys put.", "etcd_mvcc_put_total");
+  private final LongAdder puts = register.counter("Keys written by puts.", "etcd_mvcc_put_total");
   private final LongAdder deletes = register.counter("Keys deleted.", "etcd_mvcc_delete_total");
   private final LongAdder putBytes = new LongAdder();
   private final LongAdder txns =
@@ -112,18 +112,18 @@ public final class Metrics {
           "etcd_debugging_server_lease_expired_total");
   private final DistributionDataPoint leaseTtls =
       register.histogram(
-          "etcd_debugging_lease_ttl_total", "Times to live of granted leases.", TTL_SECONDS);
+          "etcd_debugging_lease_ttl_total", "TTLs of granted leases.", TTL_SECONDS);
 
   // Compaction.
   private final DistributionDataPoint pruneSeconds =
       register.histogram(
           "rowan_compaction_step_duration_seconds",
-          "Time of one step that deletes compacted rows.",
+          "Duration of one step that deletes compacted rows.",
           SECONDS);
   private final DistributionDataPoint pruneMillis =
       register.histogram(
           "etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds",
-          "Time of one step that deletes compacted rows. Writes wait for it.",
+          "Duration of one step that deletes compacted rows. Writes wait for it.",
           STEP_MILLIS);
   private final LongAdder rowsPruned =
       register.counter(
@@ -134,7 +134,7 @@ public final class Metrics {
   private final DistributionDataPoint defragSeconds =
       register.histogram(
           "etcd_disk_backend_defrag_duration_seconds",
-          "Time of a defragmentation.",
+          "Duration of a defragmentation.",
           doubling(0.1, 13));
   private volatile boolean defragmenting;
 
@@ -188,7 +188,7 @@ public final class Metrics {
         () -> leasesRevoked.sum() + leasesExpired.sum(),
         "etcd_debugging_lease_revoked_total");
     register.gauge(
-        "Bytes of keys and values put.",
+        "Bytes of keys and values written by puts.",
         putBytes::sum,
         "etcd_debugging_mvcc_total_put_size_in_bytes",
         "etcd_disk_wal_write_bytes_total");
@@ -197,7 +197,7 @@ public final class Metrics {
         () -> prunedAtSeconds,
         "etcd_debugging_mvcc_db_compaction_last");
     register.gauge(
-        "1 while the database is defragmented, else 0.",
+        "1 while the database is being defragmented, else 0.",
         () -> defragmenting ? 1 : 0,
         "etcd_disk_defrag_inflight");
   }

@@ -31,20 +31,21 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
     return new MetricSnapshots(
         gauge(
             "rowan_quota_growth_bytes_per_second",
-            "Growth of the fastest-growing owner.",
+            "Growth rate of the fastest-growing key owner.",
             fastest,
             _ -> now.getBytesPerSecond()),
         gauge(
             "rowan_quota_seconds_left",
-            "Time until the store reaches its quota at the current growth.",
+            "Time until the store reaches its quota at the current growth rate.",
             now.getSecondsLeft() > 0 ? fastest : List.of(),
             _ -> now.getSecondsLeft()),
         gauge(
             "rowan_quota_refused_owners",
-            "Owners whose writes are refused.",
+            "Key owners whose writes are refused.",
             now.getRefusedList(),
             _ -> 1),
-        gauge("rowan_quota_limit_bytes", "Limit of a prefix.", limited, QuotaOwner::getLimitBytes),
+        gauge("rowan_quota_limit_bytes",
+            "Size limit of a key prefix.", limited, QuotaOwner::getLimitBytes),
         gauge(
             "rowan_quota_limit_used_bytes",
             "Bytes that count against the limit of a prefix.",

@@ -29,7 +29,7 @@ public record ResourceMetrics(Supplier<List<Resource>> resources) implements Mul
     CounterSnapshot.Builder writes =
         CounterSnapshot.builder()
             .name("rowan_resource_writes")
-            .help("Changes of keys by resource.");
+            .help("Key changes by resource.");
     for (Resource resource : resources.get()) {
       Labels labels = Labels.of("resource", resource.getPrefix().toStringUtf8());
       keys.dataPoint(gauge(resource.getKeys(), labels));

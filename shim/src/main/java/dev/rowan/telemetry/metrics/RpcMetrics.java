@@ -61,7 +61,7 @@ public final class RpcMetrics implements CallTracers {
     durations =
         Histogram.builder()
             .name("rowan_grpc_request_duration_seconds")
-            .help("Time of a call, except streams.")
+            .help("Duration of a call, excluding streams.")
             .labelNames("method")
             .classicOnly()
             .classicUpperBounds(Metrics.SECONDS)
@@ -71,14 +71,16 @@ public final class RpcMetrics implements CallTracers {
         register.counter("Calls to unknown methods.", "rowan_grpc_unknown_methods_total");
     receivedBytes =
         register.counter(
-            "Bytes of messages from clients.", "etcd_network_client_grpc_received_bytes_total");
+            "Bytes of messages received from clients.",
+            "etcd_network_client_grpc_received_bytes_total");
     sentBytes =
         register.counter(
-            "Bytes of messages to clients.", "etcd_network_client_grpc_sent_bytes_total");
+            "Bytes of messages sent to clients.", "etcd_network_client_grpc_sent_bytes_total");
     apart = apart(register);
     counter("grpc_server_started_total", "Calls started.", MethodCalls::started);
-    counter("grpc_server_msg_received_total", "Messages from clients.", MethodCalls::received);
-    counter("grpc_server_msg_sent_total", "Messages to clients.", MethodCalls::sent);
+    counter("grpc_server_msg_received_total",
+        "Messages received from clients.", MethodCalls::received);
+    counter("grpc_server_msg_sent_total", "Messages sent to clients.", MethodCalls::sent);
     CounterWithCallback.builder()
         .name("grpc_server_handled_total")
         .help("Calls completed, by status code.")
@@ -92,15 +94,17 @@ public final class RpcMetrics implements CallTracers {
         "etcdserverpb.Maintenance/Snapshot",
         register.histogram(
             "etcd_disk_backend_snapshot_duration_seconds",
-            "Time of a snapshot until the client has it.",
+            "Time taken to create a snapshot and send it to the client.",
             Metrics.doubling(0.01, 17)),
         "etcdserverpb.Maintenance/Hash",
         register.histogram(
-            "etcd_mvcc_hash_duration_seconds", "Time of a Hash call.", Metrics.doubling(0.01, 15)),
+            "etcd_mvcc_hash_duration_seconds",
+            "Duration of a Hash call.",
+            Metrics.doubling(0.01, 15)),
         "etcdserverpb.Maintenance/HashKV",
         register.histogram(
             "etcd_mvcc_hash_rev_duration_seconds",
-            "Time of a HashKV call.",
+            "Duration of a HashKV call.",
             Metrics.doubling(0.01, 15)));
   }
 
@@ -121,7 +125,7 @@ public final class RpcMetrics implements CallTracers {
     handling =
         Histogram.builder()
             .name("grpc_server_handling_seconds")
-            .help("Time of a call.")
+            .help("Duration of a call.")
             .labelNames(LABELS)
             .classicOnly()
             .classicUpperBounds(HANDLING_SECONDS)
