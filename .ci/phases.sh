@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Times the phases of .ci/run and .ci/long, and prints a report at their end. To be sourced.
+# Times the phases of .ci/run and .ci/long, and prints a report on exit. This file must be sourced.
 
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . .mvn/jdk.sh
@@ -18,7 +18,7 @@ phase() {
   return $status
 }
 
-# suite NAME OPTION...: runs tests of any suite with Maven, and fails if none ran.
+# suite NAME OPTION...: runs the selected tests with Maven, whichever suite they are in, and fails if none ran.
 suite() {
   ./mvnw -B -ntp verify -Pfull -Dsurefire.reportNameSuffix="$1" "${@:2}" || return
   if ! grep -qs '<testcase' /dev/null ./*/target/*-reports/TEST-*-"$1".xml; then
@@ -35,5 +35,5 @@ report() {
   [ ${#reports[@]} = 0 ] || "$JAVA_HOME/bin/java" .ci/Report.java "${reports[@]}"
 }
 
-# A job in the background has its own process group.
+# Each background job has its own process group, so the whole group is killed.
 trap 'for job in $(jobs -p); do kill -- "-$job" 2>/dev/null || true; done; report' EXIT

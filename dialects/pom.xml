@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-dialects</artifactId>
   <name>Rowan dialects</name>
-  <description>The revision log, and the databases that hold it.</description>
+  <description>The revision log and its implementation for each database.</description>
 
   <dependencies>
     <dependency>
@@ -58,7 +58,7 @@
       <artifactId>jooq</artifactId>
     </dependency>
     <dependency>
-      <!-- These two have the annotations in jOOQ's class files, without which javac warns. -->
+      <!-- These two provide the annotations used in jOOQ's class files. Without them, javac prints warnings. -->
       <groupId>jakarta.xml.bind</groupId>
       <artifactId>jakarta.xml.bind-api</artifactId>
       <scope>provided</scope>
@@ -77,7 +77,8 @@
       <artifactId>jspecify</artifactId>
     </dependency>
     <dependency>
-      <!-- The annotations in the PostgreSQL driver's class files, without which javac warns. -->
+      <!-- Provides the annotations used in the PostgreSQL driver's class files. Without it, javac prints
+        warnings. -->
       <groupId>org.checkerframework</groupId>
       <artifactId>checker-qual</artifactId>
       <scope>provided</scope>
@@ -87,7 +88,8 @@
   <build>
     <plugins>
       <plugin>
-        <!-- A server without a history runs these statements, and need not load jOOQ for them. -->
+        <!-- Renders these SQL statements at build time, so that a server without retained history doesn't have to
+          load jOOQ. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
@@ -116,7 +118,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- What every log must do, also one that is made of others. -->
+            <!-- The contract tests that every log must pass, including a log that is built on top of other logs. -->
             <id>contract</id>
             <goals>
               <goal>test-jar</goal>
@@ -153,7 +155,7 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <!-- For what runs before all tests. -->
+          <!-- Needed by the setup code that runs before all tests. -->
           <groupId>org.junit.platform</groupId>
           <artifactId>junit-platform-launcher</artifactId>
           <scope>test</scope>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-integration-tests</artifactId>
   <name>Rowan integration tests</name>
-  <description>The packaged server with real databases, a real etcd as the oracle, real clients.</description>
+  <description>Tests of the packaged server with real databases and clients, using a real etcd as the oracle.</description>
 
   <dependencies>
     <dependency>
@@ -88,28 +88,29 @@
   <build>
     <plugins>
       <plugin>
-        <!-- XIT against the packaged server, at verify. -->
+        <!-- Runs the *IT classes against the packaged server during mvn verify. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- Most tests wait for servers. Each JVM has ports of its own, see Ports. -->
+          <!-- Tests run in parallel because most of them spend their time waiting for servers. Each JVM has its own
+            ports; see Ports. -->
           <forkCount>${it.forks}</forkCount>
           <reuseForks>true</reuseForks>
-          <!-- In the quick suite, conformance takes longest, and this starts it first. -->
+          <!-- The conformance tests are the slowest in the quick suite, and alphabetical order starts them first. -->
           <runOrder>alphabetical</runOrder>
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <environmentVariables>
-            <!-- Of the servers. Their second compiler would take half of the processors' time, for
-              what ends before that pays. Suites that look for races use it, see Rowan.OPTIMISED. -->
+            <!-- JVM flags for the servers under test. The optimising compiler would take half of the CPU time, and
+              most servers exit before it pays off. Suites that look for races do enable it; see Rowan.OPTIMISED. -->
             <ROWAN_JAVA_OPTS>-XX:TieredStopAtLevel=1</ROWAN_JAVA_OPTS>
           </environmentVariables>
           <systemPropertyVariables>
-            <!-- What runs: rowan.jar beside lib. -->
+            <!-- The server under test: the directory that contains rowan.jar and lib. -->
             <rowan.dist>${project.basedir}/../shim/target/dist</rowan.dist>
-            <!-- Where the packages are that users install. -->
+            <!-- The directory that contains the installable packages. -->
             <rowan.packages>${project.basedir}/../packaging/target</rowan.packages>
             <rowan.servers>${project.build.directory}/servers</rowan.servers>
-            <!-- As in jvm.options, for tests that stand in for a server or run a command's code. -->
+            <!-- The same settings as in jvm.options, for tests that act as a server or run a command in-process. -->
             <jdk.tls.server.disableExtensions>server_name</jdk.tls.server.disableExtensions>
             <jdk.tls.client.maxInboundCertificateChainLength>100</jdk.tls.client.maxInboundCertificateChainLength>
           </systemPropertyVariables>
@@ -141,7 +142,7 @@
       <id>packages</id>
       <dependencies>
         <dependency>
-          <!-- So that the packages are made before they are tested. -->
+          <!-- This dependency ensures that the packages are built before they are tested. -->
           <groupId>dev.rowan</groupId>
           <artifactId>rowan-packaging</artifactId>
           <scope>test</scope>
@@ -150,7 +151,7 @@
       <build>
         <plugins>
           <plugin>
-            <!-- Builds the project in the directory embedding, with Rowan from a repository of its own. -->
+            <!-- Builds the project in the embedding directory, resolving Rowan from a separate local repository. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-invoker-plugin</artifactId>
             <configuration>

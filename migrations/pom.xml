@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-migrations</artifactId>
   <name>Rowan migrations</name>
-  <description>The schema of each dialect, as Flyway migrations, and jOOQ's classes of its tables.</description>
+  <description>The schema of each dialect, as Flyway migrations, and the jOOQ classes generated for its tables.</description>
 
   <dependencies>
     <dependency>
@@ -20,7 +20,8 @@
   <build>
     <plugins>
       <plugin>
-        <!-- MySQL's migrations have every table, and jOOQ can parse them without their rows and indexes. -->
+        <!-- The MySQL migrations define every table, and jOOQ can parse them once their rows and indexes are
+          removed. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -94,7 +95,7 @@
               </forcedTypes>
             </database>
             <generate>
-              <!-- Statements need only tables and columns. -->
+              <!-- Only tables and columns are needed to build SQL statements. -->
               <records>false</records>
               <indexes>false</indexes>
               <relations>false</relations>
@@ -110,7 +111,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- Only generated code: nothing in it is ours to correct. -->
+          <!-- This module contains only generated code, so warnings and static checks are disabled. -->
           <compilerArgs combine.self="override"></compilerArgs>
           <annotationProcessorPaths combine.self="override"></annotationProcessorPaths>
           <proc>none</proc>

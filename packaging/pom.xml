@@ -8,12 +8,12 @@
   </parent>
   <artifactId>rowan-packaging</artifactId>
   <name>Rowan packaging</name>
-  <description>What users install: the distribution and the image.</description>
+  <description>The installable packages: the distribution and the container image.</description>
 
   <properties>
     <package.name>rowan-${project.version}-linux-${package.arch}</package.name>
     <package.arch>amd64</package.arch>
-    <!-- The same architecture in the directories of SQLite's libraries, and in the names of Netty's. -->
+    <!-- The name of the architecture as it appears in SQLite's library directories and in Netty's library names. -->
     <sqlite.arch>x86_64</sqlite.arch>
     <netty.arch>x86_64</netty.arch>
     <server.dist>${project.basedir}/../shim/target/dist</server.dist>
@@ -30,13 +30,14 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
-      <!-- provided: this module uses it to make the packages, which don't contain it. -->
+      <!-- The scope is provided because this library is only used to build the packages and isn't shipped in
+        them. -->
       <groupId>org.apache.commons</groupId>
       <artifactId>commons-compress</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <!-- Unpacks Debian's packages. -->
+      <!-- Used to unpack Debian packages. -->
       <groupId>org.tukaani</groupId>
       <artifactId>xz</artifactId>
       <scope>provided</scope>
@@ -97,7 +98,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- Packages are made only on Linux. -->
+      <!-- The packages are built only on Linux. -->
       <id>linux</id>
       <activation>
         <os>
@@ -132,7 +133,7 @@
             <artifactId>maven-jar-plugin</artifactId>
             <executions>
               <execution>
-                <!-- lib/rowan.jar only names the jars next to it. -->
+                <!-- lib/rowan.jar contains only a manifest whose class path lists the jars next to it. -->
                 <id>class-path</id>
                 <phase>prepare-package</phase>
                 <goals>
@@ -171,7 +172,8 @@
                 <configuration>
                   <target>
                     <delete dir="${project.build.directory}/${package.name}"></delete>
-                    <!-- SQLite's driver without its libraries for all platforms: lib/native has the right one. -->
+                    <!-- Strips the native libraries from the SQLite driver, because lib/native contains the one for
+                      this platform. -->
                     <zip destfile="${project.build.directory}/sqlite-jdbc-${sqlite.version}.jar" modificationtime="2026-01-01T00:00:00+0000">
                       <zipfileset src="${server.dist}/lib/sqlite-jdbc-${sqlite.version}.jar" excludes="org/sqlite/native/**"></zipfileset>
                     </zip>
@@ -181,7 +183,7 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- Adds the runtime and the class caches to the directory, and makes the image. -->
+            <!-- Adds the Java runtime and the class caches to the directory, and builds the container image. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
             <executions>
@@ -192,7 +194,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <!-- The JDK that ./mvnw chose. Its jlink makes the runtime. -->
+                  <!-- The JDK that ./mvnw selected. Its jlink builds the Java runtime. -->
                   <executable>${java.home}/bin/java</executable>
                   <classpathScope>compile</classpathScope>
                   <arguments>

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-proto</artifactId>
   <name>Rowan proto</name>
-  <description>The wire: etcd's messages and services.</description>
+  <description>The wire protocol: etcd's messages and services.</description>
 
   <dependencies>
     <dependency>
@@ -60,7 +60,7 @@
           <execution>
             <id>default-compile</id>
             <configuration>
-              <!-- Only generated code: nothing in it is ours to correct. -->
+              <!-- This is all generated code, so warnings and static checks are disabled. -->
               <compilerArgs combine.self="override"></compilerArgs>
               <annotationProcessorPaths combine.self="override"></annotationProcessorPaths>
               <proc>none</proc>

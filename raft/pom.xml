@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-raft</artifactId>
   <name>Rowan raft</name>
-  <description>One order out of many members.</description>
+  <description>A log that is replicated among members with Raft, based on Apache Ratis.</description>
 
   <dependencies>
     <dependency>

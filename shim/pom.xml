@@ -82,7 +82,7 @@
       <artifactId>tink</artifactId>
     </dependency>
     <dependency>
-      <!-- The JDK's HTTP client takes the place of the SDK's larger ones. -->
+      <!-- Uses the JDK's HTTP client instead of the SDK's larger clients. -->
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>url-connection-client</artifactId>
     </dependency>
@@ -164,7 +164,7 @@
       </exclusions>
     </dependency>
     <dependency>
-      <!-- optional: a program that embeds Rowan has its own logging. -->
+      <!-- Optional, because a program that embeds Rowan has its own logging backend. -->
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
@@ -193,7 +193,7 @@
       <artifactId>opentelemetry-exporter-otlp</artifactId>
       <exclusions>
         <exclusion>
-          <!-- Another HTTP client, and Kotlin with it. -->
+          <!-- Excluded because it would pull in another HTTP client and Kotlin. -->
           <groupId>io.opentelemetry</groupId>
           <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
         </exclusion>
@@ -216,7 +216,7 @@
         </excludes>
       </resource>
       <resource>
-        <!-- Scripts, in which ${…} is their own. -->
+        <!-- The console's files aren't filtered, because JavaScript uses ${…} in template literals. -->
         <directory>src/main/resources</directory>
         <includes>
           <include>dev/rowan/api/http/console/</include>
@@ -234,7 +234,7 @@
               <mainClass>dev.rowan.cli.Main</mainClass>
               <addClasspath>true</addClasspath>
               <classpathPrefix>lib/</classpathPrefix>
-              <!-- Without it, a snapshot from a repository would be looked for under its timestamp. -->
+              <!-- Otherwise the class path would list a snapshot from a repository under its timestamped name. -->
               <useUniqueVersions>false</useUniqueVersions>
             </manifest>
             <manifestEntries>
@@ -244,7 +244,7 @@
         </configuration>
         <executions>
           <execution>
-            <!-- What the integration tests share with the tests here. -->
+            <!-- The test helpers that the integration tests share with this module. -->
             <id>shared-tests</id>
             <goals>
               <goal>test-jar</goal>
@@ -259,7 +259,7 @@
         </executions>
       </plugin>
       <plugin>
-        <!-- What runs: target/dist/rowan.jar, target/dist/lib and target/dist/native. -->
+        <!-- Assembles the runnable server: target/dist/rowan.jar, target/dist/lib and target/dist/native. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -292,9 +292,11 @@
                 <copy todir="${project.build.directory}/dist" overwrite="true" preservelastmodified="true">
                   <fileset dir="${project.basedir}/src/main/launcher"></fileset>
                 </copy>
-                <!-- Of lib/mariadb-java-client-*.jar, which has none with it; anybody may replace that jar. -->
+                <!-- The licence of lib/mariadb-java-client-*.jar, which doesn't include a copy. Users may replace
+                  that jar. -->
                 <copy file="${project.basedir}/src/main/licenses/LGPL-2.1.txt" todir="${project.build.directory}/dist/licenses"></copy>
-                <!-- Native libraries beside their jars: else each start unpacks them to /tmp and asks uname what it runs on. -->
+                <!-- Unpacks the native libraries at build time. Otherwise every startup would unpack them to /tmp and
+                  run uname to detect the platform. -->
                 <unzip dest="${project.build.directory}/dist/native">
                   <fileset dir="${project.build.directory}/dist/lib" includes="sqlite-jdbc-*.jar,netty-transport-native-epoll-*.jar"></fileset>
                   <patternset>
@@ -359,7 +361,7 @@
           <scope>test</scope>
         </dependency>
         <dependency>
-          <!-- For tests that run other tests in a JVM of their own. -->
+          <!-- Needed by tests that run other tests in a separate JVM. -->
           <groupId>org.junit.platform</groupId>
           <artifactId>junit-platform-launcher</artifactId>
           <scope>test</scope>

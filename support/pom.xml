@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-support</artifactId>
   <name>Rowan support</name>
-  <description>What several modules need: PEM files, sockets, and the closing of parts.</description>
+  <description>Utilities shared by several modules: PEM files, sockets, and closing resources.</description>
 
   <dependencies>
     <dependency>

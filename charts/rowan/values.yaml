@@ -1,23 +1,23 @@
 # How Rowan stores its data:
-#   database  in PostgreSQL, MariaDB or MySQL. A Deployment of equal instances
+#   database  in PostgreSQL, MariaDB or MySQL. A Deployment of identical instances
 #   quorum    on a volume for each member, without a database. A StatefulSet
-# Don't change this for a release that has data: the data doesn't move along.
+# Don't change this for a release that has data: the data is not migrated.
 mode: database
 
-# Number of instances or members. Use an odd number of members: three survive the loss of one, five
-# the loss of two. Four survive the loss of one, the same as three.
+# Number of instances or members. Use an odd number of members: three tolerate the loss of one, and
+# five the loss of two. Four tolerate the loss of only one, the same as three.
 replicas: 3
 
-# The image isn't published. Build it, push it to your registry, and name it here.
+# The image isn't published. Build it, push it to your registry, and set its name here.
 image:
   repository: rowan
-  # Empty: the chart's appVersion.
+  # Defaults to the chart's appVersion.
   tag: ""
-  # sha256:... Replaces the tag.
+  # An image digest (sha256:...). If set, it is used instead of the tag.
   digest: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
-# Rowan's program in the image.
+# Path of the Rowan executable in the image.
 command:
   - /bin/rowan
 
@@ -27,75 +27,77 @@ fullnameOverride: ""
 # Domain of the Kubernetes cluster, as in rowan.default.svc.cluster.local.
 clusterDomain: cluster.local
 
-# Address on which the pods listen. Use "[::]" in a cluster that has only IPv6.
+# Address on which the pods listen. Use "[::]" in an IPv6-only cluster.
 listenAddress: 0.0.0.0
 
-# URLs that member lists give to clients. $(POD_NAME) and $(POD_IP) are replaced. Empty:
+# Client URLs to advertise in the member list. $(POD_NAME) and $(POD_IP) are expanded. Defaults:
 #   quorum              the member's DNS name
 #   database            the pod's IP address
 #   database with TLS   the Service's DNS name, because the certificate is valid for it
 advertiseClientUrls: ""
 
-# For mode database.
+# Settings for database mode.
 database:
-  # Your Secret with the database's URL, for example
+  # Name of an existing Secret that contains the database URL, for example
   # postgres://rowan:secret@db.example.com:5432/rowan?sslmode=verify-full
   secretName: ""
   secretKey: dsn
 
-# For mode quorum.
+# Settings for quorum mode.
 quorum:
-  # new for the first start. Set it to existing once the quorum serves, so that members without data
-  # join it. Members with data, also restored ones, ignore it. The README has the steps.
+  # Use "new" for the first installation. Change it to "existing" once the quorum is serving, so
+  # that members without data join that quorum. Members that have data, including restored members,
+  # ignore this value. See the README for the steps.
   initialClusterState: new
-  # Distinguishes quorums whose members have the same URLs. Empty: namespace and release name. Change
-  # it only to restore a snapshot.
+  # Distinguishes quorums whose members have the same URLs. Defaults to the namespace and release
+  # name. Change it only when restoring a snapshot.
   initialClusterToken: ""
   persistence:
     size: 8Gi
-    # Empty: the cluster's default class.
+    # Defaults to the cluster's default storage class.
     storageClassName: ""
     accessModes:
       - ReadWriteOnce
     annotations: {}
   # The StatefulSet's field of the same name: whether to delete volumes when the release is
-  # uninstalled (whenDeleted) or scaled down (whenScaled). Empty: they are kept.
+  # uninstalled (whenDeleted) or scaled down (whenScaled). By default, volumes are retained.
   persistentVolumeClaimRetentionPolicy: {}
 
 tls:
-  # For clients, on port 2379.
+  # TLS for client connections, on port 2379.
   client:
     # none         no TLS
-    # secret       your Secret with tls.crt and tls.key
+    # secret       an existing Secret with tls.crt and tls.key
     # certManager  a certificate from cert-manager
     source: none
     secretName: ""
-    # Require client certificates from a CA in ca.crt. Probes and metrics need none, because they use
-    # another port.
+    # Require client certificates signed by a CA in ca.crt. Probes and metrics use a separate port,
+    # so they don't need a certificate.
     clientCertAuth: false
-    # Secret whose ca.crt has the CAs of client certificates. Empty: the server certificate's Secret.
+    # Secret whose ca.crt contains the CAs for client certificates. Defaults to the Secret of the
+    # server certificate.
     caSecretName: ""
     certManager:
       issuerRef:
         name: ""
         kind: Issuer
         group: cert-manager.io
-      # More DNS names for the certificate, besides the Services' names.
+      # Additional DNS names for the certificate, besides those of the Services.
       dnsNames: []
       duration: 2160h
       renewBefore: 720h
-  # Between the members of a quorum. Decide before there is data: the members store each other's
-  # URLs, which begin with http or https.
+  # TLS between the members of a quorum. Choose this before the quorum has data, because the members
+  # store each other's URLs, including the http or https scheme.
   peer:
     # none         no TLS
-    # auto         each member creates its own certificate. This encrypts, but anyone can join
-    # secret       your Secret with tls.crt, tls.key and ca.crt, the same for all members
-    # certManager  a certificate from cert-manager. The issuer must fill in ca.crt
+    # auto         each member generates a certificate. Traffic is encrypted, but anyone can join
+    # secret       an existing Secret with tls.crt, tls.key and ca.crt, shared by all members
+    # certManager  a certificate from cert-manager. The issuer must provide ca.crt
     # With secret and certManager, anyone with a certificate from a CA in ca.crt can join as a member.
     # Use that CA for nothing else, or set allowedCommonName.
     source: none
     secretName: ""
-    # Common name that members' certificates must have. Empty: any.
+    # Common name that members' certificates must have. If empty, any name is accepted.
     allowedCommonName: ""
     certManager:
       issuerRef:
@@ -108,35 +110,36 @@ tls:
 
 # Continuous backup; see docs/backup.md.
 backup:
-  # s3://bucket/prefix, or file:///directory on a volume that all pods share. Empty: no backup.
+  # s3://bucket/prefix, or file:///directory on a volume that all pods share. If empty, backups are
+  # disabled.
   url: ""
   interval: 10s
   retention: 7d
-  # For mode database: restore an empty database from the archive before serving.
+  # Database mode only: if the database is empty, restore it from the archive before serving.
   restoreIfEmpty: false
-  # Your Secret with variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. With
-  # an IAM role in serviceAccount.annotations, leave it empty.
+  # Existing Secret with environment variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+  # AWS_REGION. Leave it empty if you set an IAM role in serviceAccount.annotations.
   credentialsSecretName: ""
-  # Your Secret whose entry backup.key encrypts the archive.
+  # Existing Secret whose backup.key entry is used to encrypt the archive.
   keySecretName: ""
   s3:
-    # Empty: AWS.
+    # Defaults to AWS.
     endpoint: ""
     pathStyle: false
-    # Your Secret whose ca.crt verifies the endpoint.
+    # Existing Secret whose ca.crt is used to verify the endpoint's certificate.
     caSecretName: ""
-    # For SSE-KMS.
+    # ID of the key for server-side encryption (SSE-KMS).
     kmsKeyId: ""
 
 # The Service for clients.
 service:
   type: ClusterIP
   port: 2379
-  # For types NodePort and LoadBalancer. null: Kubernetes chooses one.
+  # Applies to the NodePort and LoadBalancer types. If null, Kubernetes assigns a port.
   nodePort: null
   annotations: {}
 
-# More flags, as `rowan --help` lists them. They override the chart's.
+# Additional flags, as listed by `rowan help flags`. They override the flags that the chart sets.
 extraArgs: []
 #  - --auto-compaction-retention=1h
 #  - --history-retention=24h
@@ -145,11 +148,11 @@ extraArgs: []
 extraEnv: []
 #  - name: ETCD_LOG_LEVEL
 #    value: debug
-# For files that flags or the database's URL refer to, such as CA certificates.
+# Additional volumes for files that flags or the database URL refer to, such as CA certificates.
 extraVolumes: []
 extraVolumeMounts: []
 
-# The heap is half of the container's memory. docs/choose.md has a formula for the size.
+# The heap gets half of the container's memory. See docs/choose.md for a sizing formula.
 resources:
   requests:
     cpu: 250m
@@ -157,15 +160,15 @@ resources:
   limits:
     memory: 1Gi
 
-# Volume for temporary files. In mode database, a snapshot needs as much room as the store, and
-# the drill of a backup up to eight times as much.
+# Volume for temporary files. In database mode, a snapshot needs as much space as the store, and a
+# backup drill (a test restore) up to eight times as much.
 tmp:
-  # Empty: no limit.
+  # If empty, the size is unlimited.
   sizeLimit: ""
 
-# Startup and liveness probes check that the process runs (/livez). It answers from its first second,
-# so Kubernetes doesn't restart a pod that waits for its database or loads the store. Readiness probes
-# check that it serves (/readyz).
+# Startup and liveness probes check that the process is running (/livez). That endpoint responds as
+# soon as the process starts, so Kubernetes doesn't restart a pod that is waiting for its database
+# or loading the store. Readiness probes check that the pod is serving requests (/readyz).
 probes:
   startup:
     periodSeconds: 2
@@ -180,8 +183,8 @@ probes:
     timeoutSeconds: 5
     failureThreshold: 3
 
-# A stopping pod first hands over its leadership, if it leads a quorum. Then running calls get seven
-# seconds.
+# A terminating pod first transfers leadership if it is the quorum's leader. In-flight requests then
+# get seven seconds to finish.
 terminationGracePeriodSeconds: 30
 
 podSecurityContext:
@@ -201,25 +204,25 @@ securityContext:
 
 serviceAccount:
   create: true
-  # Empty: the release's name, or "default" if create is false.
+  # Defaults to the release name, or to "default" if create is false.
   name: ""
   annotations: {}
 
 podDisruptionBudget:
   enabled: true
-  # For mode database. In mode quorum it is always 1.
+  # Applies to database mode. In quorum mode it is always 1.
   maxUnavailable: 1
 
 networkPolicy:
   enabled: false
-  # Who may connect to the clients' port and to the metrics, in the form of a NetworkPolicy's `from`.
-  # Empty: all pods of the namespace. Only members may connect to port 2380. Outgoing connections
-  # aren't restricted.
+  # The sources that may connect to the client port and the metrics port, in the format of a
+  # NetworkPolicy's `from`. Defaults to all pods in the namespace. Only members may connect to port
+  # 2380. Outgoing connections aren't restricted.
   clients: []
   metrics: []
 
-# Spreads the pods over nodes and zones if possible. Without a labelSelector, the chart adds the
-# release's.
+# Spreads the pods across nodes and zones if possible. If a constraint has no labelSelector, the
+# chart adds one that selects the release's pods.
 topologySpreadConstraints:
   - maxSkew: 1
     topologyKey: kubernetes.io/hostname
@@ -232,14 +235,14 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# For the Deployment or StatefulSet. Empty: Kubernetes' default.
+# Update strategy of the Deployment or StatefulSet. If empty, the Kubernetes default applies.
 updateStrategy: {}
 
 commonLabels: {}
 podLabels: {}
 podAnnotations: {}
 
-# Scrapes all pods. Needs the Prometheus operator.
+# Scrapes all pods. Requires the Prometheus Operator.
 serviceMonitor:
   enabled: false
   labels: {}
@@ -250,13 +253,13 @@ serviceMonitor:
   relabelings: []
   metricRelabelings: []
 
-# The alerts of files/rules.yaml. Needs the Prometheus operator.
+# Installs the alerts in files/rules.yaml. Requires the Prometheus Operator.
 prometheusRule:
   enabled: false
   labels: {}
 
-# The Grafana dashboard of files/dashboard.json, in a ConfigMap that Grafana's sidecar finds by its
-# label.
+# Installs the Grafana dashboard in files/dashboard.json as a ConfigMap, which Grafana's sidecar
+# discovers by its label.
 dashboard:
   enabled: false
   labels:

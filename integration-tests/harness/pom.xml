@@ -9,7 +9,7 @@
   </parent>
   <artifactId>rowan-harness</artifactId>
   <name>Rowan test harness</name>
-  <description>Databases, ports, processes and fuzzing for the tests of all modules.</description>
+  <description>Test utilities for all modules: databases, ports, processes and fuzzing.</description>
 
   <dependencies>
     <dependency>

@@ -9,7 +9,7 @@
   </parent>
   <artifactId>rowan-embedded</artifactId>
   <name>Rowan embedded</name>
-  <description>Rowan for other Java programs: one jar that keeps its libraries to itself.</description>
+  <description>Rowan for embedding in Java programs: a single jar that isolates its dependencies.</description>
 
   <properties>
     <libraries>${project.build.outputDirectory}/META-INF/rowan</libraries>
@@ -17,7 +17,8 @@
 
   <dependencies>
     <dependency>
-      <!-- provided: it goes into this jar, and users get no dependency. -->
+      <!-- The scope is provided because the server is bundled into this jar and must not become a transitive
+        dependency. -->
       <groupId>dev.rowan</groupId>
       <artifactId>rowan-shim</artifactId>
       <scope>provided</scope>
@@ -50,7 +51,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- The class Libraries loads them. -->
+            <!-- Bundles the dependencies, which the Libraries class loads at run time. -->
             <id>libraries</id>
             <phase>prepare-package</phase>
             <goals>
@@ -72,7 +73,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
           <archive>
-            <!-- The libraries are compressed already. -->
+            <!-- The bundled jars are already compressed. -->
             <compress>false</compress>
           </archive>
         </configuration>

@@ -1,5 +1,5 @@
-# Instances over one database: TLS with clients' certificates, metrics, who may call, and most of
-# what can be added to a pod.
+# Instances that share one database, with TLS and client certificates, metrics, a network policy,
+# and most of the optional pod settings.
 mode: database
 replicas: 2
 image:

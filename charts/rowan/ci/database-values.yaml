@@ -1,4 +1,4 @@
-# Instances over one database, with what the chart does by itself.
+# Instances that share one database, with the chart's defaults.
 mode: database
 database:
   secretName: rowan-database

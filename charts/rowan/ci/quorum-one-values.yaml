@@ -1,4 +1,4 @@
-# One member, for a start: with the certificates that members make, and one replica to grow from.
+# A single member with self-generated certificates, as a starting point for scaling up.
 mode: quorum
 replicas: 1
 tls:

@@ -1,4 +1,4 @@
-# Three members with certificates that cert-manager issues, for clients and between members.
+# Three members with client and peer certificates issued by cert-manager.
 mode: quorum
 replicas: 3
 quorum:

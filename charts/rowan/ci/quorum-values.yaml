@@ -1,3 +1,3 @@
-# Three members, with what the chart does by itself.
+# Three members, with the chart's defaults.
 mode: quorum
 replicas: 3

@@ -1,16 +1,16 @@
-{{/* What the schema can't say: values that contradict each other. */}}
+{{/* Rejects conflicting values, which the schema can't express. */}}
 {{- define "rowan.checks" -}}
 {{- $client := .Values.tls.client }}
 {{- $peer := .Values.tls.peer }}
 {{- if eq .Values.mode "database" }}
 {{- if not .Values.database.secretName }}
-{{- fail "database.secretName is empty: mode database needs the name of a Secret that has the database's URL (postgres://user:password@host:5432/database) at the key database.secretKey; mode quorum needs no database" }}
+{{- fail "database.secretName is empty: database mode needs the name of a Secret that contains the database URL (postgres://user:password@host:5432/database) under the key database.secretKey; quorum mode needs no database" }}
 {{- end }}
 {{- if ne $peer.source "none" }}
-{{- fail (printf "tls.peer.source is %s, but instances over a database are not peers: expected none, or mode quorum" $peer.source) }}
+{{- fail (printf "tls.peer.source is %s, but instances that share a database have no peer connections: expected none, or mode quorum" $peer.source) }}
 {{- end }}
 {{- else if .Values.database.secretName }}
-{{- fail (printf "database.secretName is %s, but mode quorum uses no database: expected \"\", or mode database" .Values.database.secretName) }}
+{{- fail (printf "database.secretName is %s, but quorum mode uses no database: expected \"\", or mode database" .Values.database.secretName) }}
 {{- end }}
 {{- range $name, $tls := dict "tls.client" $client "tls.peer" $peer }}
 {{- if and (eq $tls.source "secret") (not $tls.secretName) }}
@@ -24,25 +24,25 @@
 {{- end }}
 {{- end }}
 {{- if and $client.clientCertAuth (eq $client.source "none") }}
-{{- fail "tls.client.clientCertAuth is true, but tls.client.source is none: without TLS no certificate is asked for; expected secret or certManager" }}
+{{- fail "tls.client.clientCertAuth is true, but tls.client.source is none: client certificates require TLS; expected secret or certManager" }}
 {{- end }}
 {{- if and $client.caSecretName (not $client.clientCertAuth) }}
-{{- fail (printf "tls.client.caSecretName is %s, but clients need no certificate: expected \"\", or tls.client.clientCertAuth true" $client.caSecretName) }}
+{{- fail (printf "tls.client.caSecretName is %s, but client certificates aren't required: expected \"\", or tls.client.clientCertAuth true" $client.caSecretName) }}
 {{- end }}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]*[a-z0-9])?$" (include "rowan.fullname" .)) }}
-{{- fail (printf "the name %s can't be that of a Service: expected letters, digits and dashes, a letter first; set fullnameOverride" (include "rowan.fullname" .)) }}
+{{- fail (printf "the name %s can't be that of a Service: expected letters, digits and dashes, starting with a letter; set fullnameOverride" (include "rowan.fullname" .)) }}
 {{- end }}
 {{- with .Values.backup }}
 {{- if and (not .url) (or .restoreIfEmpty .credentialsSecretName .keySecretName (.s3).endpoint (.s3).pathStyle (.s3).caSecretName (.s3).kmsKeyId) }}
-{{- fail "backup.url is empty, but other values of backup are set: expected s3://bucket/prefix or file:///directory" }}
+{{- fail "backup.url is empty, but other backup values are set: expected s3://bucket/prefix or file:///directory" }}
 {{- end }}
 {{- if and .restoreIfEmpty (eq $.Values.mode "quorum") }}
-{{- fail "backup.restoreIfEmpty is true, but a quorum is restored by hand: expected false, or mode database" }}
+{{- fail "backup.restoreIfEmpty is true, but a quorum must be restored manually: expected false, or mode database" }}
 {{- end }}
 {{- end }}
 {{- range .Values.extraArgs }}
 {{- if and (hasPrefix "--force-new-cluster" .) (gt (int $.Values.replicas) 1) }}
-{{- fail "extraArgs has --force-new-cluster, which would make a cluster of each member: expected with replicas 1 only" }}
+{{- fail "extraArgs has --force-new-cluster, which would turn each member into a separate cluster: expected with replicas 1 only" }}
 {{- end }}
 {{- end }}
 {{- if and $peer.allowedCommonName (not (include "rowan.peerCertificates" .)) }}

@@ -1,4 +1,4 @@
-{{/* Names. Pods of a quorum are named after the StatefulSet, and their names are hosts' names: 63 characters. */}}
+{{/* Names are truncated because a quorum's pods are named after the StatefulSet, and host names are limited to 63 characters. */}}
 {{- define "rowan.name" -}}
 {{- default .Chart.Name .Values.nameOverride | trunc 50 | trimSuffix "-" }}
 {{- end }}
@@ -26,7 +26,7 @@
 {{- end }}
 {{- end }}
 
-{{/* Labels. The selector's must never change for a release. */}}
+{{/* Labels. A release's selector labels must never change. */}}
 {{- define "rowan.selector" -}}
 app.kubernetes.io/name: {{ include "rowan.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -50,7 +50,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{/* Where things are: below which domain, by which scheme, in which Secret. */}}
+{{/* The DNS domain, the URL schemes and the names of the TLS Secrets. */}}
 {{- define "rowan.domain" -}}
 {{- printf "%s.svc.%s" .Release.Namespace .Values.clusterDomain }}
 {{- end }}
@@ -71,7 +71,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- ternary (printf "%s-peer-tls" (include "rowan.fullname" .)) .Values.tls.peer.secretName (eq .Values.tls.peer.source "certManager") }}
 {{- end }}
 
-{{/* Whether members have certificates that come from outside. */}}
+{{/* Whether the members' certificates come from a Secret or from cert-manager. */}}
 {{- define "rowan.peerCertificates" -}}
 {{- if and (eq .Values.mode "quorum") (has .Values.tls.peer.source (list "secret" "certManager")) }}true{{ end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{/* The values of the backup; empty if it is off. A release with --reuse-values may have none. */}}
+{{/* The backup settings, or nothing if backups are disabled. They may be missing after an upgrade with --reuse-values. */}}
 {{- define "rowan.backup" -}}
 {{- if (.Values.backup).url }}
 {{- toYaml (mergeOverwrite (dict "interval" "10s" "retention" "7d" "s3" (dict)) .Values.backup) }}
@@ -66,7 +66,7 @@
 {{- end }}
 {{- end }}
 
-{{/* A probe, of a page and with numbers, which are a list. */}}
+{{/* An HTTP probe. The argument is a list of the path and the probe's settings. */}}
 {{- define "rowan.probe" -}}
 httpGet:
   path: {{ index . 0 }}
@@ -74,12 +74,12 @@ httpGet:
 {{ toYaml (index . 1) }}
 {{- end }}
 
-{{/* The pod, the same for a Deployment and a StatefulSet but for the data. */}}
+{{/* The pod template. It is the same for the Deployment and the StatefulSet, except for how the data is stored. */}}
 {{- define "rowan.pod" -}}
 {{- $backup := include "rowan.backup" . | fromYaml }}
 {{- $backupSecrets := dict "key" $backup.keySecretName "ca" ($backup.s3).caSecretName -}}
 metadata:
-  # Without the chart's version: a new one alone restarts nothing.
+  # The chart version is omitted, so that a new chart version alone doesn't restart the pods.
   labels:
     {{- include "rowan.selector" . | nindent 4 }}
     {{- with .Values.commonLabels }}
@@ -96,7 +96,7 @@ metadata:
 spec:
   serviceAccountName: {{ include "rowan.serviceAccount" . }}
   automountServiceAccountToken: false
-  # Else a Service that is called etcd would set variables that Rowan reads as flags.
+  # Otherwise a Service named etcd would set environment variables that Rowan reads as flags.
   enableServiceLinks: false
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
   securityContext:
@@ -128,7 +128,7 @@ spec:
             secretKeyRef:
               name: {{ .Values.database.secretName | quote }}
               key: {{ .Values.database.secretKey | quote }}
-        # This volume outlives a restart of the container.
+        # This directory is on a volume, so it survives container restarts.
         - name: ROWAN_STATE_DIR
           value: /tmp/state
         {{- end }}
@@ -205,7 +205,7 @@ spec:
     - name: client-tls
       secret:
         secretName: {{ include "rowan.clientSecret" . | quote }}
-        # For the user and the group of the pod alone.
+        # Only the pod's user and group may read the files.
         defaultMode: 0440
     {{- end }}
     {{- if .Values.tls.client.clientCertAuth }}

@@ -58,7 +58,8 @@ spec:
   privateKey:
     encoding: PKCS8
     rotationPolicy: Always
-  # Members call each other: their certificates serve both ways.
+  # Members connect to each other, so their certificates are used for both server and client
+  # authentication.
   usages:
     - digital signature
     - key encipherment

@@ -13,7 +13,7 @@ spec:
       {{- include "rowan.selector" . | nindent 6 }}
   policyTypes:
     - Ingress
-  # Kubelets reach the pods of their node whatever a policy says: the probes are not among these.
+  # Probes need no rule, because a kubelet can always reach the pods on its node.
   ingress:
     - from:
         {{- default $namespace .Values.networkPolicy.clients | toYaml | nindent 8 }}

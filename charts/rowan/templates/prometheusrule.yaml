@@ -11,7 +11,7 @@ metadata:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 spec:
-  # What Prometheus itself takes as a file of rules.
+  # These groups come from files/rules.yaml, which is a plain Prometheus rule file.
   groups:
     {{- required "files/rules.yaml has no groups" (fromYaml $rules).groups | toYaml | nindent 4 }}
 {{- end }}

@@ -23,7 +23,7 @@ spec:
       {{- end }}
 {{- if eq .Values.mode "quorum" }}
 ---
-# The members' names. They need each other before they are ready.
+# Provides the members' DNS names. Members must be able to reach each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:

@@ -10,6 +10,6 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-# Rowan asks Kubernetes nothing.
+# Rowan doesn't use the Kubernetes API.
 automountServiceAccountToken: false
 {{- end }}

@@ -9,7 +9,8 @@ metadata:
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "rowan.headless" . }}
-  # A member serves once a majority of them runs, so they start together. Updates go one by one.
+  # The pods start in parallel, because no member is ready until a majority is running. Updates
+  # still replace one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
@@ -25,7 +26,7 @@ spec:
   template:
     {{- include "rowan.pod" . | nindent 4 }}
   volumeClaimTemplates:
-    # Kubernetes lets none of this be changed: no labels of the chart's version.
+    # Volume claim templates are immutable, so their labels must not include the chart version.
     - metadata:
         name: data
         labels:

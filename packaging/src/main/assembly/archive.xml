@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The finished directory as a tar. Each file gets project.build.outputTimestamp, which the class caches expect of the jars. -->
+<!-- Packs the finished directory into a tar archive. Every file's modification time is set to
+  project.build.outputTimestamp, because the class caches expect the jars to have that timestamp. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
   <id>archive</id>
   <formats>

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The directory that users unpack, except the parts that Distribution adds. -->
+<!-- Assembles the distribution's directory, except for the parts that the Distribution class adds. -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">
   <id>folder</id>
   <formats>

@@ -1,13 +1,13 @@
 # shellcheck shell=sh
-# How a JVM runs Rowan, for ./rowan and for the bin/rowan of a distribution. To be sourced; sets kind
-# from the arguments of the script that does.
+# Starts Rowan in a JVM. Sourced by ./rowan and by the distribution's bin/rowan. Sets $kind, which selects the class
+# cache, from the calling script's arguments.
 
-# A quorum's member has classes of its own; a cache with both would take memory of either.
-# The wrong cache only makes the start slower.
+# Quorum members and standalone servers load different classes, so a combined cache would waste memory in both.
+# Choosing the wrong cache only slows down startup.
 kind=alone
 case " $* ${ETCD_INITIAL_CLUSTER:+--initial-cluster} " in *" --initial-cluster"*) kind=quorum ;; esac
 
-# A member with data needs no flag that says so.
+# A member that already has data can start without --initial-cluster, so its data directory is checked too.
 has_member() (
   name=${ETCD_NAME:-default} data=${ETCD_DATA_DIR:-} before=
   for argument; do
@@ -19,8 +19,8 @@ has_member() (
 )
 if has_member "$@"; then kind=quorum; fi
 
-# read_memory ROOT: sets memory to the MiB of the machine, or to the lowest limit of this process's control group
-# and its parents. Only Linux tells them. ROOT is empty, except in tests.
+# read_memory ROOT: sets $memory to the host's memory in MiB or, if lower, to the lowest limit of this process's
+# cgroup and its ancestors. These values are available only on Linux. ROOT is empty except in tests.
 read_memory() {
   memory=2147483647
   if [ -r "$1/proc/meminfo" ] && read -r _ kib _ <"$1/proc/meminfo"; then memory=$((kib >> 10)); fi
@@ -42,7 +42,7 @@ read_memory() {
   done <"$1/proc/self/cgroup"
 }
 
-# choose_profile: sets profile from ROWAN_PROFILE, or else from memory.
+# choose_profile: sets $profile from ROWAN_PROFILE or, if that is unset, from $memory.
 choose_profile() {
   profile=${ROWAN_PROFILE:-}
   case $profile in
@@ -50,7 +50,7 @@ choose_profile() {
     '')
       profile=default
       if [ "$memory" -le 256 ]; then profile=small; fi
-      # The JVM refuses to start with two collectors.
+      # The small profile selects a garbage collector, and the JVM refuses to start if two are selected.
       for flag in ${ROWAN_JAVA_OPTS:-}; do
         case $flag in -XX:[+-]Use*GC) profile=default ;; esac
       done
@@ -62,9 +62,10 @@ choose_profile() {
   esac
 }
 
-# launch JAVA OPTIONS JAR NATIVE SQLITE CACHE [argument...]: becomes the server.
-# OPTIONS: the file of the JVM's flags. NATIVE, SQLITE: directories of Netty's and SQLite's libraries,
-# unpacked at the build: else, as on macOS, every start unpacks them to the temporary directory.
+# launch JAVA OPTIONS JAR NATIVE SQLITE CACHE [argument...]: replaces this shell with the server.
+# OPTIONS is the file of JVM flags. NATIVE and SQLITE are the directories of Netty's and SQLite's native libraries,
+# which are unpacked at build time. Without them, as on macOS, the libraries are unpacked to the temporary directory
+# at every startup.
 launch() {
   java=$1 options=$2 jar=$3 native=$4 sqlite=$5 cache=$6
   shift 6
@@ -72,16 +73,16 @@ launch() {
   if [ -t 2 ]; then terminal=true; fi
   MALLOC_ARENA_MAX=${MALLOC_ARENA_MAX:-2}
   export MALLOC_ARENA_MAX
-  # In the locale C, Java can't open files whose names have letters outside ASCII. It also takes C for a
-  # locale that this machine doesn't have; then this prints a complaint, which has spaces.
+  # In the C locale, Java can't open files with non-ASCII names. Java also falls back to C if the configured locale
+  # isn't installed. In that case, `locale` prints a warning, which is recognised here by its spaces.
   case $(locale charmap 2>&1) in
     *' '* | ANSI* | US-ASCII)
       LC_ALL=C.UTF-8
       export LC_ALL
       ;;
   esac
-  # A script that is renamed to kine, or linked by that name, replaces kine. Without its flags and its
-  # default database, an empty store would begin next to kine's.
+  # If this script is renamed or linked to "kine", it acts as a drop-in replacement for kine. Without kine's flags and
+  # default database, Rowan would create an empty store next to kine's.
   if [ "${0##*/}" = kine ]; then set -- kine "$@"; fi
   set -- -Drowan.terminal=$terminal -cp "$jar" dev.rowan.cli.Main "$@"
   if [ -d "$sqlite" ]; then
@@ -93,8 +94,8 @@ launch() {
   read_memory ''
   choose_profile
   if [ "$profile" = small ]; then
-    # The heap is half of the memory, unless that leaves less than 96 MiB for the rest of the process. In spite of
-    # its name, this flag sets the maximum heap of a small machine.
+    # The heap gets half of the memory, unless that leaves less than 96 MiB for the rest of the process. Despite its
+    # name, MinRAMPercentage sets the maximum heap size on hosts with little memory.
     percent=$((100 - 96 * 100 / memory))
     percent=$((percent > 50 ? 50 : percent < 25 ? 25 : percent))
     set -- "@${jar%/*}/small.options" -XX:MinRAMPercentage=$percent "$@"

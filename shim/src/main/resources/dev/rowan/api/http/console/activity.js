@@ -1,18 +1,18 @@
-// The chart of writes over time. A click on a bar chooses the moment.
+// The chart of writes over time. Clicking a bar selects that point in time.
 
 import {call, isRevision} from './api.js';
 import {h, timeText} from './elements.js';
 import {count, size, time, zone} from './format.js';
 
-/** How much longer the chart's span is after each step outwards. */
+/** The factor by which each zoom step changes the chart's time span. */
 const ZOOM = 8;
 
 /**
-  * The chart. It is empty if the store has no times. The server counts the writes of all keys, so
- * the chart's `mark` colours the bars that have rows of the view. It takes their times and their kind.
+ * Builds the chart, which is empty if the store has no timestamps. The server counts writes to all keys, so
+ * the chart has a `mark(times, kind)` method to colour the bars that contain the current view's rows.
  *
- * @param at the chosen moment, as URLs have it
- * @param go takes the moment of a bar
+ * @param at the selected point in time, in URL format
+ * @param go called with the timestamp of the clicked bar
  */
 export async function activity(at, go, signal) {
   const chart = h('figure', {class: 'activity'});
@@ -20,7 +20,7 @@ export async function activity(at, go, signal) {
   const colour = () => chart.querySelectorAll('.bars button').forEach(bar => {
     const [from, to] = [Number(bar.dataset.from), Number(bar.dataset.to)];
     bar.className = marks.times.some(each => each > from && each <= to) ? marks.kind : '';
-    chart.querySelector('.legend').textContent = marks.kind ? 'all writes; those below are coloured' : 'all writes';
+    chart.querySelector('.legend').textContent = marks.kind ? 'all writes; those listed below are coloured' : 'all writes';
   });
   chart.mark = (times, kind) => {
     marks = {times: times.map(Number), kind};
@@ -49,7 +49,7 @@ function drawing({moments, oldest, bytes = 0}, at, go, load) {
   const bars = steps.map(step => {
     const label = `${count(step.writes, 'write')} up to ${time(step.to)}`;
     const fill = h('span');
-    // The root keeps a few writes visible next to a burst.
+    // The square root keeps small counts visible next to a burst.
     fill.style.height = `${100 * Math.sqrt(step.writes / most)}%`;
     return h('button', {
       type: 'button', title: label, 'aria-label': label, 'aria-current': step === chosen ? 'true' : null,
@@ -63,11 +63,11 @@ function drawing({moments, oldest, bytes = 0}, at, go, load) {
     load({since_ms: String(Math.max(1, middle - half)), until_ms: String(middle + half)}, direction);
   }}, label);
   return [
-    h('div', {class: 'bars', role: 'group', 'aria-label': 'Writes over time. Each bar chooses a moment.', keydown: move}, bars),
+    h('div', {class: 'bars', role: 'group', 'aria-label': 'Writes over time. Each bar selects a point in time.', keydown: move}, bars),
     h('div', {class: 'axis quiet'}, timeText(first.from, 'short'), h('span', {class: 'legend'}), timeText(last.to, 'short')),
     h('figcaption', {},
       h('span', {class: 'quiet'}, 'The history begins ', timeText(oldest.time_ms, 'exact'), ` ${zone()}`,
-        Number(bytes) > 0 && `, and holds ${size(bytes)} beyond the store`, '.'),
+        Number(bytes) > 0 && `, and uses ${size(bytes)} in addition to the store`, '.'),
       zoom('in', 'Zoom in', 1 / ZOOM), zoom('out', 'Zoom out', ZOOM)),
   ];
 }

@@ -1,30 +1,30 @@
-// Calls of the server's JSON gateway. The user's token is kept here, in memory, and nowhere else.
+// The client for the server's JSON gateway. The user's token is kept only here, in memory.
 
 let token = '';
 let name = '';
 
-/** An error as the server words it. */
+/** An error with the code and message that the server returned. */
 export class Failure extends Error {
   constructor(code, message) {
     super(message);
     this.code = code;
   }
 
-  /** Whether a login may help. */
+  /** Returns whether logging in might resolve this error. */
   get needsLogin() {
     return this.code === 16 || /user name is empty|invalid auth token|revision of auth store is old/.test(this.message);
   }
 }
 
-/** The code of a failure without an answer. The others are those of gRPC. */
+/** The error code for a request that got no response. All other codes are gRPC status codes. */
 export const UNREACHABLE = -1;
 
 const INVALID_ARGUMENT = 3;
 
-/** The history doesn't reach back to a moment. */
+/** The requested point in time is older than the retained history. */
 export const OUT_OF_RANGE = 11;
 
-/** The server is starting, or waits for its database. */
+/** The server is starting or is waiting for its database. */
 export const UNAVAILABLE = 14;
 
 export function user() {
@@ -50,7 +50,7 @@ async function send(path, request, signal) {
   }
   let response;
   try {
-    // Relative, because a proxy may serve Rowan below a path of its own.
+    // The URL is relative, because a proxy may serve Rowan under a path prefix.
     response = await fetch('../v3/' + path, {
       method: 'POST', headers, body: JSON.stringify(request), signal, cache: 'no-store',
     });
@@ -64,7 +64,7 @@ async function send(path, request, signal) {
 }
 
 function unreachable(error) {
-  return error.name === 'AbortError' ? error : new Failure(UNREACHABLE, 'The server does not answer.');
+  return error.name === 'AbortError' ? error : new Failure(UNREACHABLE, 'The server is not responding.');
 }
 
 function failure(text, response) {
@@ -77,7 +77,7 @@ function failure(text, response) {
   }
 }
 
-/** Calls a method and returns its answer. Fields with default values are missing in it. */
+/** Calls a method and returns its response, which omits fields that have their default value. */
 export async function call(path, request, signal) {
   const response = await send(path, request, signal);
   try {
@@ -87,7 +87,7 @@ export async function call(path, request, signal) {
   }
 }
 
-/** Calls a method that answers with a stream, and yields its messages. */
+/** Calls a streaming method and yields its messages. */
 export async function* stream(path, request, signal) {
   const response = await send(path, request, signal);
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -120,7 +120,10 @@ export function isRevision(text) {
   return /^\d+$/.test(text);
 }
 
-/** A moment of a URL, as requests have it: a time such as 2026-12-24T02:10:12Z, or a revision. */
+/**
+ * Converts a point in time from URL format (a timestamp such as 2026-12-24T02:10:12Z, or a revision) to
+ * request format.
+ */
 export function moment(text) {
   if (!text) {
     return undefined;

@@ -1,17 +1,18 @@
-// Keys are bytes. Here a key is a string with one character for each byte: such strings compare as
-// etcd compares keys, and btoa and atob take them.
+// Keys are arbitrary bytes. The console represents a key as a string with one character per byte, because
+// such strings sort in etcd's key order and work with btoa and atob.
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', {fatal: true, ignoreBOM: true});
 
-// Characters that are invisible, or change the order of the others: a key must look like what it is.
-// So must a backslash that would begin an escape.
+// Matches characters that are invisible or reorder the surrounding text, which are escaped so that a key
+// can't look like a different key. Also matches a backslash that would be mistaken for the start of an
+// escape.
 const ESCAPED = /[\p{Cc}\p{Cf}\p{Co}\p{Cn}\p{Zl}\p{Zp}]|\\(?=x[0-9a-f]{2}|u\{)/gu;
 const ESCAPED_BYTE = /[^ -~]|\\(?=x[0-9a-f]{2}|u\{)/g;
 
 const ESCAPE = /\\x([0-9a-f]{2})|\\u\{((?:10|[0-9a-f])?[0-9a-f]{1,4})\}/g;
 
-/** The bytes of a text that show() has made, or that somebody has typed. */
+/** Converts the output of show(), or text that the user typed, to bytes. */
 export function fromText(text) {
   return encode(text).replace(ESCAPE, (_, byte, point) => byte
     ? String.fromCharCode(parseInt(byte, 16))
@@ -22,7 +23,7 @@ function encode(text) {
   return Array.from(encoder.encode(text), byte => String.fromCharCode(byte)).join('');
 }
 
-/** The text of bytes in UTF-8, or null if they are something else. */
+/** Decodes bytes as UTF-8. Returns null if they aren't valid UTF-8. */
 export function toText(bytes) {
   try {
     return decoder.decode(toArray(bytes));
@@ -39,7 +40,7 @@ export function toArray(bytes) {
   return array;
 }
 
-/** Bytes as people read them: their text, with escapes for what can't be seen. */
+/** Formats bytes for display, escaping unprintable characters. */
 export function show(bytes) {
   const text = toText(bytes);
   return text === null
@@ -51,17 +52,17 @@ export function hex(byte) {
   return byte.toString(16).padStart(2, '0');
 }
 
-/** The bytes that the server writes as digits because they aren't text. */
+/** Decodes the hex digits that the server returns for a binary value. */
 export function fromHex(digits) {
   return digits.replace(/../g, pair => String.fromCharCode(parseInt(pair, 16)));
 }
 
-/** The range of all keys that begin with these bytes, as etcd's requests have it. */
+/** Returns the etcd key range that covers all keys with the given prefix. */
 export function below(prefix) {
   return {key: btoa(prefix || '\0'), range_end: btoa(after(prefix))};
 }
 
-/** The first key after those with a prefix; a zero byte if there is none. */
+/** Returns the first key after all keys with the given prefix, or a zero byte if there is no such key. */
 function after(prefix) {
   const kept = prefix.replace(/\xff+$/, '');
   return kept === ''

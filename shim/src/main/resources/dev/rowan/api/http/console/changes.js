@@ -1,4 +1,4 @@
-// What changed below a prefix between two moments.
+// Lists the changes under a prefix between two points in time.
 
 import {OUT_OF_RANGE, call, moment} from './api.js';
 import {activity} from './activity.js';
@@ -18,7 +18,7 @@ export async function changes(place, signal) {
   const [{answer, request, ask, remark}, writes] = await Promise.all([firstPage(place, {limit: PAGE}, signal), chart(place, signal)]);
   const rows = answer.rows ?? [];
   writes.mark(rows.map(row => row.time_ms), 'listed');
-  const nothing = `Nothing ${page ? 'else ' : ''}was changed in this time.`;
+  const nothing = `Nothing ${page ? 'else ' : ''}was changed in this period.`;
   return {
     title: `Changes ${show(below)}`,
     shown: at && moment(at),
@@ -43,10 +43,11 @@ export function chart(place, signal) {
 }
 
 /**
- * Reads the changes of a place.
+ * Fetches the page of changes that the URL selects.
  *
- * @param fields further fields of the request
- * @returns the answer, its request, `ask` for other pages, and a remark if the history is too short
+ * @param fields additional request fields
+ * @returns the response, its request, an `ask` function that fetches other pages, and a notice if the history
+ *     doesn't go back far enough
  */
 export async function firstPage(place, fields, signal) {
   const {at, until = at, page = ''} = place.values;
@@ -66,22 +67,25 @@ export async function firstPage(place, fields, signal) {
     if (!since || error.code !== OUT_OF_RANGE) {
       throw error;
     }
-    // The history begins later, or has no times then. So these are all changes that it has.
+    // The history starts later or has no timestamps for that period, so list all retained changes instead.
     since = '';
     answer = await ask({page});
   }
   noteOldest(answer);
   const remark = Boolean(place.values.since) && !since
-    && notice('', `The history does not know all changes since ${momentText(place.values.since)}. These are those that it has.`);
+    && notice('', `The history does not contain all changes since ${momentText(place.values.since)}. Only the retained changes are listed.`);
   return {answer, request: requestFor(page), ask, remark};
 }
 
-/** The values of the URL for the page after an answer; false after the last one. */
+/** Returns the URL parameters for the page after the given response, or false if it was the last page. */
 export function nextPage(answer) {
   return Boolean(answer.more) && {page: `${answer.before_revision}:${atob(answer.before_key ?? '')}`};
 }
 
-/** The table, which gets its explanations later. Changes of status are then folded. */
+/**
+ * Builds the table and fetches its explanations asynchronously. Once they arrive, status-only changes are
+ * collapsed.
+ */
 function explained(place, request, rows, signal) {
   const list = table(place, rows);
   const label = h('span', {});
@@ -105,7 +109,7 @@ function explained(place, request, rows, signal) {
 function table(place, rows) {
   const asObjects = hasObjects(rows.map(row => atob(row.kv.key)));
   return h('table', {class: 'list stacked'},
-    h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(asObjects), h('th', {}, 'What, and by whom'))),
+    h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(asObjects), h('th', {}, 'Details and author'))),
     h('tbody', {}, rows.map(row => {
       const key = atob(row.kv.key);
       const revision = Number(row.kv.mod_revision);

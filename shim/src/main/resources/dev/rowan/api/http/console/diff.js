@@ -1,15 +1,17 @@
-// The difference between two texts, line by line, as Eugene W. Myers finds it in "An O(ND) Difference
-// Algorithm and Its Variations".
+// A line-by-line diff, using the algorithm from Eugene W. Myers, "An O(ND) Difference Algorithm and Its
+// Variations".
 
-/** If more lines than this differ, all count as replaced: the search takes their square. */
+/** If more lines than this differ, all of them are treated as replaced, because the search is quadratic. */
 const CHANGES_MAX = 1500;
 
-/** So do they after this many characters are compared: texts that repeat themselves match everywhere. */
+/**
+ * The search also gives up after comparing this many characters, because repetitive text matches everywhere.
+ */
 const COMPARED_MAX = 50_000_000;
 
 /**
- * The steps from one list of lines to another: {kind: 'same' | 'old' | 'new', text}. The list has `gaveUp` if
- * the search ended at a limit.
+ * Returns the steps that turn one list of lines into another, each as {kind: 'same' | 'old' | 'new', text}.
+ * The result's `gaveUp` property is true if the search hit a limit.
  */
 export function diff(one, other) {
   let start = 0;
@@ -38,8 +40,9 @@ function lines(kind, texts) {
 }
 
 /**
- * Returns a list for each number of changes: how far into the old text one gets with them on each
- * diagonal. A diagonal is the number of old lines minus that of new lines: -2, 0, 2 for two changes.
+ * Returns, for each number of edits, the furthest position in the old text that can be reached on each
+ * diagonal. A diagonal is the number of old lines consumed minus the number of new lines: -2, 0 or 2 after
+ * two edits.
  */
 function search(one, other) {
   const furthest = [];
@@ -66,12 +69,12 @@ function search(one, other) {
   return null;
 }
 
-/** Whether the last change on a diagonal adds a new line. Otherwise it removes an old one. */
+/** Returns true if the last edit on a diagonal inserts a new line, and false if it deletes an old line. */
 function inserts(before, i) {
   return i === 0 || (i < before.length && before[i - 1] < before[i]);
 }
 
-/** Walks back from the end. */
+/** Reconstructs the steps by backtracking from the end. */
 function steps(one, other, furthest) {
   const found = [];
   let x = one.length;
@@ -93,7 +96,7 @@ function steps(one, other, furthest) {
   return [...found, ...lines('same', one.slice(0, x).reverse())].reverse();
 }
 
-/** Puts the old lines of each place before the new ones. */
+/** Reorders each hunk so that the deleted lines come before the inserted lines. */
 function sorted(all) {
   const result = [];
   let added = [];

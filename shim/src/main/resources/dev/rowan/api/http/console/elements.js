@@ -1,15 +1,16 @@
-// Elements of the pages. Text is only ever set as text, so that none from the store becomes markup.
+// Shared page elements. Strings are always inserted as text nodes, so data from the store never becomes
+// markup.
 
 import {show} from './bytes.js';
 import {Failure, UNAVAILABLE, UNREACHABLE, isRevision} from './api.js';
 import {ago, time, zone} from './format.js';
 
-/** Bytes of a key that lists and paths show. A key may have a million folders. */
+/** The maximum number of key bytes shown in lists and paths. A key may have a million path segments. */
 export const KEY_CHARS_MAX = 2000;
 
 /**
- * Makes an element. Attributes that are functions listen to events, false and null ones are left
- * out. So are such children, which are elements, texts or lists of them.
+ * Creates an element. Attributes whose values are functions become event listeners. Children may be elements,
+ * strings or arrays of them. Attributes and children that are false or null are omitted.
  */
 export function h(tag, attributes, ...children) {
   const element = document.createElement(tag);
@@ -30,21 +31,24 @@ export function flat(children) {
   return children.flat(Infinity).filter(child => child !== false && child !== null && child !== undefined);
 }
 
-/** A key whose last part stands out. The part that all keys of a list share can be left out. */
+/**
+ * Renders a key with its last segment emphasised, optionally omitting the prefix that all keys in a list
+ * share.
+ */
 export function keyText(bytes, shared = '') {
   const whole = bytes.startsWith(shared) ? bytes.slice(shared.length) : bytes;
-  // The cut must not leave a part of a character of UTF-8.
+  // Avoid truncating in the middle of a UTF-8 character.
   const rest = whole.length > KEY_CHARS_MAX
     ? whole.slice(0, KEY_CHARS_MAX).replace(/[\xc0-\xff][\x80-\xbf]{0,3}$/, '') + '...' : whole;
   const cut = rest.lastIndexOf('/', rest.length - 2) + 1;
   const folders = show(rest.slice(0, cut));
   return h('span', {class: 'key'},
-    // Lines break after slashes and dots.
+    // Allow line breaks after slashes and dots.
     folders.split(/(?<=[/.])/).flatMap(part => [h('span', {class: 'folder'}, part), h('wbr')]),
     (show(rest.slice(cut)) || '(empty)').split(/(?<=\.)/).map(part => [part, h('wbr')]));
 }
 
-/** A time that is read at a glance, with the exact one next to it or on demand. */
+/** Renders a timestamp in an easily readable form, with the exact time next to it or in a tooltip. */
 export function timeText(millis, form = 'both') {
   if (!Number(millis)) {
     return h('span', {class: 'quiet'}, 'time unknown');
@@ -59,7 +63,7 @@ export function timeText(millis, form = 'both') {
   }
 }
 
-/** A form's field: its label, its input, and what belongs to it. */
+/** Renders a form field: a label, an input and any related elements. */
 export function field(id, label, ...input) {
   return h('div', {class: 'field'}, h('label', {for: id}, label), ...input);
 }
@@ -69,24 +73,24 @@ export function notice(kind, ...children) {
 }
 
 const ADVICE = [
-  [/permission denied/, 'Your roles do not allow this. Open keys that they allow, or ask an administrator for a role that may read these.'],
-  [/neither a time nor a revision/, 'Choose a moment with the button at the top.'],
+  [/permission denied/, 'Your roles do not allow this. Open keys that you have access to, or ask an administrator for a role that can read these keys.'],
+  [/neither a time nor a revision/, 'Choose a time or revision with the button at the top.'],
   [/no times of its revisions|which revision it had/, 'Choose a revision instead of a time, with the button at the top.'],
-  [/before the history|compacted/, 'Choose a later moment, with the button at the top. The flag --history-retention sets how long the past is kept.'],
+  [/before the history|compacted/, 'Choose a later time with the button at the top. The flag --history-retention sets how long history is retained.'],
   [/future revision/, 'The store has not reached this revision yet. Choose an earlier one.'],
   [/too many requests/, 'The server is busy. Try again in a moment.'],
-  [/CommonName/, 'Client certificates name users here, which the JSON gateway does not support. Use the console with a certificate without a common name.'],
+  [/CommonName/, 'This server identifies users by their client certificates, which the JSON gateway does not support. Use the console with a certificate without a common name.'],
 ];
 
-/** An error in the server's words, and what to do. */
+/** Renders the server's error message together with a suggested remedy. */
 export function problem(error, retry) {
   if (!(error instanceof Failure)) {
     console.error(error);
   }
   const known = ADVICE.find(([words]) => words.test(error.message));
   const advice = known ? known[1]
-    : error.code === UNREACHABLE ? 'Check that it runs and that you are connected, then try again.'
-      : error.code === UNAVAILABLE ? 'The server is starting, or waits for its database. Try again in a moment.'
+    : error.code === UNREACHABLE ? 'Check that it is running and that you are connected, then try again.'
+      : error.code === UNAVAILABLE ? 'The server is starting or is waiting for its database. Try again in a moment.'
         : "Try again. If that doesn't help, read the server's log.";
   return h('div', {class: 'notice bad', role: 'alert'},
     h('p', {}, h('strong', {}, error.message)),
@@ -94,7 +98,7 @@ export function problem(error, retry) {
     retry && h('p', {}, h('button', {type: 'button', click: retry}, 'Try again')));
 }
 
-/** Copies a text and shows "Copied" on the button for a while. */
+/** Returns a button that copies text to the clipboard and then briefly shows "Copied". */
 export function copyButton(text, label = 'Copy') {
   const button = h('button', {type: 'button', class: 'small', click: async () => {
     await copy(text);
@@ -109,7 +113,7 @@ async function copy(text) {
     await navigator.clipboard.writeText(text);
     return;
   }
-  // Browsers keep the clipboard from pages without TLS.
+  // Browsers don't provide the Clipboard API to pages served without TLS.
   const focused = document.activeElement;
   const area = h('textarea', {class: 'unseen'});
   area.value = text;
@@ -120,14 +124,14 @@ async function copy(text) {
   focused?.focus({preventScroll: true});
 }
 
-/** Gives the browser a file to save. */
+/** Makes the browser download a file with the given contents. */
 export function download(fileName, parts, type = 'text/plain') {
   const url = URL.createObjectURL(new Blob(parts, {type}));
   h('a', {href: url, download: fileName}).click();
   setTimeout(() => URL.revokeObjectURL(url), 60000);
 }
 
-/** What a moment of a URL is called. */
+/** Formats a point in time from the URL for display. */
 export function momentText(text) {
   return !text ? 'now' : isRevision(text) ? `revision ${text}` : time(Date.parse(text)) || text;
 }

@@ -1,5 +1,5 @@
-// What a change did, and who made it. The server decodes two values for each change, so lists show
-// their rows first.
+// Explanations of changes: which fields changed, and who changed them. The server must decode two values for
+// each explanation, so lists show their rows first and fetch the explanations afterwards.
 
 import {call} from './api.js';
 import {fromText, show} from './bytes.js';
@@ -8,28 +8,28 @@ import {h} from './elements.js';
 const KNOWN_MAX = 5000;
 const DIFFERENCES_MAX = 3;
 
-/** Explanations by revision and key. */
+/** A cache of explanations, indexed by revision and key. */
 const known = new Map();
 
 function idOf(row) {
   return `${row.kv.mod_revision} ${row.kv.key}`;
 }
 
-/** A row's explanation; undefined until it has arrived. */
+/** Returns a row's explanation, or undefined if it hasn't arrived yet. */
 function explanationOf(row) {
   return row.explanation ?? known.get(idOf(row));
 }
 
-/** Whether a change is known to have changed only the status. */
+/** Returns whether a change is known to affect only the object's status. */
 export function isStatus(row) {
   return Boolean(explanationOf(row)?.status_only);
 }
 
 /**
- * Fetches the explanations of a page, and calls `draw` whenever some have arrived. A failure leaves
- * the list as it is.
+ * Fetches the explanations for a page of rows, and calls `draw` after each response. If a request fails, the
+ * list is left unchanged.
  *
- * @param request the one that has returned the rows
+ * @param request the request that returned the rows
  */
 export async function explain(request, rows, signal, draw) {
   if (known.size > KNOWN_MAX) {
@@ -48,7 +48,7 @@ export async function explain(request, rows, signal, draw) {
   }
 }
 
-/** A row's differences and its manager, such as "image: web:1 → web:2, by helm". */
+/** Renders a row's changed fields and its field manager, such as "image: web:1 → web:2, by helm". */
 export function whatChanged(row) {
   const {differences = [], more_differences: more = 0, manager} = explanationOf(row) ?? {};
   const shown = differences.slice(0, isStatus(row) ? 1 : DIFFERENCES_MAX);
@@ -62,7 +62,10 @@ export function whatChanged(row) {
   return h('span', {class: isStatus(row) ? 'what quiet' : 'what'}, parts.map((part, i) => [i > 0 && ', ', part]));
 }
 
-/** The end of a path that tells fields apart: "replicas", "limits memory", "env LOG" or "env LOG value". */
+/**
+ * Shortens a field path to a suffix that identifies the field, such as "replicas", "limits memory", "env LOG"
+ * or "env LOG value".
+ */
 function shortPath(path, field) {
   const start = path.lastIndexOf(field, path.endsWith(']') ? path.lastIndexOf('[') : path.length);
   const parent = /([^.[]*(?:\[[^\]]*\])?)\.$/.exec(path.slice(0, Math.max(0, start)))?.[1] ?? '';

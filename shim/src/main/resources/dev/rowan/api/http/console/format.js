@@ -1,4 +1,4 @@
-// How numbers, sizes and times read.
+// Formatting of numbers, sizes and times.
 
 const whole = new Intl.NumberFormat('en');
 const short = new Intl.NumberFormat('en', {maximumSignificantDigits: 3});
@@ -33,12 +33,12 @@ export function rate(perSecond) {
   return value === 0 ? '0' : value < 0.01 ? '< 0.01' : (value < 1 ? slow : short).format(value);
 }
 
-/** Local time: 2026-12-24 03:10:12. */
+/** Formats a timestamp in local time, such as 2026-12-24 03:10:12. */
 export function time(millis) {
   return local(millis).replace('T', ' ');
 }
 
-/** Local time without a space: 2026-12-24T03:10:12. */
+/** Formats a timestamp in local time without a space, such as 2026-12-24T03:10:12. */
 export function local(millis) {
   const date = new Date(Number(millis));
   const shifted = new Date(date.getTime() - date.getTimezoneOffset() * 60000);
@@ -54,7 +54,7 @@ export function ago(millis) {
   return relative.format(-Math.floor(seconds / length), unit);
 }
 
-/** The zone of all times, such as UTC+1. */
+/** Returns the time zone in which all times are shown, such as UTC+1. */
 export function zone() {
   const minutes = -new Date().getTimezoneOffset();
   const part = Math.abs(minutes) % 60;

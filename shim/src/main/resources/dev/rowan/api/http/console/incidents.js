@@ -1,4 +1,5 @@
-// What was deleted, as incidents: a namespace with its objects, or keys that went together.
+// Lists deletions, grouped into incidents. An incident is a deleted namespace with its objects, or a set of
+// keys that were deleted together.
 
 import {moment} from './api.js';
 import {show} from './bytes.js';
@@ -12,15 +13,15 @@ import {hasObjects, keyCells, keyHeads, timeHead} from './rows.js';
 import {heading, keyLink, noiseField, pages, range, scopeForm} from './scope.js';
 import {putBack, undelete} from './undelete.js';
 
-/** Deletions in the first request, which shows the view, and in the later ones. */
+/** The number of deletions to fetch in the first request, which the view waits for, and in later requests. */
 const FIRST_ROWS = 100;
 const ROWS = 500;
 
-/** A view reads on until it has this many incidents or deletions. */
+/** The view keeps fetching until it has this many incidents or deletions. */
 const INCIDENTS_MAX = 100;
 const DELETIONS_MAX = 20000;
 
-/** The longest pause within an incident. Without times, it counts in revisions. */
+/** The maximum gap between two deletions in one incident. Without timestamps, it is measured in revisions. */
 const PAUSE_MS = 10000;
 const PAUSE_REVISIONS = 50;
 
@@ -57,7 +58,7 @@ export async function incidents(place, signal) {
   return {
     title: `Deleted ${show(below)}`,
     shown: at && moment(at),
-    content: [heading(place, 'Deleted'), writes, scopeForm(place, sinceField(place), noiseField(place, 'What Kubernetes generates')), remark, list],
+    content: [heading(place, 'Deleted'), writes, scopeForm(place, sinceField(place), noiseField(place, 'Objects that Kubernetes generates')), remark, list],
   };
 }
 
@@ -65,7 +66,10 @@ function nothingFound(place) {
   return {all: [], open: new Map(), generated: new Map(), deletions: 0, read: 0, hidesGenerated: !place.values.noise};
 }
 
-/** The newest incidents for another view; nothing if there are none, or the user may not see them. */
+/**
+ * Renders the most recent incidents for use in another view. The result is empty if there are none or the
+ * user isn't allowed to see them.
+ */
 export async function recentIncidents(place, most, signal) {
   const everywhere = {view: 'deleted', values: {at: place.values.at}};
   const found = nothingFound(everywhere);
@@ -82,19 +86,19 @@ export async function recentIncidents(place, most, signal) {
 
 function summary({all, deletions}, page, next, goesOn) {
   if (all.length === 0) {
-    return goesOn ? 'Nothing so far. Searching on …' : `Nothing ${page ? 'else ' : ''}was deleted in this time.`;
+    return goesOn ? 'Nothing so far. Still searching …' : `Nothing ${page ? 'else ' : ''}was deleted in this period.`;
   }
   return `${count(deletions, 'deletion')} in ${count(all.length, 'incident')}, newest first`
-    + (goesOn ? '. Counting on …' : next ? '. The oldest incidents may continue on the next page.' : '');
+    + (goesOn ? '. Still counting …' : next ? '. The oldest incidents may continue on the next page.' : '');
 }
 
-/** Adds a deletion, which is older than all before it, to its incident. */
+/** Adds a deletion to its incident. Deletions must be added from newest to oldest. */
 function add(found, row, below) {
   const key = atob(row.kv.key);
   const object = objectOf(key);
   const before = Number(row.explanation?.before_namespace_deletion ?? 0);
   const [revision, millis] = [Number(row.kv.mod_revision), Number(row.time_ms ?? 0)];
-  // Below another --etcd-prefix, a key still ends with its namespace and its name.
+  // Even with a different --etcd-prefix, a key ends with the object's namespace and name.
   const namespace = before ? key.split('/').at(/\/namespaces\/[^/]+$/.test(key) ? -1 : -2) : object?.namespace;
   const folder = namespace ? '' : object?.folder ?? /^\/?[^/]*\/?/.exec(key)[0];
   const id = JSON.stringify([before, namespace, folder]);
@@ -102,7 +106,7 @@ function add(found, row, below) {
   const generated = (found.generated.get(id) ?? []).filter(isNear);
   found.read++;
   if (found.hidesGenerated && row.explanation?.generated) {
-    // Such deletions may follow from an incident, whose manifests may need them.
+    // These deletions may be the consequence of an incident, and that incident's manifests may need them.
     found.generated.set(id, generated.at(-1)?.millis === millis && millis ? generated : [...generated, {first: revision, millis}]);
     return;
   }
@@ -156,7 +160,7 @@ function titleOf({isWhole, namespace, below, key, object, deleted, kinds}, isCou
   return [`${count(deleted.size, 'object')}${where}`, h('span', {class: 'quiet'}, ` (${named})`)];
 }
 
-/** One incident: how to bring it back, and its deletions. */
+/** Renders a single incident: how to restore the deleted keys, and the list of deletions. */
 export async function incident(place, signal) {
   const {below = '', namespace = '', since, until, whole, page} = place.values;
   const {answer, remark} = await firstPage(place, {deletions_only: true, explain: true, limit: FIRST_ROWS}, signal);

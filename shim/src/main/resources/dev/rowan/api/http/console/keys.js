@@ -1,4 +1,4 @@
-// The keys below a prefix, page by page.
+// Lists the keys under a prefix, one page at a time.
 
 import {call, moment} from './api.js';
 import {show} from './bytes.js';
@@ -38,14 +38,16 @@ export async function keys(place, signal) {
   };
 }
 
-/** A panel that is made when the user opens it, because it reads all values. */
+/**
+ * Returns a collapsed panel that is built only when the user opens it, because building it reads all values.
+ */
 function missingNow(panel) {
   const more = h('details', {class: 'more', toggle: () => more.childElementCount === 1 && more.append(panel())},
     h('summary', {}, 'Bring back the objects that are missing now'));
   return more;
 }
 
-/** How many keys there are, which the server knows without reading them; null if it doesn't. */
+/** Returns the number of keys, or null if the server can't count them without reading them. */
 async function countNow(place, wanted, signal) {
   if (place.values.at || isFiltered(place)) {
     return null;

@@ -1,10 +1,10 @@
-// What the key of a Kubernetes object says: its kind, its namespace and its name.
+// Derives the kind, namespace and name of a Kubernetes object from its key.
 
 import {call} from './api.js';
 
 const REGISTRY = '/registry/';
 
-/** Kubernetes' own kinds, with kubectl's short names. */
+/** The built-in Kubernetes kinds, with their kubectl short names. */
 const NAMESPACED = `ConfigMap:cm ControllerRevision CronJob:cj CSIStorageCapacity DaemonSet:ds Deployment:deploy
   Endpoints:ep EndpointSlice Event:ev HorizontalPodAutoscaler:hpa Ingress:ing Job Lease LimitRange:limits
   NetworkPolicy:netpol PersistentVolumeClaim:pvc Pod:po PodDisruptionBudget:pdb PodTemplate ReplicaSet:rs
@@ -16,7 +16,7 @@ const CLUSTER_WIDE = `APIService CertificateSigningRequest:csr ClusterRole Clust
   PriorityLevelConfiguration ResourceSlice RuntimeClass ServiceCIDR StorageClass:sc ValidatingAdmissionPolicy
   ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration VolumeAttachment VolumeAttributesClass`;
 
-/** The paths of kinds that are not stored under their plural. */
+/** The storage paths of kinds that are not stored under their plural name. */
 const MOVED = {
   Node: 'minions', Service: 'services/specs', Endpoints: 'services/endpoints', Ingress: 'ingress',
   ReplicationController: 'controllers', APIService: 'apiregistration.k8s.io/apiservices',
@@ -31,7 +31,7 @@ const KINDS = [NAMESPACED, CLUSTER_WIDE].flatMap(list => list.split(/\s+/).map(e
 }));
 const BY_PATH = new Map(KINDS.map(each => [each.path, each]));
 
-/** Keys that change all the time, and say little. */
+/** The prefixes of keys that change constantly and are rarely of interest. */
 export const NOISE = ['events', 'leases', 'masterleases', 'peerserverleases'].map(path => `${REGISTRY}${path}/`);
 
 /** kube-apiserver writes this key before each compaction. */
@@ -42,8 +42,8 @@ function plural(kind) {
 }
 
 /**
- * The parts of an object's key, or of a resource's prefix; null for other keys. The key of a custom
- * resource has only its plural, which then stands in for the kind.
+ * Parses an object's key or a resource's prefix, and returns null for any other key. The key of a custom
+ * resource contains only the plural name, which is then used as the kind.
  */
 export function objectOf(key) {
   const found = /^(.{0,200}?\/registry\/)((?:services|[^/.]+\.[^/]+)\/[^/]+|[^/]+)\/(?:([^/]+)\/)?([^/]{0,253})$/.exec(key);
@@ -55,7 +55,10 @@ export function objectOf(key) {
   return {registry, folder: `${registry}${path}/`, kind, namespace, name};
 }
 
-/** The resources of Kubernetes that the store has, as {kind, prefix}. None if the user may not list them. */
+/**
+ * Returns the Kubernetes resources in the store as {kind, prefix}, or none if the user isn't allowed to list
+ * them.
+ */
 export async function storedKinds() {
   const {resources = []} = await call('history/resources', {}).catch(() => ({}));
   return resources.map(each => objectOf(atob(each.prefix ?? ''))).filter(Boolean)
@@ -63,7 +66,10 @@ export async function storedKinds() {
     .sort((one, other) => one.kind.localeCompare(other.kind));
 }
 
-/** The prefix of a resource that somebody has named as for kubectl; undefined if the store has none. */
+/**
+ * Returns the prefix for a resource name as kubectl accepts it, or undefined if the store has no such
+ * resource.
+ */
 export async function prefixOf(text) {
   const word = text.toLowerCase();
   return (await storedKinds()).find(({kind}) => [
@@ -71,7 +77,10 @@ export async function prefixOf(text) {
   ].some(name => name === word || name === plural(word)))?.prefix;
 }
 
-/** The owners in an object's YAML. Each has its key, or a folder in which to search for its name. */
+/**
+ * Returns the owners listed in an object's YAML. Each has either its key or a prefix under which to search
+ * for its name.
+ */
 export function ownersOf(key, yaml) {
   const object = objectOf(key);
   const block = object && /^ {2}ownerReferences:\n((?: {2}[- ] .*\n){1,200})/m.exec(yaml)?.[1];
@@ -85,7 +94,7 @@ export function ownersOf(key, yaml) {
   });
 }
 
-/** The values in the YAML of a Secret as [name, bytes]; none for other objects. */
+/** Returns the values in a Secret's YAML as [name, bytes] pairs, or an empty list for other objects. */
 export function secretValues(yaml) {
   const start = /^kind: Secret$/m.test(yaml) ? yaml.search(/^data:$/m) : -1;
   const values = [];
@@ -97,7 +106,7 @@ export function secretValues(yaml) {
     try {
       values.push([name, atob(digits)]);
     } catch {
-      // The YAML shows what isn't base64.
+      // Skip values that aren't valid base64. They are still visible in the YAML.
     }
   }
   return values;

@@ -1,4 +1,4 @@
-// Changes below a prefix as they happen.
+// Shows the changes under a prefix as they happen.
 
 import {Failure, UNAVAILABLE, UNREACHABLE, stream} from './api.js';
 import {below, show} from './bytes.js';
@@ -12,7 +12,7 @@ import {heading, isKubernetes, keyLink, noiseField, passes, quietRange, scopeFor
 const ROWS_MAX = 200;
 const RETRY_MS = 2000;
 
-/** The pause between two requests for explanations, and the rows of one. */
+/** The delay between requests for explanations, and the maximum number of rows per request. */
 const EXPLAIN_MS = 500;
 const EXPLAINED_MAX = 50;
 
@@ -33,7 +33,7 @@ export async function live(place, signal) {
     body.replaceChildren();
   }}, 'Clear');
   const watching = follow(view, signal);
-  // If the first watch is refused, so is the view: a login may help.
+  // If the first watch is rejected, the whole view fails, so that the user can be prompted to log in.
   await Promise.race([watching, created]);
   keepExplaining(view, signal);
   watching.catch(failure => {
@@ -53,17 +53,19 @@ export async function live(place, signal) {
       heading(place, 'Live'),
       scopeForm(place, noiseField(place)),
       h('div', {class: 'field buttons'}, pause, clear),
-      place.values.at && notice('', 'Live changes are those of now, not of the past.'),
+      place.values.at && notice('', 'The live view shows current changes, regardless of the selected time.'),
       status, error,
       h('table', {class: 'list stacked'},
         h('thead', {}, h('tr', {}, timeHead(), h('th', {}, 'Change'), keyHeads(isKubernetes(place)), h('th', {class: 'number'}, 'Size'),
-          h('th', {}, 'What, and by whom'))),
+          h('th', {}, 'Details and author'))),
         body),
     ],
   };
 }
 
-/** Fills in what the newest rows have changed. In a flood of events, older rows stay without. */
+/**
+ * Keeps fetching explanations for the newest rows. During a flood of events, older rows get no explanation.
+ */
 async function keepExplaining(view, signal) {
   while (!signal.aborted) {
     const lines = view.unexplained.splice(0).reverse();
@@ -73,7 +75,7 @@ async function keepExplaining(view, signal) {
   }
 }
 
-/** Watches until the view is left, also after the server was away. */
+/** Watches until the user leaves the view, and reconnects if the server becomes unavailable. */
 async function follow(view, signal) {
   while (!signal.aborted) {
     try {
@@ -94,11 +96,11 @@ async function watch(view, signal) {
   const request = {...below(prefix), ...(view.next > 0 && {start_revision: view.next})};
   for await (const message of stream('watch', {create_request: request}, signal)) {
     if (message.canceled) {
-      throw new Failure(0, message.cancel_reason || 'the server has ended the watch');
+      throw new Failure(0, message.cancel_reason || 'the server canceled the watch');
     }
     view.created();
     const events = message.events ?? [];
-    // While older events are sent, the header has the store's revision already.
+    // While past events are being sent, the header already contains the store's current revision.
     view.next = events.length > 0
       ? Number(events.at(-1).kv.mod_revision) + 1
       : view.next || Number(message.header.revision) + 1;
@@ -106,7 +108,7 @@ async function watch(view, signal) {
       const key = atob(event.kv.key);
       if (passes(view.place, key)) {
         view.seen++;
-        // Values are dropped here: a list needs none.
+        // The value is dropped here, because the list doesn't show it.
         view.waiting.push({
           key, time: Date.now(), deleted: event.type === 'DELETE', version: event.kv.version,
           revision: Number(event.kv.mod_revision), bytes: Math.floor((event.kv.value ?? '').length * 3 / 4),
@@ -115,7 +117,7 @@ async function watch(view, signal) {
     }
     view.waiting.splice(0, view.waiting.length - ROWS_MAX);
     if (!view.drawn) {
-      // Thousands of events in a second are drawn at once.
+      // Draw at most once per frame, because thousands of events may arrive each second.
       view.drawn = true;
       requestAnimationFrame(() => {
         view.drawn = false;

@@ -1,9 +1,9 @@
-// The login, which is shown only if the server has users.
+// The login form, which is shown only if the server has users.
 
 import {login, user} from './api.js';
 import {field, h, notice} from './elements.js';
 
-/** A form that continues after a login. */
+/** Returns a login form that calls `then` after a successful login. */
 export function loginForm(reason, then) {
   const error = h('div', {role: 'alert'});
   const name = h('input', {id: 'name', autocomplete: 'username', required: true, value: user(), autocapitalize: 'off', spellcheck: 'false'});
@@ -27,6 +27,6 @@ export function loginForm(reason, then) {
   field('password', 'Password', password),
   error,
   h('p', {}, button),
-  h('p', {class: 'quiet'}, 'You see what your roles allow. This page forgets the login when you close or reload it.'));
+  h('p', {class: 'quiet'}, 'Your roles determine what you can see. Closing or reloading this page logs you out.'));
   return {title: 'Log in', content: [form], focus: user() ? password : name};
 }

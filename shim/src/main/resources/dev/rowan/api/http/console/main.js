@@ -1,4 +1,4 @@
-// Shows the view that the URL names, and what all views have in common.
+// Renders the view that the URL selects, and the elements that all views share.
 
 import {call, isRevision, logout, user} from './api.js';
 import {changes} from './changes.js';
@@ -24,12 +24,12 @@ const VIEWS = {
   incident: {show: incident},
 };
 
-/** Time after which somebody notices a wait. */
+/** The delay after which users notice that a page is loading. */
 const SLOW_MS = 250;
 
 const main = document.getElementById('main');
 
-/** How far each page was scrolled, by its URL. */
+/** The scroll position of each page, indexed by URL. */
 const scrolled = new Map();
 
 let current = {url: '', calls: new AbortController()};
@@ -59,19 +59,19 @@ async function render() {
     const own = view.label && !place.values.below && /permission denied/.test(error.message)
       && (await ownPrefixes().catch(() => []))[0];
     if (own && !calls.signal.aborted) {
-      // A restricted user starts at their own keys.
+      // Redirect a user with restricted access to the first prefix that they can read.
       replace(change(place, {below: own}));
       return;
     }
     if (error.needsLogin) {
-      // Somebody else may log in.
+      // Hide the secrets, because a different user may log in next.
       hideSecrets();
     }
     page = error.needsLogin ? loginForm(error, render) : {
       title: 'Error',
       content: [
         h('h1', {tabindex: -1, id: 'title'}, view.label ?? 'Key'),
-        // Other keys may be allowed.
+        // Keep the filter form, because the user may have access to other keys.
         view.label && place.view && scopeForm(place),
         problem(error, render),
       ],
@@ -90,7 +90,7 @@ async function render() {
   }
 }
 
-/** The moment that a page shows. A revision gets its time, if the server knows that. */
+/** Returns the point in time that a page shows. For a revision, adds the timestamp if the server knows it. */
 async function withTime({values: {at, key, below}}, shown, signal) {
   if (Number(shown?.time_ms) || !isRevision(at)) {
     return shown;
@@ -99,7 +99,7 @@ async function withTime({values: {at, key, below}}, shown, signal) {
   return (await call('history/range', request, signal).catch(() => ({}))).at ?? shown;
 }
 
-/** The parts around the view. */
+/** Updates the elements around the view: the title, navigation, toolbar and banner. */
 function frame(place, page) {
   document.title = `${page.title} · Rowan`;
   document.documentElement.classList.toggle('in-past', Boolean(place.values.at));
@@ -118,8 +118,8 @@ function frame(place, page) {
 }
 
 /**
- * Replaces the view. Returns whether the element with the focus has a successor: somebody who types
- * goes on typing, and a list stays where it is. Otherwise the new title gets the focus.
+ * Replaces the view, and returns whether the focused element has a counterpart in the new view. If so, the
+ * user can keep typing and the scroll position is preserved. Otherwise the new title gets the focus.
  */
 function swap(page) {
   const moved = keepFocus(() => main.replaceChildren(...flat(page.content)));
@@ -131,7 +131,7 @@ function swap(page) {
   return moved;
 }
 
-/** Gives the focus, and what was typed since the page was made, to the new element with the same id. */
+/** Moves the focus, and any text typed since the page was rendered, to the new element with the same id. */
 function keepFocus(replaceElements) {
   const old = document.activeElement;
   const isField = old?.matches('input:not([type=checkbox])') && old.id !== 'password';
@@ -155,7 +155,8 @@ addEventListener('click', event => {
   const target = event.target.closest('a[href^="#"]');
   clicked = Boolean(target);
   if (target && target.getAttribute('href') === location.hash) {
-    // The same place again: the browser has nothing to do, but the store may have changed.
+    // The browser ignores a link to the current URL, but the store may have changed, so render the view
+    // again.
     render();
   }
 });

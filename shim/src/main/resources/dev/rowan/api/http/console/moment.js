@@ -1,5 +1,5 @@
-// The moment at which the console shows the store: the button, the dialog that changes it, and the
-// sign that it isn't now.
+// Selects the point in time at which the console shows the store: the button, its dialog, and the banner that
+// is displayed while viewing the past.
 
 import {activity} from './activity.js';
 import {isRevision} from './api.js';
@@ -14,12 +14,14 @@ const AGO = [
   [6 * 60, '6 hours ago'], [24 * 60, '1 day ago'],
 ];
 
-/** The moment some minutes before another one, as URLs have them. */
+/** Returns the point in time that is the given number of minutes before `text`. Both are in URL format. */
 export function before(minutes, text) {
   return inUrl(timeOf(text) - minutes * MINUTE);
 }
 
-/** The time of a moment of a URL. It is now for those that have none. */
+/**
+ * Returns the timestamp of a point in time from the URL, or the current time if it is empty or a revision.
+ */
 function timeOf(text) {
   return (!isRevision(text) && Date.parse(text)) || Date.now();
 }
@@ -28,7 +30,10 @@ function inUrl(millis) {
   return new Date(millis).toISOString().replace(/\.\d+/, '');
 }
 
-/** The milliseconds of a local time as the pages show it, or of one like "2h ago"; NaN for other texts. */
+/**
+ * Parses a local time in the console's format, or a relative time such as "2h ago", into epoch milliseconds.
+ * Returns NaN for any other input.
+ */
 function fromLocal(value) {
   const [, amount, unit] = /^(\d{1,6}) *(s|secs?|seconds?|m|mins?|minutes?|h|hours?|d|days?|w|weeks?)(?: +ago)?$/.exec(value.trim()) ?? [];
   if (amount) {
@@ -38,16 +43,21 @@ function fromLocal(value) {
   return new Date(`${day}T${clock}`).getTime();
 }
 
-/** The end of a second. Pages show times without milliseconds, and all changes of that second count. */
+/**
+ * Returns the end of the given second. Times are shown without milliseconds, so all changes within that
+ * second must be included.
+ */
 function endOf(value) {
   return new Date(fromLocal(value) + 999).toISOString();
 }
 
-/** A field for a time. The browser's own would have another format than the pages. */
+/**
+ * Returns a text field for a time. The browser's native picker would use a different format than the console.
+ */
 function timeInput(attributes) {
   const input = h('input', {
     class: 'when', placeholder: 'YYYY-MM-DD hh:mm:ss', autocomplete: 'off', ...attributes,
-    input: () => input.setCustomValidity(Number.isNaN(fromLocal(input.value)) ? `Write a time like ${time(Date.now())}, or 2h ago.` : ''),
+    input: () => input.setCustomValidity(Number.isNaN(fromLocal(input.value)) ? `Enter a time such as ${time(Date.now())}, or 2h ago.` : ''),
   });
   return input;
 }
@@ -59,7 +69,9 @@ export function momentButton(place) {
   }, h('span', {class: 'wide quiet'}, 'Moment'), momentText(place.values.at));
 }
 
-/** The sign of the past. The server's answer says which moment it shows. */
+/**
+ * Renders the banner for viewing the past. `shown` is the point in time that the server's response refers to.
+ */
 export function pastSign(place, shown) {
   if (!place.values.at) {
     return [];
@@ -77,7 +89,7 @@ async function choose(place) {
   const dialog = document.getElementById('dialog');
   const go = at => {
     dialog.close();
-    // A list's page belongs to its moment.
+    // Reset the pagination, because a page is valid only for one point in time.
     location.hash = change(place, {at, from: '', page: '', rev: '', with: ''});
   };
   const {at} = place.values;
@@ -108,12 +120,12 @@ async function choose(place) {
 
 let oldest;
 
-/** Keeps what an answer says about how far the history goes back. */
+/** Remembers how far back the history goes, if the response reports it. */
 export function noteOldest(answer) {
   oldest = answer.oldest ?? oldest;
 }
 
-/** A field for the moment since which changes are listed. */
+/** Returns a field for the point in time from which changes are listed. */
 export function sinceField(place) {
   const {since} = place.values;
   const shown = since && !isRevision(since) ? time(Date.parse(since)) : '';

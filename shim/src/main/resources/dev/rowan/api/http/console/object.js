@@ -1,4 +1,4 @@
-// One key: its value at a revision, its revisions, and the difference between two of them.
+// The view of a single key: its value at a revision, its revisions, and the diff between two of them.
 
 import {OUT_OF_RANGE, call, moment} from './api.js';
 import {fromHex, show, toArray, toText} from './bytes.js';
@@ -16,7 +16,7 @@ const PAGE = 100;
 const DECODED_MAX = 100;
 const FORMS = {'': 'Readable', stored: 'As stored', hex: 'Bytes'};
 
-/** The key whose secret values are shown, until another view is. */
+/** The key whose secret values are currently revealed. It is reset when the user opens another view. */
 let revealed = null;
 
 export function hideSecrets() {
@@ -41,10 +41,10 @@ export async function object(place, signal) {
   const rows = answer.rows ?? [];
   const selected = rows.find(row => row.kv.mod_revision === rev) ?? (rev ? null : rows[0]);
   const revision = Number(rev ?? selected?.kv.mod_revision ?? first.row?.kv.mod_revision ?? 0);
-  // A deletion shows what it deleted.
+  // For a deletion, show the value that was deleted.
   const deleted = !other && !first.row && revision > 1;
   const shown = (deleted && await ifKept(valueAt(revision - 1))) || first;
-  // A change on another page of the timeline has no row here.
+  // `selected` is missing if the change is on another page of the timeline.
   const millis = selected ? selected.time_ms : first.at?.time_ms;
   const before = deleted && await justBefore(key, revision, signal);
   const context = {place, key, rows, revision, millis, shown, deleted, before, signal};
@@ -62,7 +62,7 @@ export async function object(place, signal) {
       h('nav', {'aria-label': 'Folders', class: 'quiet'}, folders(place, key)),
       h('h1', {tabindex: -1, id: 'title'}, show(key.slice(key.lastIndexOf('/') + 1)) || show(key),
         named?.name && h('small', {}, ` ${show(named.kind)}`, named.namespace && ` in ${show(named.namespace)}`)),
-      !revision ? notice('', 'There is no such key, and the history has no changes of it.') :
+      !revision ? notice('', 'There is no such key, and the history has no changes to it.') :
         h('div', {class: 'object'},
           h('section', {'aria-label': 'Value', class: 'content'},
             views,
@@ -76,7 +76,10 @@ export async function object(place, signal) {
   };
 }
 
-/** The revision before a deletion. If it was part of a namespace's deletion, the one before that began. */
+/**
+ * Returns the revision before a deletion. If the key was deleted with its namespace, returns the revision
+ * before the namespace's deletion started.
+ */
 async function justBefore(key, revision, signal) {
   const {rows = []} = await call('history/changes', {key: btoa(key), until: {revision}, limit: 1, explain: true}, signal);
   const began = Number(rows[0]?.explanation?.before_namespace_deletion ?? 0);
@@ -91,7 +94,7 @@ function folders(place, key) {
   });
 }
 
-/** The state of a key at a moment of a URL. Its row is missing if the key didn't exist. */
+/** Fetches a key's state at a point in time from the URL. `row` is undefined if the key didn't exist then. */
 async function value(key, at, form, signal) {
   const answer = await call('history/range', {
     key: btoa(key), at: moment(at && String(at)), limit: 1, form, show_secrets: revealed === key,
@@ -100,7 +103,7 @@ async function value(key, at, form, signal) {
   return {at: answer.at, row, text: row?.text ?? '', bytes: atob(row?.kv.value ?? '')};
 }
 
-/** The answer, or null if the history no longer has what was asked for. */
+/** Returns the response, or null if the requested revision is no longer in the history. */
 async function ifKept(answer) {
   try {
     return await answer;
@@ -118,11 +121,14 @@ function difference(one, other) {
   const why = before.why ?? after.why;
   const nothing = isHidden ? 'Nothing else differs.' : 'Both are the same.';
   return why
-    ? [notice('', `The values are compared as they are stored, because of one of them: ${why}.`), diffView(one.text, other.text, nothing)]
+    ? [notice('', `The values are compared as stored, because one of them can't be formatted: ${why}.`), diffView(one.text, other.text, nothing)]
     : diffView(before.text, after.text, nothing);
 }
 
-/** Unless the user has chosen a change, the difference is that of the last one beyond the status. */
+/**
+ * Returns the link to the diff. Unless the user has selected a change, it shows the latest change that
+ * affects more than the status.
+ */
 function differenceLink({place, revision, rows}, other) {
   const newest = !place.values.rev && rows.find(row => !isStatus(row));
   const chosen = newest && newest.kv.version !== '1' ? Number(newest.kv.mod_revision) : revision;
@@ -141,8 +147,8 @@ function tabs(context, other) {
 }
 
 /**
- * Chooses one of the revisions. One between them has the state of the one before it. Others are on
- * another page, or before the key's first change.
+ * Returns a drop-down list of the key's revisions. A revision between two changes selects the earlier change.
+ * A revision that is on another page, or before the key's first change, gets an entry of its own.
  */
 function chooser(place, name, rows, chosen) {
   const revisions = rows.map(row => Number(row.kv.mod_revision));
@@ -158,7 +164,7 @@ function chooser(place, name, rows, chosen) {
 
 function secretNotice(one, other, key) {
   if (!one.row?.hidden && !other?.row?.hidden) {
-    return revealed === key && notice('', 'Secret values are shown. The server has logged it.');
+    return revealed === key && notice('', 'Secret values are shown. The server has logged this access.');
   }
   return notice('', h('p', {}, 'This is a secret. Its values are hidden',
     other ? ', and so are differences between them.' : '.', ' If you ask for them, the server logs your name and the key.'),
@@ -212,7 +218,7 @@ function whole(context, as) {
   ];
 }
 
-/** The values of a Secret, which its YAML has in base64. */
+/** Renders the decoded values of a Secret, which are base64-encoded in its YAML. */
 function decoded(values) {
   return values.length > 0 && h('section', {id: 'decoded'}, h('h2', {}, 'Decoded values'),
     values.slice(0, DECODED_MAX).map(([name, bytes]) => {
@@ -235,7 +241,7 @@ function bringBack({place, key, shown, revision, before, signal}, name) {
     : putBack(key, String(revision - 1));
 }
 
-/** Whether a text is what the server writes for so many bytes that aren't text. */
+/** Returns whether `text` is the server's hex encoding of a binary value of the given length. */
 function isHex(text, bytes) {
   return text !== '' && text.length === 2 * bytes && !/[^0-9a-f]/.test(text);
 }

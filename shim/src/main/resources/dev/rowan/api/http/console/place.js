@@ -1,7 +1,7 @@
-// A place is a view and what it shows: #/keys?below=/registry/pods/&at=1200. Its values are bytes,
-// as in bytes.js, so that every key has a URL.
+// A "place" is a parsed URL: a view and its parameters, such as #/keys?below=/registry/pods/&at=1200. The
+// parameters are byte strings, as in bytes.js, so that every key has a URL.
 
-/** Values that the views of many keys share. */
+/** The URL parameters that all list views share. */
 const SCOPE = ['below', 'namespace', 'text', 'noise'];
 
 export function parse(hash) {
@@ -16,7 +16,7 @@ export function parse(hash) {
   return {view, values};
 }
 
-/** The URL of a view. The moment stays unless the values name another one. */
+/** Returns the URL of a view. The selected point in time is preserved unless `values` overrides it. */
 export function link(place, view, values = {}) {
   const all = {...values};
   if (!('at' in all)) {
@@ -29,24 +29,26 @@ export function link(place, view, values = {}) {
   return '#/' + view + (query && '?' + query);
 }
 
-/** The URL of the same place with some values changed. */
+/** Returns the URL of the same view with some parameters changed. */
 export function change(place, values) {
   return link(place, place.view, {...place.values, ...values});
 }
 
-/** The URL of another view of the same keys. */
+/** Returns the URL of another view of the same keys. */
 export function sameKeys(place, view) {
   const kept = SCOPE.map(name => [name, place.values[name]]);
   return link(place, view, Object.fromEntries(kept));
 }
 
-/** Goes to a URL in place of the current one, for example while the user types. */
+/**
+ * Navigates to a URL without adding an entry to the browser's history, for example while the user is typing.
+ */
 export function replace(url) {
   history.replaceState(history.state, '', url);
   reload();
 }
 
-/** Shows the current place again. If the login has expired, the page then asks for one. */
+/** Renders the current view again. If the session has expired, this shows the login form. */
 export function reload() {
   dispatchEvent(new HashChangeEvent('hashchange'));
 }
@@ -57,7 +59,7 @@ function encode(bytes) {
 }
 
 function decode(text) {
-  // Somebody may have typed characters that need no escape in the address bar.
+  // The user may have typed unescaped non-ASCII characters into the address bar.
   return text
     .replace(/[^\0-\x7f]+/g, encodeURIComponent)
     .replace(/%([0-9a-f]{2})/gi, (_, digits) => String.fromCharCode(parseInt(digits, 16)));

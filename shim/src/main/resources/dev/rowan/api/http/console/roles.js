@@ -1,9 +1,12 @@
-// The keys that a restricted user may read.
+// Finds the keys that a user with restricted access can read.
 
 import {call, user} from './api.js';
 import {below} from './bytes.js';
 
-/** The prefixes that the user's roles may read. Without a login here, those of whole resources. */
+/**
+ * Returns the prefixes that the user's roles can read. If no user is logged in to the console, returns the
+ * prefixes of the resources that the server lists.
+ */
 export async function ownPrefixes() {
   if (user() === '') {
     const {resources = []} = await call('history/resources', {});

@@ -1,4 +1,4 @@
-// Tables of keys. Objects of Kubernetes have a kind, a namespace and a name.
+// Helpers for tables of keys. Kubernetes objects are shown with their kind, namespace and name.
 
 import {show} from './bytes.js';
 import {h, keyText} from './elements.js';
@@ -6,7 +6,7 @@ import {zone} from './format.js';
 import {objectOf} from './kubernetes.js';
 import {change} from './place.js';
 
-/** Whether a table of these keys has the columns of objects. */
+/** Returns whether a table of these keys needs the columns for Kubernetes objects. */
 export function hasObjects(keys) {
   return keys.some(objectOf);
 }
@@ -19,7 +19,7 @@ export function timeHead() {
   return h('th', {}, `Time (${zone()})`);
 }
 
-/** The cells that name a key. The kind and the namespace narrow the list. */
+/** Returns the cells that identify a key. The kind and the namespace are links that filter the list. */
 export function keyCells(place, key, href, asObjects) {
   const object = asObjects && objectOf(key);
   if (!object?.name) {
@@ -33,12 +33,12 @@ export function keyCells(place, key, href, asObjects) {
   ];
 }
 
-/** A name that breaks after its dots and colons, as it does after hyphens. */
+/** Renders a name so that lines can break after dots and colons, as they do after hyphens. */
 function breakable(bytes) {
   return show(bytes).split(/(?<=[.:])/).map(part => [part, h('wbr')]);
 }
 
-/** Whether a change has created, changed or deleted its key. */
+/** Returns whether a change created, changed or deleted its key. */
 export function kindOfChange(row) {
   return row.deleted ? 'deleted' : Number(row.kv.version) === 1 ? 'created' : 'changed';
 }

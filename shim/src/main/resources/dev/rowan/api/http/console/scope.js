@@ -1,4 +1,4 @@
-// Which keys a view shows: those below a prefix, of one namespace, that contain a text.
+// Selects the keys that a view shows: by prefix, by namespace and by substring.
 
 import {call, user} from './api.js';
 import {below, fromText, show, toText} from './bytes.js';
@@ -13,13 +13,13 @@ const SUGGESTIONS_MAX = 500;
 
 const PHONE = matchMedia('(max-width: 40rem)');
 
-/** Whether the user of a phone has opened the form. */
+/** Whether the user has expanded the filter form on a phone. */
 let isUnfolded = false;
 
-/** Waits until nobody types. One for all pages, because each has a field of its own. */
+/** The debounce timer for typing. It is shared by all pages, because each page creates a new input field. */
 let typing;
 
-/** The fields of a request for the keys of a place. */
+/** Returns the request fields for the keys that the URL selects. */
 export function range(place) {
   const {below: prefix = '', namespace, text} = place.values;
   const filter = {
@@ -29,7 +29,7 @@ export function range(place) {
   return {...below(prefix), ...(isFiltered(place) && {filter})};
 }
 
-/** As `range`, but without leases and events unless the user has asked for them. */
+/** Like `range`, but excludes leases and events unless the user has asked for them. */
 export function quietRange(place) {
   const all = range(place);
   const hidden = hiddenPrefixes(place);
@@ -45,7 +45,10 @@ function noiseBelow(place) {
   return prefix === '' ? [...NOISE, COMPACTION_KEY] : '/registry/'.startsWith(prefix) ? NOISE : [];
 }
 
-/** The box that shows routine changes. With a label of its own, it appears for all keys of Kubernetes. */
+/**
+ * Returns the checkbox that includes routine changes. With a custom label, it is shown for any range of
+ * Kubernetes keys.
+ */
 export function noiseField(place, label) {
   return (label ? isKubernetes(place) : noiseBelow(place).length > 0) && h('label', {class: 'tick'}, h('input', {
     type: 'checkbox', id: 'noise', checked: Boolean(place.values.noise),
@@ -57,7 +60,7 @@ export function isFiltered(place) {
   return Boolean(place.values.namespace || place.values.text);
 }
 
-/** Whether a key is among those of a place, for answers that the server can't filter. */
+/** Returns whether a key matches the URL's filters. Used for responses that the server can't filter. */
 export function passes(place, key) {
   const {namespace, text = ''} = place.values;
   return key.toLowerCase().includes(text.toLowerCase())
@@ -65,7 +68,7 @@ export function passes(place, key) {
     && (!namespace || key.endsWith('/namespaces/' + namespace) || key.split('/').at(-2) === namespace);
 }
 
-/** The prefix as a heading. Each part leads to the keys below it. */
+/** Renders the prefix as a heading in which each segment links to the keys under it. */
 export function heading(place, title) {
   const prefix = place.values.below ?? '';
   const parts = prefix.split(/(?<=[^/]\/)/);
@@ -77,7 +80,7 @@ export function heading(place, title) {
     })));
 }
 
-/** The form that chooses the keys. A phone has it folded. */
+/** Returns the form for filtering keys. On phones, it is initially collapsed. */
 export function scopeForm(place, ...more) {
   const {below: prefix = '', namespace = '', text = ''} = place.values;
   const apply = (values, how) => {
@@ -85,7 +88,8 @@ export function scopeForm(place, ...more) {
     how === 'typing' ? replace(url) : (location.hash = url);
   };
   const entered = input => {
-    // The next page's field then has this text as the page takes it.
+    // Mark the text as unedited, so that the next page shows its own parsed value instead of carrying this
+    // text over.
     input.defaultValue = input.value;
     return input.value;
   };
@@ -115,7 +119,7 @@ export function scopeForm(place, ...more) {
         clearTimeout(typing);
         const shown = location.hash;
         typing = setTimeout(() => {
-          // Somebody may have gone to another page meanwhile.
+          // The user may have navigated to another page in the meantime.
           if (location.hash === shown) {
             apply({text: fromText(event.target.value)}, 'typing');
           }
@@ -129,7 +133,7 @@ export function scopeForm(place, ...more) {
   return filters;
 }
 
-/** The kinds that the store had at the last view. */
+/** The kinds that were in the store when the previous view was rendered. */
 let kinds = [];
 
 function kindField(prefix, choose) {
@@ -148,7 +152,7 @@ function kindField(prefix, choose) {
   return field('kind', 'Kind', select);
 }
 
-/** Whether the keys may be those of a kube-apiserver, which has namespaces. */
+/** Returns whether the selected keys may belong to kube-apiserver, and therefore have namespaces. */
 export function isKubernetes(place) {
   const {below: prefix = '', namespace} = place.values;
   return Boolean(namespace) || prefix === '' || prefix.includes('/registry');
@@ -156,7 +160,7 @@ export function isKubernetes(place) {
 
 async function suggest(list, find) {
   if (list.childElementCount === 0) {
-    // Suggestions are optional: the user may lack the permission.
+    // Errors are ignored, because suggestions are optional and the user may not have permission to list them.
     const found = await find().catch(() => []);
     list.replaceChildren(...found.map(value => h('option', {value})));
   }
@@ -173,7 +177,7 @@ async function namespaces() {
   return rows.map(row => show(atob(row.kv.key).slice(NAMESPACES.length)));
 }
 
-/** Links to the next page of a list and back to its first. */
+/** Renders the links to the first and the next page of a list. */
 export function pages(place, first, next) {
   return (first || next) && h('nav', {class: 'pages', 'aria-label': 'Pages'},
     first && h('a', {class: 'button', href: change(place, first)}, 'First page'),
@@ -181,14 +185,14 @@ export function pages(place, first, next) {
 }
 
 /**
- * Searches page by page, because the server looks for keys only for a short time in each call. Goes
- * to the first page that has some. Ends when the user leaves the view.
+ * Searches page by page, because the server scans for only a limited time in each call, and navigates to the
+ * first page with a match. Stops when the user leaves the view.
  *
- * @param values those of the URL for the next page
- * @param ask returns the answer for such values
- * @param next returns the values after an answer; false after the last one
- * @param nothing the text if no page has any
- * @returns the sign of progress
+ * @param values the URL parameters of the next page
+ * @param ask fetches the response for the given parameters
+ * @param next returns the parameters of the page after a response, or false after the last page
+ * @param nothing the text to show if no page has a match
+ * @returns the progress indicator
  */
 export function searchOn(place, values, ask, next, nothing) {
   const progress = h('p', {class: 'quiet', id: 'summary'});
@@ -196,10 +200,10 @@ export function searchOn(place, values, ask, next, nothing) {
   const search = async () => {
     for (let page = values; page; ) {
       const start = page.from ? show(page.from.replace(/\0$/, '')) : `revision ${parseInt(page.page)}`;
-      progress.textContent = `Nothing so far. Searching on from ${start} …`;
+      progress.textContent = `Nothing so far. Continuing the search from ${start} …`;
       const answer = await ask(page);
       if (answer.rows?.length > 0) {
-        // Somebody may have gone to another page meanwhile.
+        // The user may have navigated to another page in the meantime.
         if (location.hash === shown) {
           replace(change(place, page));
         }
@@ -219,7 +223,7 @@ export function searchOn(place, values, ask, next, nothing) {
   return progress;
 }
 
-/** The place of a key. */
+/** Returns the URL of a key's page. */
 export function keyLink(place, key, values = {}) {
   return link(place, 'key', {key, ...values});
 }

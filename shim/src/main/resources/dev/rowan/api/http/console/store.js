@@ -1,4 +1,4 @@
-// What fills the store: its resources and their namespaces.
+// The overview of the store's usage, by resource and namespace.
 
 import {call, user} from './api.js';
 import {show} from './bytes.js';
@@ -12,7 +12,7 @@ import {scopeForm} from './scope.js';
 const PARTS_MAX = 50;
 const LAG_SECONDS_MAX = 5;
 const INCIDENTS_MAX = 3;
-/** Growth that leaves more time than this is not worth a place on the page. */
+/** The growth rate is shown only if the store will reach its quota within this time. */
 const SHOWN_SECONDS_MAX = 30 * 86400;
 const ORDERS = {keys: 'Keys', bytes: 'Size', old_bytes: 'Old revisions', writes_per_second: 'Writes/s'};
 
@@ -38,13 +38,16 @@ export async function store(place, signal) {
       recent,
       list.length > 0 ? table(place, list, (parts || {}).resources ?? []) : await nothing(place),
       h('p', {class: 'quiet'},
-        'Writes per second are those of the last minute. ',
-        place.values.at && 'These figures are those of now, not of the past.'),
+        'Writes per second are measured over the last minute. ',
+        place.values.at && 'These figures are current, regardless of the selected time.'),
     ],
   };
 }
 
-/** The server lists only resources whose keys the user may all read. */
+/**
+ * Renders the fallback for an empty resource list. The server lists a resource only if the user can read all
+ * of its keys.
+ */
 async function nothing(place) {
   if (user() === '') {
     return notice('', 'The store is empty.');
@@ -54,7 +57,7 @@ async function nothing(place) {
     h('h2', {}, 'Your keys'),
     h('ul', {}, own.map(prefix => h('li', {}, h('a', {href: link(place, 'keys', {below: prefix})}, keyText(prefix))))),
   ] : [
-    notice('', 'There is no resource that your roles let you read as a whole. Enter keys that they allow:'),
+    notice('', 'Your roles do not let you read any resource in full. Enter a prefix that you have access to:'),
     scopeForm({...place, view: 'keys'}),
   ];
 }
@@ -76,7 +79,10 @@ function figures(status, resources) {
     figure('Revision', number(status.header?.revision ?? 0)));
 }
 
-/** Who grows fastest, who is refused, and the prefixes that have a limit. */
+/**
+ * Renders the quota status: the fastest-growing prefix, the prefixes whose writes are rejected, and the
+ * prefixes that have a limit.
+ */
 function quota(place, state) {
   const figure = (name, ...value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
   const owner = ({prefix = ''}) =>
@@ -85,12 +91,12 @@ function quota(place, state) {
   const refused = state.refused ?? [];
   return h('section', {id: 'quota', 'aria-label': 'Quota'},
     refused.map(each => notice('bad', h('strong', {}, 'Writes to ', owner(each), ' are refused.'),
-      each.limit_bytes ? ' It has reached its limit.' : ` It has filled the store up to its reserve, and holds ${size(each.bytes)}.`,
+      each.limit_bytes ? ' It has reached its limit.' : ` It has filled the store up to its reserve, and uses ${size(each.bytes)}.`,
       ' Stop the client that writes there, and delete what isn’t needed. Writes resume after the next compaction.')),
-    state.full && notice('bad', h('strong', {}, 'The store is full.'), ' Only leases and cleanup pass. Delete keys, or raise --quota-backend-bytes.'),
+    state.full && notice('bad', h('strong', {}, 'The store is full.'), ' Only lease and cleanup requests are accepted. Delete keys, or raise --quota-backend-bytes.'),
     state.fastest && seconds < SHOWN_SECONDS_MAX && h('dl', {class: 'figures'},
       figure('Grows fastest', owner(state.fastest)),
-      figure('Its growth', `${size(Math.round(state.bytes_per_second ?? 0))}/s`),
+      figure('Growth rate', `${size(Math.round(state.bytes_per_second ?? 0))}/s`),
       seconds > 0 && figure('Time left at this rate', timeLeft(seconds))),
     state.limited && h('dl', {class: 'figures'}, state.limited.map(each => figure(owner(each),
       size(each.bytes ?? 0),
@@ -103,24 +109,24 @@ function timeLeft(seconds) {
   return count(Math.round(seconds / length), unit);
 }
 
-/** The store that this one follows, or has taken over from. */
+/** Renders the status of the source that this store mirrors or has taken over from. */
 function follow(state) {
   const figure = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
   const source = (state.urls ?? []).join(', ');
   const seconds = Number(state.lag_ms ?? 0) / 1000;
   const follows = state.phase === 'FOLLOWING' || state.phase === 'SWITCHING';
   return h('section', {id: 'follow', 'aria-label': 'Source'},
-    h('p', {class: 'quiet'}, follows ? `This store follows ${source}, which decides its writes.` : `This store has taken over from ${source}.`),
+    h('p', {class: 'quiet'}, follows ? `This store follows ${source}, and forwards its writes there.` : `This store has taken over from ${source}.`),
     follows && h('dl', {class: 'figures'},
       figure('Behind by', `${seconds.toFixed(1)} s`),
       figure('Revisions behind', number(state.lag_revisions ?? 0))),
-    state.recopying && notice('bad', h('strong', {}, 'The source is being copied again.'), ' It was compacted past the copy. This page shows the old copy.'),
-    seconds > LAG_SECONDS_MAX && !state.recopying && notice('bad', h('strong', {}, 'The copy has not caught up with its source.'), ' The server’s log has the error.'),
+    state.recopying && notice('bad', h('strong', {}, 'The source is being copied again.'), ' It was compacted past the mirror’s revision. This page shows the mirror’s previous data.'),
+    seconds > LAG_SECONDS_MAX && !state.recopying && notice('bad', h('strong', {}, 'The mirror has not caught up with its source.'), ' See the server’s log for the error.'),
     state.phase === 'FROZEN' && notice('bad', h('strong', {}, 'The store is frozen.'), ' Writes wait for rowan switch --follow or --force.'),
-    state.source_changed && notice('bad', h('strong', {}, 'The source takes writes after the switch.'), ' Stop it.'));
+    state.source_changed && notice('bad', h('strong', {}, 'The source is still accepting writes after the switch.'), ' Stop it.'));
 }
 
-/** The continuous backup. Only the leader knows its times. */
+/** Renders the status of the continuous backup. Only the leader knows its lag and timestamps. */
 function backup(state) {
   const figure = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
   const moment = (millis, never) => Number(millis) ? timeText(millis, 'ago') : never;
@@ -130,9 +136,9 @@ function backup(state) {
         figure('Backup is behind by', `${number(Math.round((state.lag_ms ?? 0) / 1000))} s`),
         figure('Oldest restorable time', moment(state.oldest_ms, 'none yet')),
         figure('Last good drill', moment(state.good_drill_ms, 'none yet')))
-      : h('p', {class: 'quiet'}, 'The leader writes the backup. Its console shows the state.'),
+      : h('p', {class: 'quiet'}, 'The leader writes the backup. Open its console to see the backup’s status.'),
     (state.failing ?? []).length > 0 && notice('bad',
-      h('strong', {}, `The backup fails: ${state.failing.join(', ')}.`), ' The server’s log has the error.'));
+      h('strong', {}, `The backup fails: ${state.failing.join(', ')}.`), ' See the server’s log for the error.'));
 }
 
 function table(place, resources, parts) {

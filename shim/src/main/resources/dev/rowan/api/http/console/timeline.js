@@ -1,4 +1,4 @@
-// The changes of one key. Each says what it changed and who made it. Changes of status are folded.
+// The timeline of a key. Each entry shows what changed and who changed it. Status-only changes are collapsed.
 
 import {flat, h, timeText} from './elements.js';
 import {isStatus, whatChanged} from './explain.js';
@@ -6,7 +6,7 @@ import {count, time, zone} from './format.js';
 import {change} from './place.js';
 import {kindOfChange} from './rows.js';
 
-/** Returns the element, and `draw`, which shows the explanations that have arrived since. */
+/** Returns the timeline element, and a `draw` function that updates it when explanations arrive. */
 export function timeline({place, rows, revision}, answer) {
   const list = h('ol', {});
   const draw = () => {
@@ -23,11 +23,11 @@ export function timeline({place, rows, revision}, answer) {
     answer.more && h('a', {class: 'button', href: change(place, {page: answer.before_revision, rev: revision})}, 'Older changes'),
     place.values.page && h('a', {class: 'button', href: change(place, {page: ''})}, 'Newest changes'),
     !answer.more && rows.length > 0 && !rows.some(row => row.kv.version === '1') &&
-      h('p', {class: 'quiet'}, 'The history has no older changes of this key.'));
+      h('p', {class: 'quiet'}, 'The history has no older changes to this key.'));
   return {element, draw};
 }
 
-/** Joins neighbours that have only changed the status. */
+/** Groups consecutive status-only changes. */
 function runs(rows) {
   const all = [];
   for (const row of rows) {

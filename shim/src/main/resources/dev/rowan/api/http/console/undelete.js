@@ -1,4 +1,4 @@
-// Brings back what was deleted: a file of manifests that the user has looked at, or a command.
+// Helps the user restore deleted keys, with either a manifest file to review or a command to run.
 
 import {isRevision, stream} from './api.js';
 import {show} from './bytes.js';
@@ -7,19 +7,19 @@ import {count, local} from './format.js';
 import {reload} from './place.js';
 import {textView} from './value.js';
 
-/** Objects that a list names. The file has all. */
+/** The maximum number of objects shown in a list. The file contains all of them. */
 const LISTED_MAX = 1000;
 
-/** Characters of the preview. */
+/** The maximum length of the preview, in characters. */
 const PREVIEW_CHARS_MAX = 2 << 20;
 
 /**
- * A panel that lists what is missing now, and saves its manifests.
+ * Returns a panel that lists the objects that are currently missing and lets the user save their manifests.
  *
- * @param wanted the request for them
- * @param name what the file's name begins with
- * @param at the moment in the file's name, as URLs have it
- * @param signal ends the requests when the user leaves the view
+ * @param wanted the request for the manifests
+ * @param name the name to use in the file name
+ * @param at the point in time to use in the file name, in URL format
+ * @param signal aborts the requests when the user leaves the view
  */
 export function undelete(wanted, name, at, signal) {
   const body = h('div', {}, h('p', {class: 'quiet'}, 'Collecting…'));
@@ -28,11 +28,11 @@ export function undelete(wanted, name, at, signal) {
   return h('section', {class: 'panel', 'aria-labelledby': 'undelete'}, h('h2', {id: 'undelete'}, 'Bring back what is missing'), body);
 }
 
-/** A panel with the command that puts other keys back. */
+/** Returns a panel with the command that restores keys that aren't Kubernetes objects. */
 export function putBack(key, since) {
   return h('section', {class: 'panel', 'aria-labelledby': 'undelete'},
     h('h2', {id: 'undelete'}, 'Bring back what is missing'),
-    h('p', {}, 'This command shows what it would put back, with keys that were deleted later. Then add --write:'),
+    h('p', {}, 'This command previews the keys that it would restore, including keys that were deleted later. Add --write to restore them:'),
     command(`rowan undelete ${quoted(key)} --since ${quoted(since)}`, 'command'));
 }
 
@@ -45,7 +45,7 @@ function command(text, id) {
   return h('p', {class: 'command'}, h('code', {id}, text), copyButton(text));
 }
 
-/** Fills an element with the result of a request, or with its failure. */
+/** Fills an element with the result of a request, or with the error if the request fails. */
 async function attempt(element, signal, make) {
   try {
     element.replaceChildren(...flat([await make()]));
@@ -58,11 +58,13 @@ async function attempt(element, signal, make) {
   }
 }
 
-/** Reads a file of manifests. `included` and `lacking` are its entries. */
+/**
+ * Fetches a manifest file. `included` lists the objects in the file, and `lacking` those that were omitted.
+ */
 async function collect(request, signal) {
   const file = {parts: [], preview: '', included: [], lacking: []};
   for await (const {yaml = '', entries = []} of stream('history/manifests', request, signal)) {
-    // The browser may keep a Blob on its disk.
+    // A Blob is used because the browser can store it on disk instead of in memory.
     file.parts.push(new Blob([yaml]));
     file.preview += file.preview.length < PREVIEW_CHARS_MAX ? yaml : '';
     entries.forEach(entry => (entry.reason ? file.lacking : file.included).push(entry));
@@ -79,7 +81,7 @@ function choice(job, file) {
   const lost = file.lacking.filter(entry => entry.fate !== 'GENERATED');
   const generated = file.lacking.filter(entry => entry.fate === 'GENERATED');
   const secrets = h('input', {type: 'checkbox', id: 'with-secrets'});
-  const withSecrets = h('label', {}, secrets, ' With the values of Secrets. The server logs who asked for them.');
+  const withSecrets = h('label', {}, secrets, ' Include the values of Secrets. The server logs who asked for them.');
   const preview = h('div', {}, textView(file.preview));
   const refresh = () => attempt(preview, job.signal, async () => textView((await collect(requestOf(job), job.signal)).preview));
   const folded = h('details', {class: 'more', id: 'preview', toggle: () => folded.open && refresh()},
@@ -88,14 +90,14 @@ function choice(job, file) {
     lost.length > 0 && notice('bad', h('p', {}, h('strong', {}, `The file cannot bring back ${count(lost.length, 'object')}.`)),
       reasons(lost),
       lost.some(entry => entry.fate === 'UNREADABLE')
-        && h('p', {}, h('code', {}, 'rowan undelete KEY --write'), ' puts such a key back as it was stored.')),
+        && h('p', {}, h('code', {}, 'rowan undelete KEY --write'), ' restores such a key exactly as it was stored.')),
     file.included.length > 0
       ? [objects(job, file.included, () => folded.open && refresh()), folded]
-      : lost.length === 0 && notice('', 'Nothing is missing: these objects exist now, or Kubernetes makes them by itself.'),
-    generated.length > 0 && h('details', {class: 'more'}, h('summary', {}, 'What Kubernetes makes by itself'), reasons(generated)),
+      : lost.length === 0 && notice('', 'Nothing is missing: these objects exist now, or Kubernetes recreates them automatically.'),
+    generated.length > 0 && h('details', {class: 'more'}, h('summary', {}, 'Objects that Kubernetes recreates automatically'), reasons(generated)),
     h('p', {}, withSecrets),
     file.included.length > 0 && step(job, secrets, 'save-manifests', 'Save manifests', false),
-    h('p', {class: 'quiet'}, 'Once the objects are back, a second file returns them to their owners and to tools such as Helm.'),
+    h('p', {class: 'quiet'}, 'Once the objects are restored, a second file reattaches them to their owners and to tools such as Helm.'),
     step(job, secrets, 'save-ownership', 'Save ownership', true),
   ];
 }
@@ -110,7 +112,7 @@ function reasons(entries) {
       all.slice(0, LISTED_MAX).map(titleOf).join(', '), all.length > LISTED_MAX && ' …')));
 }
 
-/** The objects of the file. The user may leave some out. */
+/** Renders the objects in the file, each with a checkbox that lets the user exclude it. */
 function objects(job, entries, changed) {
   const tick = entry => h('input', {type: 'checkbox', checked: true, change: event => {
     job.without[event.target.checked ? 'delete' : 'add'](entry.key);
@@ -124,7 +126,7 @@ function objects(job, entries, changed) {
     entries.length > LISTED_MAX && h('li', {class: 'quiet'}, `and ${count(entries.length - LISTED_MAX, 'other')}`));
 }
 
-/** A button that saves a file, and then says how to use it. */
+/** Returns a button that saves a file and then shows how to apply it. */
 function step(job, secrets, id, label, ownership) {
   const result = h('div', {role: 'status'});
   const button = h('button', {type: 'button', class: ownership ? '' : 'chosen', id, click: async () => {
@@ -146,7 +148,7 @@ function fileNameOf({name, at}, suffix) {
 
 function save({parts, included}, fileName, ownership) {
   if (included.length === 0) {
-    return notice('', ownership ? 'No object that is back lacks its owners or field managers.' : 'The file would be empty.');
+    return notice('', ownership ? 'No restored object is missing its owners or field managers.' : 'The file would be empty.');
   }
   download(fileName, parts, 'application/yaml');
   const kinds = [...Map.groupBy(included, entry => entry.kind)].map(([kind, all]) => all.length === 1 ? kind : `${all.length} × ${kind}`);

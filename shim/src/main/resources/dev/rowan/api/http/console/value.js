@@ -1,25 +1,25 @@
-// Values as people read them: YAML, JSON, text or bytes, and differences between two of them.
+// Renders values as YAML, JSON, text or bytes, and the diff between two values.
 
 import {hex, toArray} from './bytes.js';
 import {diff} from './diff.js';
 import {h, notice} from './elements.js';
 import {count, number} from './format.js';
 
-/** Beyond this, a text is shown without colours, which take an element for each line. */
+/** Text with more lines than this is shown without highlighting, which needs an element for each line. */
 const COLOURED_LINES_MAX = 4000;
 
-/** How much is shown at a time. The browser takes seconds to lay out ten times as much. */
+/** The maximum amount of text shown at a time. The browser takes seconds to lay out ten times as much. */
 const PART_LINES = 10000;
 const PART_CHARS = 500000;
 
-/** The limits of JSON with indentation: those that the server has for YAML. */
+/** The limits for indenting JSON. They match the server's limits for YAML. */
 const DEPTH_MAX = 320;
 const INDENTED_CHARS_MAX = 8 << 20;
 
-/** Characters of a line of a difference, before, within and after the part that differs. */
+/** The maximum number of characters shown before, within and after the changed part of a line in a diff. */
 const STRETCH_CHARS_MAX = 2000;
 
-/** Characters at the beginning of a line in which a field's name is looked for. */
+/** The number of characters at the start of a line that are searched for a field name. */
 const NAME_CHARS_MAX = 300;
 
 const BYTES_SHOWN_MAX = 64 * 1024;
@@ -29,10 +29,10 @@ const YAML_INDENT = /^\s*(?:- ){0,320}/;
 const YAML_FIELD = /^(?:[^\s#:'"][^:#]*|"[^"]*"|'[^']*')(?=:(?: |$))/;
 const YAML_BLOCK = /(?:^|: )[|>][+-]?$/;
 
-/** Characters that would make a text read as another one. */
+/** Bidirectional control characters, which could disguise the text by reordering it. */
 const REORDERING = /[\u202a-\u202e\u2066-\u2069]/g;
 
-/** A text in lines, with the names of YAML's and JSON's fields set off. A long one comes in parts. */
+/** Renders text with YAML and JSON field names highlighted. Long text is shown one part at a time. */
 export function textView(text) {
   const view = h('pre', {class: 'value', tabindex: 0, 'aria-label': 'Value'});
   const lines = text.length <= PART_CHARS ? linesOf(visible(text)) : null;
@@ -47,7 +47,7 @@ function textPart(text, from) {
   for (let lines = 0; lines < PART_LINES && to < text.length; lines++) {
     const end = text.indexOf('\n', to) + 1 || text.length;
     if (end - from > PART_CHARS) {
-      // Only a line that is too long by itself is cut, and not within a character.
+      // Split a line only if it exceeds the limit on its own, and never within a surrogate pair.
       to = lines > 0 ? to : from + PART_CHARS + (text.codePointAt(from + PART_CHARS - 1) > 0xffff ? 1 : 0);
       break;
     }
@@ -62,12 +62,12 @@ function visible(text) {
   return text.replace(REORDERING, each => `\\u{${each.charCodeAt(0).toString(16)}}`);
 }
 
-/** A button that is replaced by the elements that it stands for. */
+/** Returns a button that replaces itself with the collapsed elements when clicked. */
 function fold(label, make) {
   const button = h('button', {type: 'button', class: 'fold', click: () => {
     const elements = make();
     button.replaceWith(...elements);
-    // The focus would start at the top of the page again.
+    // Move the focus to the new content. Otherwise it would return to the top of the page.
     elements[0].tabIndex = -1;
     elements[0].focus({preventScroll: true});
   }}, label);
@@ -83,7 +83,7 @@ export function linesOf(text) {
 }
 
 function colours(lines) {
-  // Lines of a block, such as a script in a ConfigMap, are text that may look like fields.
+  // Lines in a block scalar, such as a script in a ConfigMap, may look like fields but are plain text.
   let block = Infinity;
   return lines.map(line => {
     const indent = line.search(/\S/);
@@ -97,7 +97,7 @@ function colours(lines) {
     const rest = line.slice(lead.length);
     const start = YAML_BLOCK.exec(rest.slice(-4));
     if (start) {
-      // A block in a list may begin below its dash.
+      // A block scalar that is a list item only has to be indented further than the item's dash.
       block = lead.length - (start[0][0] === ':' ? 0 : 2);
     }
     if (line[indent] === '#') {
@@ -109,8 +109,8 @@ function colours(lines) {
 }
 
 /**
- * Breaks JSON into lines. Numbers stay as they are, however large. Returns the text, which stays as it
- * is if it isn't JSON, or if it is beyond a limit: `why` then names the limit.
+ * Indents JSON without changing its numbers, however large they are. Returns {text, why}. The text is
+ * unchanged if it isn't JSON or exceeds a limit, in which case `why` describes the limit.
  */
 export function indentJson(text) {
   if (!/^\s*[[{]/.test(text) || text.length > INDENTED_CHARS_MAX || !isJson(text)) {
@@ -120,7 +120,7 @@ export function indentJson(text) {
   let length = 0;
   let depth = 0;
   const line = () => '\n' + '  '.repeat(depth);
-  // No pattern takes a whole string: the browser's stack would overflow on a long one.
+  // The pattern doesn't match whole strings, because a long string would overflow the browser's stack.
   const tokens = /[[{]\s*[\]}]|[[\]{},:"]|[^\s[\]{},:"]+/g;
   for (let found; (found = tokens.exec(text));) {
     let part = found[0];
@@ -164,7 +164,7 @@ function endOfString(json, start) {
   return at + 1;
 }
 
-/** Bytes in rows of 16, with their characters. */
+/** Renders a hex dump with 16 bytes per row, followed by their ASCII characters. */
 export function bytesView(bytes) {
   const array = toArray(bytes.slice(0, BYTES_SHOWN_MAX));
   const rows = [];
@@ -182,9 +182,9 @@ export function bytesView(bytes) {
 }
 
 /**
- * The difference between two texts. Long parts without changes are folded.
+ * Renders the diff between two strings. Long unchanged sections are collapsed.
  *
- * @param nothing says that there is none
+ * @param nothing the message to show if there is no difference
  */
 export function diffView(one, other, nothing) {
   const steps = diff(linesOf(one), linesOf(other));
@@ -203,11 +203,11 @@ export function diffView(one, other, nothing) {
   }
   const view = h('pre', {class: 'value diff', tabindex: 0, 'aria-label': 'Difference'}, rowsPart(rows.flat(), 0));
   return steps.gaveUp
-    ? h('div', {}, notice('', 'Too many lines differ to match them. All from the first change to the last are shown as replaced.'), view)
+    ? h('div', {}, notice('', 'Too many lines differ to match them. All lines from the first change to the last are shown as replaced.'), view)
     : view;
 }
 
-/** Elements for the next rows of a difference. A row is a step, or {folded} with unchanged steps. */
+/** Renders the next rows of a diff. A row is either a step, or {folded} with a list of unchanged steps. */
 function rowsPart(rows, from) {
   const elements = [];
   let to = from;
@@ -234,7 +234,7 @@ function same(part, first, last) {
 function changed(part) {
   const olds = part.filter(step => step.kind === 'old');
   const news = part.filter(step => step.kind === 'new');
-  // Lines that replace each other show which part of them differs.
+  // Pair each old line with its replacement, so that the changed part can be highlighted.
   if (olds.length === news.length) {
     olds.forEach((old, i) => {
       old.other = news[i].text;
@@ -249,7 +249,7 @@ function lineView({kind, text, other}) {
   return h(tag, {class: 'line'}, other ? marked(text, other) : stretch(text) || ' ');
 }
 
-/** A part of a line. A very long one lacks its middle. */
+/** Renders part of a line, omitting the middle if it is very long. */
 function stretch(text) {
   const half = STRETCH_CHARS_MAX / 2;
   return text.length <= STRETCH_CHARS_MAX ? visible(text) : [
@@ -259,7 +259,7 @@ function stretch(text) {
   ];
 }
 
-/** A line whose part between what it shares with another one is marked. */
+/** Renders a line, highlighting the part between the prefix and the suffix that it shares with `other`. */
 function marked(text, other) {
   const shortest = Math.min(text.length, other.length);
   let start = 0;
