@@ -25,10 +25,10 @@ final class NioTransportTest {
   private static final List<String> TESTS =
       List.of(
           "class:dev.rowan.net.grpc.ProtocolsTest",
-          "method:dev.rowan.net.grpc.TlsPortTest#bothProtocolsAreServedOverTls",
+          "method:dev.rowan.net.grpc.TlsPortTest#grpcAndHttpAreServedOverTls",
           "class:dev.rowan.server.SharedPortTest",
           "class:dev.rowan.server.Http2Test",
-          "method:dev.rowan.server.QuorumStoreTest#whatOneMemberAcknowledgedAllOthersRead");
+          "method:dev.rowan.server.QuorumStoreTest#writeAcknowledgedByOneMemberIsReadableOnOthers");
 
   @Test
   void portsAndServersWorkOverNio() {
