@@ -51,7 +51,7 @@ func check(text string) error {
 		return err
 	}
 	if expr.Type() != parser.ValueTypeVector {
-		return fmt.Errorf("is a %s", expr.Type())
+		return fmt.Errorf("the expression returns a %s instead of an instant vector", expr.Type())
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ func evaluate(rulesPath, scenariosPath string) error {
 	}
 	for name := range rules {
 		if !fired[name] || !quiet[name] {
-			wrong = append(wrong, name+": there are not both a scenario in which it fires and one in which it does not")
+			wrong = append(wrong, name+": the alert needs one scenario in which it fires and one in which it does not")
 		}
 	}
 	if len(wrong) > 0 {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-var backingUp = flag.Bool("backup", false, "measure what a continuous backup into a directory costs, and its restore, instead")
+var backingUp = flag.Bool("backup", false, "measure the overhead of continuous backup to a directory, and the restore time")
 
 // backupInterval is Rowan's default backup interval. Each run of the load generator lasts two
 // intervals.
@@ -38,7 +38,7 @@ func measureBackup(size sizes) error {
 		return err
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\nValues of 1 KiB. The restore has %d keys. Median of %d runs, latencies p50 / p99.\n\n", machine(), size.million, *rounds)
+	fmt.Fprintf(&text, "%s\n\nValues are 1 KiB. The restored store has %d keys. Results are medians of %d runs; latencies are p50 / p99.\n\n", machine(), size.million, *rounds)
 	writeRows(&text, selected, results, selected[0].name)
 	return report(text.String())
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-var barsOf = flag.String("bars", "", "Markdown file with the main table: only draw its rates as bars, into -out")
+var barsOf = flag.String("bars", "", "draw the rates from the main table in this Markdown file as a bar chart, write it to -out and exit")
 
 // barRows are the rows of the main table that the chart shows.
 var barRows = []string{"create, 64 clients", "get, 64 clients", "list, pages of 500", "create, 1 client"}
@@ -65,7 +65,7 @@ func bars(table string) (string, error) {
 			}
 		}
 		if len(rates) == 0 || len(rates) != len(systems) {
-			return "", fmt.Errorf("the row %q lacks a rate", title)
+			return "", fmt.Errorf("row %q is missing a rate", title)
 		}
 		x, y := 12+n%2*plotWidth/2, n/2*panel+barsTitle
 		fmt.Fprintf(&b, `<text x="%d" y="%d"><tspan font-weight="bold">%s</tspan> · per second, more is better</text>`+"\n", x, y-12, title)

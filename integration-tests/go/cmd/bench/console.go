@@ -16,7 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-var console = flag.Bool("console", false, "measure the console's requests with 1,000,000 keys instead")
+var console = flag.Bool("console", false, "measure the latency of console requests on a store with 1,000,000 keys")
 
 // The number of namespaces that the keys are spread over, and the number of times that each view is
 // requested.
@@ -50,7 +50,7 @@ func measureConsole(size sizes) error {
 		return all
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n%d keys, each view %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
+	fmt.Fprintf(&text, "%s\n\nThe store has %d keys. Each view is requested %d times.\n\n| view | first | median | longest |\n|---|---|---|---|\n",
 		machine(), size.million, repeats)
 	for _, view := range []struct {
 		title, path string

@@ -52,7 +52,7 @@ func (h *history) cause(ctx context.Context, c *cluster) error {
 		select {
 		case <-time.After(time.Until(due)):
 		case <-ctx.Done():
-			return fmt.Errorf("no time was left for a %s", event.name)
+			return fmt.Errorf("the run finished before the %s event was due", event.name)
 		}
 		m := mark{name: event.name, begin: time.Now()}
 		if err := event.do(ctx, c); err != nil {
@@ -102,7 +102,7 @@ func saveSnapshot(ctx context.Context, c *cluster) error {
 		}
 	}
 	if err == io.EOF && !bytes.Equal(hash.Sum(nil), tail) {
-		return errors.New("the checksum is wrong")
+		return errors.New("snapshot checksum mismatch")
 	}
 	if err != io.EOF {
 		return err

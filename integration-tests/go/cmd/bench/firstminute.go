@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-var firstMinute = flag.Bool("first-minute", false, "measure etcdctl check perf right after the start, and a quorum's start, instead")
+var firstMinute = flag.Bool("first-minute", false, "run etcdctl check perf immediately after startup, and measure a quorum's startup time")
 
 // starts is the number of times per round that each quorum is started, both with and without TLS.
 // Several starts are needed because the first election takes a random time.
@@ -87,8 +87,8 @@ func measureStart(s subject, a *authority, id string, r results) error {
 
 func firstMinuteTable(selected []subject, r results) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n`etcdctl check perf --load m` right after the first read. Medians of %d rounds; in brackets the ratio to "+
-		"etcd with as many members.\n\n", machine(), *rounds)
+	fmt.Fprintf(&b, "%s\n\n`etcdctl check perf --load m` runs immediately after the first read. Results are medians of %d rounds. "+
+		"Ratios to an etcd cluster of the same size are in parentheses.\n\n", machine(), *rounds)
 	writeHeader(&b, "passes", "slowest request", "in the worst round", "throughput")
 	for _, s := range selected {
 		base := "etcd"
@@ -105,7 +105,7 @@ func firstMinuteTable(selected []subject, r results) string {
 	if r["tls"] == nil {
 		return b.String()
 	}
-	b.WriteString("\nThree members, from the start until all serve. In brackets the ratio to the start without TLS.\n\n")
+	b.WriteString("\nTime from startup until all three members serve requests. Ratios to startup without TLS are in parentheses.\n\n")
 	writeHeader(&b, "without TLS", "mutual TLS for clients and peers")
 	for _, s := range selected {
 		if isQuorum(s) {

@@ -16,7 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-var flooding = flag.Bool("flood", false, "measure a cluster's writes while one client floods the store instead")
+var flooding = flag.Bool("flood", false, "measure a Kubernetes cluster's writes while one client floods the store")
 
 const (
 	floodQuota, floodValue, floodClients = 128 << 20, 100_000, 32
@@ -128,7 +128,7 @@ func (f flood) measure(s subject) (string, error) {
 				p.Failed+p.Skipped-p.FailedRenewals, <-peak>>20, recovery), nil
 		}
 	}
-	return "", errors.New("load ended without a result")
+	return "", errors.New("the load command exited without a result")
 }
 
 // offer sends ten times the quota at a steady rate, or as fast as the server responds if that is

@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-var keeping = flag.Bool("history", false, "measure what a history costs instead")
+var keeping = flag.Bool("history", false, "measure the overhead of retaining history")
 
 // collected is how long the server needs to reclaim the memory that its last writes used.
 const collected = time.Minute
@@ -47,7 +47,8 @@ func measureHistory(size sizes) error {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\n%d keys of 1 KiB. A compaction leaves %d revisions. Median of at least %d runs, latencies p50 / p99.\n\n",
+	fmt.Fprintf(&text, "%s\n\nThe store has %d keys of 1 KiB. Each compaction retains %d revisions. "+
+		"Results are medians of at least %d runs; latencies are p50 / p99.\n\n",
 		machine(), size.memoryKeys, leftRevisions, (*rounds)*turns)
 	writeRows(&text, selected, results, selected[0].name)
 	return report(text.String())

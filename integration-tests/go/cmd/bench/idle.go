@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-var idle = flag.Bool("idle", false, "measure each server next to one idle kube-apiserver instead")
+var idle = flag.Bool("idle", false, "measure each server's resource usage with one idle kube-apiserver")
 
 const (
 	// idleSettle is the delay between kube-apiserver becoming ready and the start of the
@@ -40,8 +40,8 @@ func measureIdle() error {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\nEach server next to one idle kube-apiserver, over %.0f s. In brackets the ratio to etcd. "+
-		"A database's memory, processor time and writes are not counted.\n\n", machine(), window.Seconds())
+	fmt.Fprintf(&b, "%s\n\nEach server serves one idle kube-apiserver for %.0f s. Ratios to etcd are in parentheses. "+
+		"The database server's memory, CPU time and writes are not included.\n\n", machine(), window.Seconds())
 	writeRows(&b, selected, r, "etcd")
 	return errors.Join(append(failures, report(b.String()))...)
 }

@@ -17,7 +17,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-var clients = flag.Int("clients", 63, "with -instances: clients that share the instances")
+var clients = flag.Int("clients", 63, "with -instances: number of clients, distributed across the instances")
 
 const (
 	// equals is the number of instances that share the database.
@@ -71,7 +71,7 @@ type shareCells map[string]string
 
 func instancesTable(names []string, cells map[string]shareCells) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\nValues of 1 KiB. Added to each round trip to the database: %s. In brackets the ratio to one instance.\n\n",
+	fmt.Fprintf(&b, "%s\n\nValues are 1 KiB. Each database round trip is delayed by %s. Ratios to a single instance are in parentheses.\n\n",
 		machine(), *delay)
 	writeHeader(&b, names...)
 	for _, m := range []struct{ id, title string }{
@@ -265,7 +265,7 @@ func eventLatency(of system, size sizes) (string, error) {
 	}
 	watch := conns[1].Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCreatedNotify())
 	if created := <-watch; !created.Created {
-		return "", fmt.Errorf("no watcher: %w", created.Err())
+		return "", fmt.Errorf("creating the watch: %w", created.Err())
 	}
 	var took []time.Duration
 	for n := range size.lone {
@@ -274,7 +274,7 @@ func eventLatency(of system, size sizes) (string, error) {
 		}
 		answered := time.Now()
 		if response, ok := <-watch; !ok || response.Err() != nil || len(response.Events) != 1 {
-			return "", fmt.Errorf("not one event: %v, %w", response.Events, response.Err())
+			return "", fmt.Errorf("expected exactly one event, got %v: %w", response.Events, response.Err())
 		}
 		if n >= size.lone/4 { // the first quarter of the writes is a warm-up
 			took = append(took, time.Since(answered))

@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-var large = flag.Int("large", 0, "measure a store of so many GiB of large objects instead")
+var large = flag.Int("large", 0, "measure a store that contains this many GiB of large objects")
 
 const (
 	// The range of object sizes in bytes, which matches the size of current pods.
@@ -57,8 +57,9 @@ func measureLarge() error {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n%d GiB of objects of %d to %d bytes. In brackets the ratio to etcd. Memory is resident; it includes "+
-		"pages of mapped files, which the kernel can take back: etcd maps its whole database.\n\n", machine(), *large, objectMin, objectMax)
+	fmt.Fprintf(&b, "%s\n\nThe store contains %d GiB of objects of %d to %d bytes each. Ratios to etcd are in parentheses. "+
+		"Memory is the resident set size, which includes "+
+		"reclaimable pages of mapped files (etcd maps its entire database).\n\n", machine(), *large, objectMin, objectMax)
 	writeHeader(&b, namesOf(selected)...)
 	for _, m := range largeMeasures {
 		writeRow(&b, m.title, namesOf(selected), func(name string) string { return cell(results[m.id][name], results[m.id]["etcd"], m.unit) })
@@ -191,7 +192,7 @@ func (i *instance) listGroup(limit int) (int64, error) {
 		return 0, err
 	}
 	if len(answer.Kvs) != limit {
-		return 0, fmt.Errorf("a list has %d keys, not %d", len(answer.Kvs), limit)
+		return 0, fmt.Errorf("list returned %d keys; want %d", len(answer.Kvs), limit)
 	}
 	return answer.Header.Revision, nil
 }

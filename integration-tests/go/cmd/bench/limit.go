@@ -30,7 +30,7 @@ func newMemoryGroup(name string, mib int) (*memoryGroup, error) {
 	}
 	folder, err := os.MkdirTemp(parent, "rowan-"+name+"-")
 	if err != nil {
-		return nil, fmt.Errorf("a limit of memory needs root and a control group that can be written: %w", err)
+		return nil, fmt.Errorf("a memory limit requires root and a writable cgroup: %w", err)
 	}
 	files := groupFiles[second]
 	g := &memoryGroup{folder, filepath.Join(folder, files.events)}

@@ -16,23 +16,23 @@ import (
 )
 
 var (
-	root     = flag.String("root", ".", "Rowan's repository")
-	bin      = flag.String("bin", "", "directory of etcd, etcdctl, kine, kube-apiserver and load")
-	postgres = flag.String("postgres", "", "directory of PostgreSQL's programs, with initdb and postgres")
-	work     = flag.String("work", "", "directory for the servers' data, on the disk that is to be measured")
-	rounds   = flag.Int("rounds", 3, "rounds; each number is the median of them")
-	quick    = flag.Bool("quick", false, "few operations: to try the program itself, the numbers mean nothing")
-	only     = flag.String("only", "", "comma separated systems to run; default all")
-	three    = flag.Bool("quorum", false, "measure three members of a quorum beside three of etcd instead")
-	shared   = flag.Bool("instances", false, "measure several instances over one database instead")
-	url      = flag.String("url", "", "with -instances: the endpoint of an empty database instead of a PostgreSQL of its own")
-	delay    = flag.Duration("delay", 0, "with -instances: time that is added to each round trip to PostgreSQL")
-	limit    = flag.Int("memory", 0, "with -soak or -small: run each server in a control group with so many MiB of memory; needs root")
+	root     = flag.String("root", ".", "root directory of the Rowan repository")
+	bin      = flag.String("bin", "", "directory containing the etcd, etcdctl, kine, kube-apiserver and load binaries")
+	postgres = flag.String("postgres", "", "directory containing the PostgreSQL binaries initdb and postgres")
+	work     = flag.String("work", "", "directory for the servers' data, on the disk under test")
+	rounds   = flag.Int("rounds", 3, "number of rounds; each result is the median over all rounds")
+	quick    = flag.Bool("quick", false, "run only a few operations to test the benchmark itself; the results are not meaningful")
+	only     = flag.String("only", "", "comma-separated list of systems to run (default all)")
+	three    = flag.Bool("quorum", false, "compare a three-member quorum with a three-member etcd cluster")
+	shared   = flag.Bool("instances", false, "measure several instances that share one database")
+	url      = flag.String("url", "", "with -instances: endpoint of an empty database to use instead of starting PostgreSQL")
+	delay    = flag.Duration("delay", 0, "with -instances: latency to add to each round trip to PostgreSQL")
+	limit    = flag.Int("memory", 0, "with -soak or -small: run each server in a cgroup with this memory limit in MiB; requires root")
 	secure   = flag.Bool("tls", false, "use mutual TLS for clients and peers")
-	seconds  = flag.Int("seconds", 0, "with -cluster or -idle: seconds that are measured; default 30 and 60")
-	checks   = flag.Bool("check", false, "only check the flags")
-	out      = flag.String("out", "", "write the table to this file too")
-	redraw   = flag.String("plot", "", "comma separated CSV files of soaks: only draw them in one plot, into -out")
+	seconds  = flag.Int("seconds", 0, "with -cluster or -idle: measurement duration in seconds (default 30 and 60, respectively)")
+	checks   = flag.Bool("check", false, "validate the flags and exit")
+	out      = flag.String("out", "", "also write the table to this file")
+	redraw   = flag.String("plot", "", "plot these comma-separated CSV files from soak runs in one chart, write it to -out and exit")
 )
 
 // sizes contains the operation and key counts for a run.
@@ -75,7 +75,7 @@ func main() {
 		return
 	}
 	if *bin == "" || *postgres == "" || *work == "" {
-		fmt.Fprintln(os.Stderr, "bench: -bin, -postgres and -work are needed; start it with integration-tests/benchmarks/run")
+		fmt.Fprintln(os.Stderr, "bench: -bin, -postgres and -work are required; run the benchmark with integration-tests/benchmarks/run")
 		os.Exit(2)
 	}
 	if err := run(); err != nil {
@@ -110,13 +110,13 @@ func checkFlags() error {
 		return fmt.Errorf("%s are different modes; run one at a time", strings.Join(chosen, " and "))
 	}
 	if flag.NArg() > 0 {
-		return fmt.Errorf("%q is no flag; separate the values of a list with commas", flag.Arg(0))
+		return fmt.Errorf("unexpected argument %q; separate the values of a list with commas", flag.Arg(0))
 	}
 	if _, err := parseCounts(*nodeCounts); err != nil && slices.Contains(chosen, "-cluster") {
 		return err
 	}
 	if _, err := os.Stat(filepath.Dir(*out)); err != nil {
-		return fmt.Errorf("-out needs a directory that exists: %w", err)
+		return fmt.Errorf("-out must be in an existing directory: %w", err)
 	}
 	if *limit > 0 && *minutes < 1 && !*smallMachine {
 		return errors.New("-memory needs -soak or -small")

@@ -155,7 +155,7 @@ func (i *instance) runLoad(arguments ...string) ([]line, error) {
 			return nil, fmt.Errorf("load printed %q: %w", scanner.Text(), err)
 		}
 		if l.Errors > 0 {
-			return nil, fmt.Errorf("%s: %d operations failed, the first: %s", l.Workload, l.Errors, l.FirstError)
+			return nil, fmt.Errorf("%s: %d operations failed; first error: %s", l.Workload, l.Errors, l.FirstError)
 		}
 		lines = append(lines, l)
 	}
@@ -234,7 +234,7 @@ func (i *instance) collecting() (float64, error) {
 			}
 		}
 	}
-	return 0, fmt.Errorf("%s/metrics tells nothing of garbage: %s", i.address, response.Status)
+	return 0, fmt.Errorf("%s/metrics has no garbage collection metric: %s", i.address, response.Status)
 }
 
 // wal returns the amount of WAL that PostgreSQL has written, in MiB and in whole segments. Recycled

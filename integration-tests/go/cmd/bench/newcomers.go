@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-var newcomers = flag.Bool("newcomers", false, "measure how long new clients and health probes wait for a busy server instead")
+var newcomers = flag.Bool("newcomers", false, "measure how long new clients and health probes wait for a busy server")
 
 // crowd is the number of clients that keep the server busy, and also the number that connect
 // simultaneously, as when three kube-apiservers restart.
@@ -42,7 +42,7 @@ func measureNewcomers(size sizes) error {
 		}
 	}
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s\n\nMedian / longest; in brackets the ratio to %s.\n\n", machine(), selected[0].name)
+	fmt.Fprintf(&text, "%s\n\nTimes are median / maximum. Ratios to %s are in parentheses.\n\n", machine(), selected[0].name)
 	writeHeader(&text, namesOf(selected)...)
 	for _, row := range []struct {
 		title string

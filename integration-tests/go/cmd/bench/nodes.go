@@ -16,9 +16,9 @@ import (
 )
 
 var (
-	nodeCounts = flag.String("cluster", "", "measure the load of clusters with these comma separated numbers of nodes instead")
-	cycle      = flag.Duration("cycle", 0, "with -cluster: a pod's life and the time between compactions; default 2m and 5m")
-	podBytes   = flag.Int("pod", 0, "with -cluster: bytes of a pod; default 8192")
+	nodeCounts = flag.String("cluster", "", "simulate the load of Kubernetes clusters with these comma-separated node counts")
+	cycle      = flag.Duration("cycle", 0, "with -cluster: pod lifetime and compaction interval (default 2m and 5m, respectively)")
+	podBytes   = flag.Int("pod", 0, "with -cluster: size of a pod in bytes (default 8192)")
 )
 
 const (
@@ -127,7 +127,7 @@ func parseCounts(text string) ([]int, error) {
 	for field := range strings.SplitSeq(text, ",") {
 		count, err := strconv.Atoi(field)
 		if err != nil || count < 1 {
-			return nil, fmt.Errorf("-cluster: %q is not a number of nodes", field)
+			return nil, fmt.Errorf("-cluster: %q is not a valid node count", field)
 		}
 		counts = append(counts, count)
 	}
@@ -177,7 +177,7 @@ func (t *trial) follow(output io.Reader, c *cluster) error {
 		case p, open = <-lines:
 		}
 		if !open {
-			return errors.New("load ended without a result")
+			return errors.New("the load command exited without a result")
 		}
 		if err := p.read(c); err != nil {
 			return err

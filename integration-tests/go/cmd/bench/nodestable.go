@@ -9,9 +9,11 @@ import (
 // nodesTable returns a table with a row for each trial.
 func nodesTable(trials []trial) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\nA cluster's load for %d s after the warm-up. Latencies p50 / p99 / longest, from when a write was due. "+
-		"A size holds if p99 is below 100 ms, the watchers end less than a second behind, and no write fails or is skipped. "+
-		"In brackets the ratio to etcd at the same size. A database's processor time and memory are not counted.\n\n",
+	fmt.Fprintf(&b, "%s\n\nThe simulated Kubernetes load is measured for %d s after the warm-up. "+
+		"Latencies are p50 / p99 / maximum, measured from each write's scheduled time. "+
+		"A cluster size is sustained (column \"holds\") if p99 is below 100 ms, "+
+		"the watchers lag by less than a second at the end, and no write fails or is skipped. "+
+		"Ratios to etcd at the same size are in parentheses. The database server's CPU time and memory are not included.\n\n",
 		machine(), countedSeconds())
 	writeHeader(&b, "nodes", "holds", "writes", "latencies", "watchers behind", "CPU for a write", "peak anonymous memory", "at the end",
 		"disk", "PostgreSQL's WAL")

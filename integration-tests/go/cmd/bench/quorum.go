@@ -272,7 +272,7 @@ func (c *cluster) leader(ctx context.Context) (*instance, error) {
 		}
 		time.Sleep(attemptGap)
 	}
-	return nil, fmt.Errorf("nobody leads: %w", ctx.Err())
+	return nil, fmt.Errorf("no leader was elected: %w", ctx.Err())
 }
 
 // awaitHealth waits until every member has caught up with all acknowledged writes.
@@ -288,10 +288,12 @@ func (c *cluster) awaitHealth(ctx context.Context) error {
 
 func quorumTable(names []string, size sizes, r results) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\nThree members on one machine, their clients with them, which take turns among the members. "+
-		"Values are of 1 KiB; memory is that of the largest member with %d such keys. Without a leader: from a kill -9 of "+
-		"the leader to the first put that another member acknowledges, %d times a round. Median of %d rounds, latencies "+
-		"p50 / p99; in brackets the ratio to etcd. Every commit waits for the disk.\n\n",
+	fmt.Fprintf(&b, "%s\n\nThree members and their clients run on one machine, and the clients use the members round-robin. "+
+		"Values are 1 KiB. Memory is the highest usage of any member with %d keys stored. "+
+		"The time without a leader runs from a kill -9 of "+
+		"the leader to the first put that another member acknowledges, and is measured %d times per round. "+
+		"Results are medians of %d rounds; latencies are "+
+		"p50 / p99. Ratios to etcd are in parentheses. Every commit is synced to disk.\n\n",
 		machine(), size.memoryKeys, losses, *rounds)
 	writeHeader(&b, names...)
 	for _, m := range []row{

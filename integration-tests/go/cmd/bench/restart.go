@@ -13,7 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-var restart = flag.Bool("restart", false, "measure restarts over 1,000,000 keys instead")
+var restart = flag.Bool("restart", false, "measure the restart time of a store with 1,000,000 keys")
 
 // measureRestarts populates each store once, and then restarts the servers in rotation.
 func measureRestarts(size sizes) error {
@@ -23,7 +23,7 @@ func measureRestarts(size sizes) error {
 	}
 	var stores []*instance
 	for _, s := range selected {
-		fmt.Fprintf(os.Stderr, "bench: filling %s\n", s.name)
+		fmt.Fprintf(os.Stderr, "bench: loading keys into %s\n", s.name)
 		i, _, err := open(s)
 		if err != nil {
 			return err
@@ -47,8 +47,9 @@ func measureRestarts(size sizes) error {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n%d keys with random names and values of 512 B, all in the page cache. Median of %d restarts. "+
-		"In brackets the ratio to etcd.\n\n", machine(), size.million, *rounds)
+	fmt.Fprintf(&b, "%s\n\nThe store has %d keys with random names and 512 B values, all in the page cache. "+
+		"Results are medians of %d restarts. "+
+		"Ratios to etcd are in parentheses.\n\n", machine(), size.million, *rounds)
 	writeRows(&b, selected, r, "etcd")
 	return report(b.String())
 }

@@ -227,7 +227,7 @@ func (i *instance) end() error {
 	select {
 	case end := <-i.server.ended:
 		i.server.ended <- end
-		return fmt.Errorf("the server ended: %v", end)
+		return fmt.Errorf("the server exited: %v", end)
 	default:
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-var smallMachine = flag.Bool("small", false, "measure each server under the limit of -memory instead")
+var smallMachine = flag.Bool("small", false, "measure each server under the memory limit set by -memory")
 
 // measureSmallMachine measures how each server performs under a tight memory limit. An OOM kill is
 // reported as a result, not as an error.
@@ -44,7 +44,8 @@ func measureSmallMachine(size sizes) error {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\nEach server has %d MiB. Median of %d rounds, latencies p50 / p99. In brackets the ratio to etcd.\n\n",
+	fmt.Fprintf(&b, "%s\n\nEach server is limited to %d MiB of memory. Results are medians of %d rounds; latencies are p50 / p99. "+
+		"Ratios to etcd are in parentheses.\n\n",
 		machine(), *limit, *rounds)
 	writeRows(&b, selected, r, "etcd")
 	return report(b.String() + notes)

@@ -21,13 +21,13 @@ import (
 )
 
 var (
-	minutes  = flag.Int("soak", 0, "measure each system for so many minutes under the load of a kube-apiserver instead")
-	keys     = flag.Int("keys", 20_000, "with -soak: keys in the store")
-	value    = flag.Int("value", 1024, "with -soak: bytes of a value")
-	rate     = flag.Int("rate", 2000, "with -soak: updates a second")
-	watchers = flag.Int("watchers", 500, "with -soak: watchers")
-	together = flag.Bool("together", false, "with -soak: all systems at the same time")
-	eventful = flag.Bool("events", false, "with -soak: a snapshot, a compaction, a Defragment and, with -tls, a new certificate meanwhile")
+	minutes  = flag.Int("soak", 0, "measure each system for this many minutes under a simulated kube-apiserver load")
+	keys     = flag.Int("keys", 20_000, "with -soak: number of keys in the store")
+	value    = flag.Int("value", 1024, "with -soak: size of a value in bytes")
+	rate     = flag.Int("rate", 2000, "with -soak: updates per second")
+	watchers = flag.Int("watchers", 500, "with -soak: number of watchers")
+	together = flag.Bool("together", false, "with -soak: run all systems concurrently")
+	eventful = flag.Bool("events", false, "with -soak: trigger a snapshot, a compaction, a defragmentation and, with -tls, a certificate rotation during the run")
 )
 
 // answers contains the latency statistics that the load command prints for one kind of request, or
@@ -149,7 +149,7 @@ func (h *history) measure(ctx context.Context, s subject, rows *rows) (err error
 		failed = errors.Join(failed, fmt.Errorf("load: %w\n%s", err, text.String()))
 	}
 	if h.total.Errors > 0 {
-		failed = errors.Join(failed, fmt.Errorf("%d operations failed, the first: %s", h.total.Errors, h.total.FirstError))
+		failed = errors.Join(failed, fmt.Errorf("%d operations failed; first error: %s", h.total.Errors, h.total.FirstError))
 	}
 	return failed
 }
@@ -197,7 +197,7 @@ func (h *history) countKills(c *cluster) error {
 		}
 	}
 	if h.kills > 0 {
-		return fmt.Errorf("out of memory: the kernel ended %d processes", h.kills)
+		return fmt.Errorf("out of memory: the kernel killed %d processes", h.kills)
 	}
 	return nil
 }

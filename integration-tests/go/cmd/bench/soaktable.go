@@ -13,13 +13,15 @@ const nothing = "–"
 func soakTable(histories []*history) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", machine())
-	fmt.Fprintf(&b, "%d updates a second for %d minutes, on %d keys of %d B, with %d watchers. Latencies p50 / p99 / longest, "+
-		"from when a request was due; they leave out the first minute, whose longest has a column of its own. "+
-		"Events: from the update's sending. Memory is resident, in brackets the ratio to etcd; a database's is not counted. "+
-		"It includes pages of mapped files, which the kernel can take back: etcd maps its whole database. Anonymous memory doesn't.",
+	fmt.Fprintf(&b, "The load is %d updates per second for %d minutes, on %d keys of %d B, with %d watchers. "+
+		"Latencies are p50 / p99 / maximum, "+
+		"measured from each request's scheduled time. They exclude the first minute, whose maximum has its own column. "+
+		"Event latency is measured from when the update was sent. "+
+		"Memory is the resident set size, excluding the database server, with the ratio to etcd in parentheses. "+
+		"Unlike anonymous memory, it includes reclaimable pages of mapped files (etcd maps its entire database).",
 		*rate, *minutes, *keys, *value, *watchers)
 	if *limit > 0 {
-		fmt.Fprintf(&b, " Each server ran in a control group of %d MiB.", *limit)
+		fmt.Fprintf(&b, " Each server ran in a cgroup limited to %d MiB.", *limit)
 	}
 	b.WriteString("\n\n")
 	titles := []string{"", "memory at 1 minute"}
@@ -56,7 +58,8 @@ func eventTable(histories []*history) string {
 	for _, h := range histories {
 		for _, m := range h.marks {
 			if b.Len() == 0 {
-				fmt.Fprintf(&b, "\nThe longest answers from an event's begin to %.0f s after its end; in brackets those of the %.0f s before it.\n\n"+
+				fmt.Fprintf(&b, "\nMaximum latencies from the start of an event until %.0f s after its end. "+
+					"The maxima for the %.0f s before the event are in parentheses.\n\n"+
 					"| | event | at | took | update | page of a list | event at a watcher |\n|---|---|---|---|---|---|---|\n",
 					aftermath.Seconds(), before.Seconds())
 			}

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-var streams = flag.Int("streams", 0, "measure so many watch streams, each on a key of its own, instead")
+var streams = flag.Int("streams", 0, "measure this many watch streams, each watching a different key")
 
 const (
 	streamsPerConnection = 200
@@ -45,7 +45,7 @@ func measureStreams() error {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n\n%d watch streams, %d on a connection. In brackets the ratio to etcd.\n\n", machine(), *streams, streamsPerConnection)
+	fmt.Fprintf(&b, "%s\n\nThere are %d watch streams, %d per connection. Ratios to etcd are in parentheses.\n\n", machine(), *streams, streamsPerConnection)
 	writeHeader(&b, namesOf(selected)...)
 	for _, m := range streamMeasures {
 		writeRow(&b, m.title, namesOf(selected), func(name string) string { return cell(r[m.id][name], r[m.id]["etcd"], m.unit) })

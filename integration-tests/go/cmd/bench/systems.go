@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-var earlier = flag.String("before", "", "another checkout of Rowan: adds before-sqlite, before-postgres and before-quorum")
+var earlier = flag.String("before", "", "another checkout of Rowan to compare with; adds the systems before-sqlite, before-postgres and before-quorum")
 
 // quota is large enough for every benchmark.
 const quota = "--quota-backend-bytes=34359738368"
@@ -130,7 +130,7 @@ func choose[T fmt.Stringer](all []T, defaults ...string) ([]T, error) {
 			return nil, fmt.Errorf("-only: %s needs -before", name)
 		}
 		if !slices.Contains(known, name) {
-			return nil, fmt.Errorf("-only: unknown system %q; this mode has %s", name, strings.Join(known, ", "))
+			return nil, fmt.Errorf("-only: unknown system %q; this mode supports %s", name, strings.Join(known, ", "))
 		}
 	}
 	if len(wanted) == 0 {

@@ -51,10 +51,10 @@ var measures = []row{
 func table(selected []system, size sizes, r results) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n", machine())
-	fmt.Fprintf(&b, "Values are of 1 KiB; the store holds %d such keys before, and the memory is what it takes with them. "+
-		"List, count and disk: %d keys of 512 B. Median of %d rounds, latencies p50 / p99; "+
-		"in brackets the ratio to etcd. Every commit waits for the disk; kine over SQLite is told so (_synchronous=FULL), "+
-		"by default it does not. A database's memory is not counted.\n\n",
+	fmt.Fprintf(&b, "Values are 1 KiB. The store is preloaded with %d such keys, and memory is measured with those keys stored. "+
+		"The list, count and disk rows use %d keys of 512 B. Results are medians of %d rounds; latencies are p50 / p99. "+
+		"Ratios to etcd are in parentheses. Every commit is synced to disk; kine over SQLite runs with _synchronous=FULL, "+
+		"which is not its default. The database server's memory is not included.\n\n",
 		size.memoryKeys, size.keys, *rounds)
 	writeRows(&b, selected, r, "etcd")
 	return b.String()
@@ -137,7 +137,7 @@ func machine() string {
 		mode = " Mutual TLS with RSA 2048."
 	}
 	if *quick {
-		mode += " **A quick run: the numbers mean nothing.**"
+		mode += " **This was a quick run, so the results are not meaningful.**"
 	}
 	rowan := commitOf(*root)
 	if *earlier != "" {

@@ -52,7 +52,7 @@ func equal[V comparable](t *T, what string, got, want V) {
 
 func isTrue(t *T, what string, got bool) {
 	if !got {
-		t.fail("not so: %s", what)
+		t.fail("assertion failed: %s", what)
 	}
 }
 

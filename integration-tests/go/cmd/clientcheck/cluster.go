@@ -20,11 +20,11 @@ var clusterChecks = []check{
 		noError(t, "version", err)
 		// If the store reports an older version, kube-apiserver doesn't serve consistent lists from
 		// its cache.
-		isTrue(t, "the version "+r.Version+" is 3.5.13 at least", v.AtLeast(version.MustParseSemantic("3.5.13")))
-		isTrue(t, "the database has a size in use", r.DbSizeInUse > 0 && r.DbSizeInUse <= r.DbSize)
+		isTrue(t, "the version "+r.Version+" is at least 3.5.13", v.AtLeast(version.MustParseSemantic("3.5.13")))
+		isTrue(t, "the size in use is positive and at most the database size", r.DbSizeInUse > 0 && r.DbSizeInUse <= r.DbSize)
 		isTrue(t, "there is a leader", r.Leader != 0)
-		isTrue(t, "the indexes are in order", r.RaftAppliedIndex > 0 && r.RaftAppliedIndex <= r.RaftIndex)
-		isTrue(t, "there is a term", r.RaftTerm > 0)
+		isTrue(t, "the applied index is positive and at most the Raft index", r.RaftAppliedIndex > 0 && r.RaftAppliedIndex <= r.RaftIndex)
+		isTrue(t, "the Raft term is positive", r.RaftTerm > 0)
 		equal(t, "errors", len(r.Errors), 0)
 		equal(t, "learner", r.IsLearner, false)
 	}},
@@ -38,7 +38,7 @@ var clusterChecks = []check{
 				return
 			}
 		}
-		t.fail("member %x, which answers, is not listed", self)
+		t.fail("the responding member %x is not in the member list", self)
 	}},
 	{"member-unknown", func(t *T) {
 		_, err := t.c.MemberRemove(t.ctx, 12345)
@@ -60,8 +60,8 @@ var clusterChecks = []check{
 			return r
 		}
 		isTrue(t, "the hash changes with the data", hash(first).Hash != hash(second).Hash)
-		equal(t, "hash of now", hash(0).Hash, hash(second).Hash)
-		equal(t, "revision of now", hash(0).HashRevision, second)
+		equal(t, "hash at the current revision", hash(0).Hash, hash(second).Hash)
+		equal(t, "revision of the current hash", hash(0).HashRevision, second)
 		_, err := t.c.HashKV(t.ctx, *endpoint, second+1)
 		wantError(t, "future", err, rpctypes.ErrFutureRev)
 	}},
@@ -79,10 +79,10 @@ var clusterChecks = []check{
 		whole, err := io.ReadAll(r.Snapshot)
 		noError(t, "snapshot", err)
 		// etcdctl performs the same size check before it keeps the file.
-		isTrue(t, "its size is that of pages and a checksum", len(whole)%512 == sha256.Size && len(whole) > sha256.Size)
+		isTrue(t, "the snapshot consists of whole pages and a checksum", len(whole)%512 == sha256.Size && len(whole) > sha256.Size)
 		content := whole[:len(whole)-sha256.Size]
 		sum := sha256.Sum256(content)
-		isTrue(t, "the checksum is right", bytes.Equal(sum[:], whole[len(content):]))
+		isTrue(t, "the checksum matches", bytes.Equal(sum[:], whole[len(content):]))
 	}},
 	{"health-service", func(t *T) {
 		r, err := grpc_health_v1.NewHealthClient(t.c.ActiveConnection()).Check(t.ctx, &grpc_health_v1.HealthCheckRequest{})

@@ -15,15 +15,15 @@ var compactChecks = []check{
 		equalLists(t, "read at the compacted revision", t.list(t.get("k", clientv3.WithRev(second)).Kvs), "k=2")
 		equalLists(t, "current value", t.list(t.get("k").Kvs), "k=3")
 		_, err := t.c.Get(t.ctx, t.key("k"), clientv3.WithRev(first))
-		wantError(t, "older read", err, rpctypes.ErrCompacted)
+		wantError(t, "read before the compacted revision", err, rpctypes.ErrCompacted)
 		_, err = t.c.Txn(t.ctx).Then(clientv3.OpGet(t.key("k"), clientv3.WithRev(first))).Commit()
-		wantError(t, "older read in a txn", err, rpctypes.ErrCompacted)
+		wantError(t, "txn read before the compacted revision", err, rpctypes.ErrCompacted)
 		_, err = t.c.Compact(t.ctx, second)
-		wantError(t, "same again", err, rpctypes.ErrCompacted)
+		wantError(t, "repeated compaction", err, rpctypes.ErrCompacted)
 		_, err = t.c.Compact(t.ctx, first)
-		wantError(t, "older compaction", err, rpctypes.ErrCompacted)
+		wantError(t, "compaction before the compacted revision", err, rpctypes.ErrCompacted)
 		_, err = t.c.HashKV(t.ctx, *endpoint, first)
-		wantError(t, "older hash", err, rpctypes.ErrCompacted)
+		wantError(t, "hash before the compacted revision", err, rpctypes.ErrCompacted)
 	}},
 	{"compact-does-not-move-the-revision", func(t *T) {
 		before := t.put("k", "1").Header.Revision
@@ -58,7 +58,7 @@ var compactChecks = []check{
 			isTrue(t, "the watch is canceled", r.Canceled)
 			return
 		}
-		t.fail("the watch ended without an answer")
+		t.fail("the watch closed without a response")
 	}},
 	{"watch-from-the-compacted-revision", func(t *T) {
 		t.put("k", "1")

@@ -24,13 +24,13 @@ var errorChecks = []check{
 	}},
 	{"error-ignore-options", func(t *T) {
 		_, err := t.c.Put(t.ctx, t.key("missing"), "", clientv3.WithIgnoreValue())
-		wantError(t, "no value to keep", err, rpctypes.ErrKeyNotFound)
+		wantError(t, "ignore_value on a missing key", err, rpctypes.ErrKeyNotFound)
 		_, err = t.c.Put(t.ctx, t.key("missing"), "", clientv3.WithIgnoreLease())
-		wantError(t, "no lease to keep", err, rpctypes.ErrKeyNotFound)
+		wantError(t, "ignore_lease on a missing key", err, rpctypes.ErrKeyNotFound)
 		_, err = t.c.Put(t.ctx, t.key("k"), "value", clientv3.WithIgnoreValue())
-		wantError(t, "value given", err, rpctypes.ErrValueProvided)
+		wantError(t, "ignore_value with a value", err, rpctypes.ErrValueProvided)
 		_, err = t.c.Put(t.ctx, t.key("k"), "", clientv3.WithIgnoreLease(), clientv3.WithLease(unknownLease))
-		wantError(t, "lease given", err, rpctypes.ErrLeaseProvided)
+		wantError(t, "ignore_lease with a lease", err, rpctypes.ErrLeaseProvided)
 	}},
 	{"error-duplicate-key", func(t *T) {
 		put, again := clientv3.OpPut(t.key("k"), "1"), clientv3.OpPut(t.key("k"), "2")
@@ -49,7 +49,7 @@ var errorChecks = []check{
 		wantError(t, "129 operations", err, rpctypes.ErrTooManyOps)
 		nested := append(t.puts(127), clientv3.OpTxn(nil, []clientv3.Op{clientv3.OpPut(t.key("nested"), "")}, nil))
 		_, err = t.c.Txn(t.ctx).Then(nested...).Commit()
-		wantError(t, "128 operations, one with another inside", err, rpctypes.ErrTooManyOps)
+		wantError(t, "128 operations plus a nested operation", err, rpctypes.ErrTooManyOps)
 	}},
 	{"error-request-too-large", func(t *T) {
 		value := strings.Repeat("x", 1536<<10)
@@ -63,7 +63,7 @@ var errorChecks = []check{
 	{"error-message-too-long", func(t *T) {
 		_, err := etcdserverpb.NewKVClient(t.c.ActiveConnection()).Put(t.ctx,
 			&etcdserverpb.PutRequest{Key: []byte(t.key("k")), Value: make([]byte, 3<<20)})
-		isTrue(t, "the server refuses more than 2 MiB as exhausted resources",
+		isTrue(t, "the server rejects a request over 2 MiB with ResourceExhausted",
 			err != nil && t.last.Load().Code() == codes.ResourceExhausted)
 	}},
 	{"error-future-revision", func(t *T) {
@@ -83,7 +83,7 @@ var errorChecks = []check{
 	{"error-unset-operation", func(t *T) {
 		_, err := etcdserverpb.NewKVClient(t.c.ActiveConnection()).Txn(t.ctx,
 			&etcdserverpb.TxnRequest{Success: []*etcdserverpb.RequestOp{{}}})
-		wantStatus(t, "operation of no kind", err, codes.InvalidArgument, "etcdserver: key not found")
+		wantStatus(t, "empty operation", err, codes.InvalidArgument, "etcdserver: key not found")
 	}},
 	{"error-empty-watch-range", func(t *T) {
 		stream, err := etcdserverpb.NewWatchClient(t.c.ActiveConnection()).Watch(t.ctx)

@@ -28,12 +28,12 @@ var kvChecks = []check{
 		equal(t, "version", t.get("k").Kvs[0].Version, 2)
 	}},
 	{"put-returns-the-previous-value", func(t *T) {
-		isTrue(t, "a new key has none", t.put("k", "1", clientv3.WithPrevKV()).PrevKv == nil)
+		isTrue(t, "a new key has no previous value", t.put("k", "1", clientv3.WithPrevKV()).PrevKv == nil)
 		previous := t.put("k", "2", clientv3.WithPrevKV()).PrevKv
-		isTrue(t, "a changed key has one", previous != nil)
+		isTrue(t, "an updated key has a previous value", previous != nil)
 		equal(t, "value", string(previous.Value), "1")
 		equal(t, "version", previous.Version, 1)
-		isTrue(t, "none unless asked for", t.put("k", "3").PrevKv == nil)
+		isTrue(t, "the previous value is omitted unless requested", t.put("k", "3").PrevKv == nil)
 	}},
 	{"put-ignoring-value-keeps-it", func(t *T) {
 		t.put("k", "kept")
@@ -59,7 +59,7 @@ var kvChecks = []check{
 	{"values-of-one-mebibyte", func(t *T) {
 		value := strings.Repeat("0123456789abcdef", 1<<16)
 		t.put("k", value)
-		isTrue(t, "the value comes back", string(t.get("k").Kvs[0].Value) == value)
+		isTrue(t, "the value is returned unchanged", string(t.get("k").Kvs[0].Value) == value)
 	}},
 	{"get-of-a-missing-key-is-empty", func(t *T) {
 		r := t.get("missing")
@@ -74,10 +74,10 @@ var kvChecks = []check{
 		gone := t.delete("k").Header.Revision
 		r := t.get("k", clientv3.WithRev(first))
 		equalLists(t, "first", t.list(r.Kvs), "k=1")
-		equal(t, "header of an old read", r.Header.Revision, gone)
+		equal(t, "header revision of a read at a past revision", r.Header.Revision, gone)
 		equalLists(t, "second", t.list(t.get("k", clientv3.WithRev(second)).Kvs), "k=2")
 		equal(t, "keys at the deletion", len(t.get("k", clientv3.WithRev(gone)).Kvs), 0)
-		equal(t, "keys before", len(t.get("k", clientv3.WithRev(before)).Kvs), 0)
+		equal(t, "keys before the first put", len(t.get("k", clientv3.WithRev(before)).Kvs), 0)
 	}},
 	{"get-serializable", func(t *T) {
 		t.put("k", "1")

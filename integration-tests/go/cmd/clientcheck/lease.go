@@ -33,7 +33,7 @@ var leaseChecks = []check{
 		ttl, err := t.c.TimeToLive(t.ctx, g.ID, clientv3.WithAttachedKeys())
 		noError(t, "time to live", err)
 		equal(t, "granted", ttl.GrantedTTL, 100)
-		isTrue(t, "time is left", ttl.TTL > 90 && ttl.TTL <= 100)
+		isTrue(t, "the remaining TTL is close to the granted TTL", ttl.TTL > 90 && ttl.TTL <= 100)
 		var keys []string
 		for _, k := range ttl.Keys {
 			keys = append(keys, string(k))
@@ -42,7 +42,7 @@ var leaseChecks = []check{
 		equalLists(t, "attached keys", keys, t.key("a"), t.key("b"))
 		without, err := t.c.TimeToLive(t.ctx, g.ID)
 		noError(t, "time to live", err)
-		equal(t, "keys unless asked for", len(without.Keys), 0)
+		equal(t, "number of keys when none were requested", len(without.Keys), 0)
 	}},
 	{"lease-of-a-chosen-id", func(t *T) {
 		id := clientv3.LeaseID(time.Now().UnixNano())
@@ -50,7 +50,7 @@ var leaseChecks = []check{
 		noError(t, "grant", err)
 		equal(t, "id", g.ID, int64(id))
 		_, err = t.rawGrant(int64(id), 60)
-		wantError(t, "same id again", rpctypes.Error(err), rpctypes.ErrLeaseExist)
+		wantError(t, "grant with a duplicate ID", rpctypes.Error(err), rpctypes.ErrLeaseExist)
 		_, err = t.c.Revoke(t.ctx, id)
 		noError(t, "revoke", err)
 		_, err = t.rawGrant(int64(id), 60)
@@ -60,7 +60,7 @@ var leaseChecks = []check{
 		for _, asked := range []int64{0, -1, 1} {
 			g, err := t.c.Grant(t.ctx, asked)
 			noError(t, "grant", err)
-			isTrue(t, "the granted time is at least a second", g.TTL >= 1)
+			isTrue(t, "the granted TTL is at least a second", g.TTL >= 1)
 		}
 	}},
 	{"lease-list", func(t *T) {
@@ -73,7 +73,7 @@ var leaseChecks = []check{
 		isTrue(t, "a lease is listed", listed())
 		_, err := t.c.Revoke(t.ctx, id)
 		noError(t, "revoke", err)
-		isTrue(t, "a revoked lease is not", !listed())
+		isTrue(t, "a revoked lease is not listed", !listed())
 	}},
 	{"lease-revoke-deletes-its-keys", func(t *T) {
 		id := t.grant(60)
@@ -90,7 +90,7 @@ var leaseChecks = []check{
 		equalLists(t, "left", t.names(t.get("", t.end()).Kvs), "d")
 		ttl, err := t.c.TimeToLive(t.ctx, id)
 		noError(t, "time to live", err)
-		equal(t, "time left of no lease", ttl.TTL, -1)
+		equal(t, "TTL of a revoked lease", ttl.TTL, -1)
 	}},
 	{"lease-revoke-without-keys-moves-nothing", func(t *T) {
 		id := t.grant(60)
@@ -116,15 +116,15 @@ var leaseChecks = []check{
 		t.put("b", "2", clientv3.WithLease(id))
 		put := t.put("a", "1", clientv3.WithLease(id)).Header.Revision
 		r := t.watch("", clientv3.WithPrefix(), clientv3.WithPrevKV()).next(t)
-		isTrue(t, "not before its time", time.Since(sent) >= shortTTL*time.Second)
-		isTrue(t, "soon after its time", time.Since(granted) < shortTTL*time.Second+expiryGrace)
+		isTrue(t, "the lease does not expire before its TTL", time.Since(sent) >= shortTTL*time.Second)
+		isTrue(t, "the lease expires soon after its TTL", time.Since(granted) < shortTTL*time.Second+expiryGrace)
 		equalLists(t, "events", t.tell(r.Events), "DELETE a=", "DELETE b=")
-		equal(t, "revision of both", r.Events[1].Kv.ModRevision, put+1)
+		equal(t, "revision of both deletions", r.Events[1].Kv.ModRevision, put+1)
 		equal(t, "previous value", string(r.Events[0].PrevKv.Value), "1")
 		equal(t, "keys", len(t.get("", t.end()).Kvs), 0)
 		ttl, err := t.c.TimeToLive(t.ctx, id)
 		noError(t, "time to live", err)
-		equal(t, "time left", ttl.TTL, -1)
+		equal(t, "remaining TTL", ttl.TTL, -1)
 	}},
 	{"lease-kept-alive-lives-on", func(t *T) {
 		sent := time.Now()
@@ -135,9 +135,9 @@ var leaseChecks = []check{
 		for time.Since(sent) < 2*shortTTL*time.Second+time.Second {
 			select {
 			case r := <-alive:
-				isTrue(t, "the lease is kept", r != nil && r.TTL >= shortTTL)
+				isTrue(t, "the lease is renewed", r != nil && r.TTL >= shortTTL)
 			case <-t.ctx.Done():
-				t.fail("no answer to a keepalive")
+				t.fail("no response to a keepalive")
 			}
 		}
 		equal(t, "keys", len(t.get("k").Kvs), 1)
@@ -149,7 +149,7 @@ var leaseChecks = []check{
 		equal(t, "id", r.ID, id)
 		equal(t, "time", r.TTL, 60)
 		_, err = t.c.KeepAliveOnce(t.ctx, unknownLease)
-		wantLocalError(t, "keep alive of no lease", err, rpctypes.ErrLeaseNotFound)
+		wantLocalError(t, "keepalive for an unknown lease", err, rpctypes.ErrLeaseNotFound)
 	}},
 	{"lease-unknown", func(t *T) {
 		_, err := t.c.Put(t.ctx, t.key("k"), "", clientv3.WithLease(unknownLease))
@@ -158,7 +158,7 @@ var leaseChecks = []check{
 		wantError(t, "revoke", err, rpctypes.ErrLeaseNotFound)
 		ttl, err := t.c.TimeToLive(t.ctx, unknownLease)
 		noError(t, "time to live", err)
-		equal(t, "time left", ttl.TTL, -1)
+		equal(t, "remaining TTL", ttl.TTL, -1)
 		equal(t, "granted", ttl.GrantedTTL, 0)
 	}},
 	{"lease-too-long", func(t *T) {

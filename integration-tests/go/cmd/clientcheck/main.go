@@ -30,7 +30,7 @@ var (
 	endpoint       = flag.String("endpoint", "127.0.0.1:2379", "client address of the server")
 	pattern        = flag.String("run", "", "run only the checks whose name matches this regular expression")
 	progressNotify = flag.Duration("progress-notify", 0,
-		"the server's --watch-progress-notify-interval; if given, the periodic notification is checked too")
+		"the server's --watch-progress-notify-interval; if set, periodic progress notifications are also checked")
 )
 
 // checkTimeout is the time limit for a check. The slowest checks wait for a lease with a TTL of a
@@ -41,7 +41,7 @@ func main() {
 	flag.Parse()
 	selected, err := regexp.Compile(*pattern)
 	if err != nil || flag.NArg() > 0 {
-		fmt.Fprintln(os.Stderr, "clientcheck: only flags are accepted, -run takes a regular expression:", err)
+		fmt.Fprintln(os.Stderr, "clientcheck: positional arguments are not accepted, and -run must be a regular expression:", err)
 		os.Exit(2)
 	}
 	failed, err := runAll(selected)
@@ -98,7 +98,7 @@ func dial(last *atomic.Pointer[status.Status]) (*clientv3.Client, error) {
 	defer cancel()
 	if _, err = c.Get(ctx, "clientcheck"); err != nil {
 		c.Close()
-		return nil, fmt.Errorf("%s does not answer: %w", *endpoint, err)
+		return nil, fmt.Errorf("%s does not respond: %w", *endpoint, err)
 	}
 	return c, nil
 }

@@ -33,7 +33,7 @@ var rangeChecks = []check{
 		equal(t, "count", r.Count, 10)
 		r = t.get("", t.end(), clientv3.WithLimit(10))
 		equal(t, "keys of a full page", len(r.Kvs), 10)
-		equal(t, "more of a full page", r.More, false)
+		equal(t, "the More flag of a full page", r.More, false)
 	}},
 	{"range-continues-after-the-last-key", func(t *T) {
 		t.fill(25)
@@ -96,7 +96,7 @@ var rangeChecks = []check{
 		again := t.put("a", "").Header.Revision
 		r := t.get("", t.end(), clientv3.WithMinModRev(c))
 		equalLists(t, "min mod", t.names(r.Kvs), "a", "c")
-		equal(t, "count, which no filter changes", r.Count, 3)
+		equal(t, "count with a revision filter", r.Count, 3)
 		equalLists(t, "max mod", t.names(t.get("", t.end(), clientv3.WithMaxModRev(again-1)).Kvs), "b", "c")
 		equalLists(t, "min create", t.names(t.get("", t.end(), clientv3.WithMinCreateRev(b)).Kvs), "b", "c")
 		equalLists(t, "max create", t.names(t.get("", t.end(), clientv3.WithMaxCreateRev(a)).Kvs), "a")
@@ -117,7 +117,7 @@ var rangeChecks = []check{
 		noError(t, "range stream", err)
 		r, err := clientv3.GetStreamToGetResponse(stream)
 		if status.Code(err) == codes.Unimplemented {
-			panic(skipped("the server has no RangeStream; clients fall back to Range"))
+			panic(skipped("the server does not implement RangeStream; clients fall back to Range"))
 		}
 		noError(t, "range stream", err)
 		whole := t.get("", t.end(), clientv3.WithLimit(60))

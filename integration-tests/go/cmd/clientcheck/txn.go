@@ -17,11 +17,11 @@ var txnChecks = []check{
 		equal(t, "revision of the create", created.Header.Revision, before+1)
 		again := t.txn([]clientv3.Cmp{unchanged(0)}, []clientv3.Op{clientv3.OpPut(k, "x")}, nil)
 		equal(t, "created again", again.Succeeded, false)
-		equal(t, "answers of a create that failed", len(again.Responses), 0)
+		equal(t, "number of responses to a failed create", len(again.Responses), 0)
 		equal(t, "revision of a failed txn", again.Header.Revision, before+1)
 		stale := t.txn([]clientv3.Cmp{unchanged(before)}, []clientv3.Op{clientv3.OpPut(k, "x")}, []clientv3.Op{clientv3.OpGet(k)})
 		equal(t, "stale update", stale.Succeeded, false)
-		equalLists(t, "what the stale update saw", t.list(stale.Responses[0].GetResponseRange().Kvs), "k=1")
+		equalLists(t, "result of the stale update's read", t.list(stale.Responses[0].GetResponseRange().Kvs), "k=1")
 		updated := t.txn([]clientv3.Cmp{unchanged(before + 1)}, []clientv3.Op{clientv3.OpPut(k, "2")}, []clientv3.Op{clientv3.OpGet(k)})
 		equal(t, "updated", updated.Succeeded, true)
 		equal(t, "revision of the update", updated.Header.Revision, before+2)
@@ -29,7 +29,7 @@ var txnChecks = []check{
 		equal(t, "deleted", gone.Responses[0].GetResponseDeleteRange().Deleted, 1)
 		missing := t.txn([]clientv3.Cmp{unchanged(before + 2)}, []clientv3.Op{clientv3.OpDelete(k)}, []clientv3.Op{clientv3.OpGet(k)})
 		equal(t, "deleted again", missing.Succeeded, false)
-		equal(t, "keys that it saw", len(missing.Responses[0].GetResponseRange().Kvs), 0)
+		equal(t, "number of keys read by the repeated delete", len(missing.Responses[0].GetResponseRange().Kvs), 0)
 	}},
 	{"txn-compares-every-target", func(t *T) {
 		id := t.grant(60)
@@ -66,8 +66,8 @@ var txnChecks = []check{
 		t.put("k", "1")
 		good := clientv3.Compare(clientv3.Value(t.key("k")), "=", "1")
 		bad := clientv3.Compare(clientv3.Value(t.key("k")), "=", "2")
-		equal(t, "good and bad", t.holds(good, bad), false)
-		equal(t, "good and good", t.holds(good, good), true)
+		equal(t, "result of a true and a false comparison", t.holds(good, bad), false)
+		equal(t, "result of two true comparisons", t.holds(good, good), true)
 		equal(t, "none", t.holds(), true)
 	}},
 	{"txn-is-one-revision-in-order", func(t *T) {

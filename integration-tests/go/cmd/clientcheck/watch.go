@@ -32,8 +32,8 @@ var watchChecks = []check{
 		equal(t, "mod revision of the delete", events[1].Kv.ModRevision, gone)
 		equal(t, "create revision of the delete", events[1].Kv.CreateRevision, 0)
 		equal(t, "version of the delete", events[1].Kv.Version, 0)
-		equal(t, "length of its value", len(events[1].Kv.Value), 0)
-		isTrue(t, "no previous value unless asked for", events[1].PrevKv == nil)
+		equal(t, "value length of the delete", len(events[1].Kv.Value), 0)
+		isTrue(t, "the previous value is omitted unless requested", events[1].PrevKv == nil)
 	}},
 	{"watch-sees-only-its-range", func(t *T) {
 		one, prefix, half := t.watch("b"), t.watch("b", clientv3.WithPrefix()), t.watch("b", t.rangeTo("c"))
@@ -54,12 +54,12 @@ var watchChecks = []check{
 		t.delete("k")
 		t.put("k", "3")
 		events := w.events(t, 4)
-		isTrue(t, "none at the create", events[0].PrevKv == nil)
-		equal(t, "at the update", string(events[1].PrevKv.Value), "1")
+		isTrue(t, "the create has no previous value", events[0].PrevKv == nil)
+		equal(t, "previous value of the update", string(events[1].PrevKv.Value), "1")
 		isTrue(t, "update", events[1].IsModify())
-		equal(t, "at the delete", string(events[2].PrevKv.Value), "2")
-		equal(t, "version at the delete", events[2].PrevKv.Version, 2)
-		isTrue(t, "none at the next create", events[3].PrevKv == nil)
+		equal(t, "previous value of the delete", string(events[2].PrevKv.Value), "2")
+		equal(t, "previous version of the delete", events[2].PrevKv.Version, 2)
+		isTrue(t, "the second create has no previous value", events[3].PrevKv == nil)
 	}},
 	{"watch-filters", func(t *T) {
 		noPut, noDelete := t.watch("k", clientv3.WithFilterPut()), t.watch("k", clientv3.WithFilterDelete())
@@ -164,7 +164,7 @@ var watchChecks = []check{
 		for range one.responses { // drain the channel until the client closes it
 		}
 		t.put("k", "1")
-		equalLists(t, "events of the other", other.told(t, 1), "PUT k=1")
+		equalLists(t, "events of the other watcher", other.told(t, 1), "PUT k=1")
 	}},
 	{"watch-progress-on-request", func(t *T) {
 		w := t.watch("k")
@@ -184,13 +184,13 @@ var watchChecks = []check{
 				}
 			case <-again.C:
 			case <-t.ctx.Done():
-				t.fail("no progress notification of revision %d", revision)
+				t.fail("no progress notification for revision %d", revision)
 			}
 		}
 	}},
 	{"watch-progress-on-time", func(t *T) {
 		if *progressNotify == 0 {
-			panic(skipped("-progress-notify does not tell the server's interval"))
+			panic(skipped("-progress-notify is not set"))
 		}
 		w := t.watch("k", clientv3.WithProgressNotify())
 		revision := t.put("not watched", "").Header.Revision
@@ -202,7 +202,7 @@ var watchChecks = []check{
 					return
 				}
 			case <-deadline:
-				t.fail("no progress notification of revision %d in time", revision)
+				t.fail("timed out waiting for a progress notification for revision %d", revision)
 			}
 		}
 	}},
@@ -223,7 +223,7 @@ func (t *T) watch(name string, options ...clientv3.OpOption) *watching {
 	options = append(options, clientv3.WithCreatedNotify())
 	w := &watching{responses: t.c.Watch(ctx, t.key(name), options...), cancel: cancel}
 	r := w.next(t)
-	isTrue(t, "the first response tells that the watch exists", r.Created && len(r.Events) == 0)
+	isTrue(t, "the first response confirms that the watch was created", r.Created && len(r.Events) == 0)
 	w.created = r.Header.Revision
 	return w
 }
@@ -235,7 +235,7 @@ func (w *watching) next(t *T) clientv3.WatchResponse {
 		noError(t, "watch", r.Err())
 		return r
 	case <-t.ctx.Done():
-		t.fail("no further event came")
+		t.fail("timed out waiting for the next event")
 		panic("fail does not return")
 	}
 }
@@ -304,5 +304,5 @@ func (t *T) checkFragments(stream etcdserverpb.Watch_WatchClient, revision int64
 		more = r.Fragment
 	}
 	equal(t, "events of the second put", events, 4)
-	isTrue(t, "the second put comes in more than one piece", pieces > 1)
+	isTrue(t, "the second put is split into several fragments", pieces > 1)
 }

@@ -49,7 +49,7 @@ func want(ok bool, what string, args ...any) error {
 	if ok {
 		return nil
 	}
-	return fmt.Errorf("not so: "+what, args...)
+	return fmt.Errorf("assertion failed: "+what, args...)
 }
 
 func createNamespace(ctx context.Context, k *kube) error {
@@ -74,7 +74,7 @@ func createTwice(ctx context.Context, k *kube) error {
 	if err != nil {
 		return err
 	}
-	return want(got.Data["value"] == "1", "the first value stays")
+	return want(got.Data["value"] == "1", "the original value is unchanged")
 }
 
 func staleUpdate(ctx context.Context, k *kube) error {
@@ -118,7 +118,7 @@ func patch(ctx context.Context, k *kube) error {
 	if err != nil {
 		return fmt.Errorf("JSON patch: %w", err)
 	}
-	return want(got.Data["a"] == "1" && got.Data["b"] == "3", "both patches hold: %v", got.Data)
+	return want(got.Data["a"] == "1" && got.Data["b"] == "3", "both patches are applied; got %v", got.Data)
 }
 
 // concurrentUpdates increments a counter in one object from several clients, so that a lost update
@@ -157,7 +157,7 @@ func concurrentUpdates(ctx context.Context, k *kube) error {
 	if err != nil {
 		return err
 	}
-	return want(got.Data["value"] == strconv.Itoa(clients*updates), "the counter is at %d: %s", clients*updates, got.Data["value"])
+	return want(got.Data["value"] == strconv.Itoa(clients*updates), "the counter is %d; got %s", clients*updates, got.Data["value"])
 }
 
 // listOwnWrites checks consistent lists, for which kube-apiserver asks the store for its current
@@ -179,7 +179,7 @@ func listOwnWrites(ctx context.Context, k *kube) error {
 			}
 		}
 		if seen != i+1 {
-			return fmt.Errorf("a list after %d creates has %d of them", i+1, seen)
+			return fmt.Errorf("a list after %d creates returned %d objects", i+1, seen)
 		}
 	}
 	return nil

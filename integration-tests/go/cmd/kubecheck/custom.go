@@ -26,7 +26,7 @@ func customResource(ctx context.Context, k *kube) error {
 		"apiVersion": widgets.GroupVersion().String(), "kind": "Widget",
 		"metadata": map[string]any{"name": "first"}, "spec": map[string]any{"size": int64(3)},
 	}}
-	err = eventually(ctx, patience, "the new kind is not served", func() error {
+	err = eventually(ctx, patience, "the new kind was not served", func() error {
 		_, err := client.Create(ctx, widget, meta.CreateOptions{})
 		return err
 	})
@@ -38,7 +38,7 @@ func customResource(ctx context.Context, k *kube) error {
 		return err
 	}
 	if len(listed.Items) != 1 || listed.Items[0].GetName() != "first" {
-		return fmt.Errorf("the list has %v", listed.Items)
+		return fmt.Errorf("unexpected list result: %v", listed.Items)
 	}
 	w, err := client.Watch(ctx, meta.ListOptions{ResourceVersion: listed.GetResourceVersion()})
 	if err != nil {

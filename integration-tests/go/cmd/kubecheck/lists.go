@@ -57,7 +57,7 @@ func listInPages(ctx context.Context, k *kube) error {
 			return fmt.Errorf("object %d is %s, not %s", i, name, pagedName(i))
 		}
 	}
-	return want(len(names) == pagedObjects, "%d objects: %d", pagedObjects, len(names))
+	return want(len(names) == pagedObjects, "the list has %d objects; got %d", pagedObjects, len(names))
 }
 
 func pagedName(i int) string { return fmt.Sprintf("paged-%04d", i) }
@@ -67,10 +67,10 @@ func checkRemaining(page *core.ConfigMapList, seen int) error {
 		return want(page.RemainingItemCount == nil, "the last page has no remaining count")
 	}
 	if page.RemainingItemCount == nil {
-		return errors.New("a page that is not the last has no remaining count")
+		return errors.New("a page before the last is missing the remaining item count")
 	}
 	return want(*page.RemainingItemCount == int64(pagedObjects-seen),
-		"%d objects remain: %d", pagedObjects-seen, *page.RemainingItemCount)
+		"%d objects remain; got %d", pagedObjects-seen, *page.RemainingItemCount)
 }
 
 // disturb deletes the next object to be listed, and creates a new one that sorts right after it.
@@ -90,7 +90,7 @@ func deleteCollection(ctx context.Context, k *kube) error {
 	if err != nil {
 		return err
 	}
-	return want(len(left.Items) == 0, "nothing is left: %d", len(left.Items))
+	return want(len(left.Items) == 0, "no objects remain; got %d", len(left.Items))
 }
 
 func (k *kube) deleteAll(ctx context.Context) error {

@@ -53,19 +53,19 @@ import (
 )
 
 var (
-	dir       = flag.String("dir", "", "directory of the files that prepare writes, and kube-apiserver's --cert-dir")
-	phase     = flag.String("phase", "", "prepare, basics or watch-through-restart")
+	dir       = flag.String("dir", "", "output directory of the prepare phase, also used as kube-apiserver's --cert-dir")
+	phase     = flag.String("phase", "", "phase to run: prepare, basics or watch-through-restart")
 	server    = flag.String("server", "https://127.0.0.1:6443", "address of kube-apiserver")
-	timeout   = flag.Duration("timeout", 15*time.Minute, "the phase fails after so long")
-	eventTTL  = flag.Duration("event-ttl", 0, "kube-apiserver's --event-ttl; if given, basics waits for the end of an event")
-	readyFile = flag.String("ready-file", "", "created when the store may be restarted")
-	goFile    = flag.String("go-file", "", "awaited: created by the caller when the store is up again")
+	timeout   = flag.Duration("timeout", 15*time.Minute, "time limit for the phase")
+	eventTTL  = flag.Duration("event-ttl", 0, "kube-apiserver's --event-ttl; if set, the basics phase waits for an event to expire")
+	readyFile = flag.String("ready-file", "", "file that kubecheck creates when the store may be restarted")
+	goFile    = flag.String("go-file", "", "file to wait for, which the caller creates once the store has restarted")
 )
 
 func main() {
 	flag.Parse()
 	if *dir == "" || flag.NArg() > 0 {
-		usage("-dir is needed, further arguments are not accepted")
+		usage("-dir is required, and positional arguments are not accepted")
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), *timeout)
 	defer cancel()
@@ -81,7 +81,7 @@ func main() {
 		}
 		err = runSteps(ctx, throughRestart)
 	default:
-		usage("-phase is prepare, basics or watch-through-restart")
+		usage("-phase must be prepare, basics or watch-through-restart")
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "kubecheck:", err)
@@ -152,7 +152,7 @@ func connect(ctx context.Context) (*kube, error) {
 }
 
 func (k *kube) awaitReady(ctx context.Context) error {
-	return eventually(ctx, startPatience, "kube-apiserver is not ready", func() error {
+	return eventually(ctx, startPatience, "kube-apiserver did not become ready", func() error {
 		_, err := k.RESTClient().Get().AbsPath("/readyz").DoRaw(ctx)
 		return err
 	})

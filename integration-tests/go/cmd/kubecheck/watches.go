@@ -93,11 +93,11 @@ func next(ctx context.Context, events <-chan watch.Event) (watch.Event, error) {
 	select {
 	case e, open := <-events:
 		if !open {
-			return e, errors.New("the watch has ended")
+			return e, errors.New("the watch was closed")
 		}
 		return e, nil
 	case <-time.After(patience + *eventTTL):
-		return watch.Event{}, errors.New("nothing more came in time")
+		return watch.Event{}, errors.New("timed out waiting for the next event")
 	case <-ctx.Done():
 		return watch.Event{}, ctx.Err()
 	}

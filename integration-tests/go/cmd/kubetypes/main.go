@@ -25,7 +25,7 @@ import (
 )
 
 func main() {
-	samples := flag.Bool("samples", false, "prints objects of every kind instead of the table")
+	samples := flag.Bool("samples", false, "print sample objects of every kind instead of the table")
 	flag.Parse()
 
 	known := runtime.NewScheme()

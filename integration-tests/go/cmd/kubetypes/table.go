@@ -182,7 +182,7 @@ func (t *table) add(goType reflect.Type) int {
 func (t *table) field(f reflect.StructField, number string) field {
 	name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 	if name == "-" {
-		panic(fmt.Sprintf("%s isn't in JSON", f.Name))
+		panic(fmt.Sprintf("field %s is not serialized to JSON", f.Name))
 	}
 	if name == "" && !f.Anonymous {
 		name = f.Name
@@ -193,7 +193,7 @@ func (t *table) field(f reflect.StructField, number string) field {
 	}
 	if strings.Contains(options, "omitzero") {
 		if f.Type != reflect.TypeFor[metav1.Time]() {
-			panic(fmt.Sprintf("omitzero of %s, a %s", f.Name, f.Type))
+			panic(fmt.Sprintf("omitzero is not supported on field %s of type %s", f.Name, f.Type))
 		}
 		marks += "!"
 	}
@@ -211,7 +211,7 @@ func (t *table) describe(goType reflect.Type) (string, int) {
 	_, prints := reflect.New(goType).Interface().(interface{ MarshalJSON() ([]byte, error) })
 	_, reads := reflect.New(goType).Interface().(interface{ Unmarshal([]byte) error })
 	if prints && goType.Kind() != reflect.Pointer {
-		panic(fmt.Sprintf("%s prints itself: add it to special, and to Rowan's decoder", goType))
+		panic(fmt.Sprintf("%s has a custom MarshalJSON method: add it to special, and to Rowan's decoder", goType))
 	}
 	switch goType.Kind() {
 	case reflect.String:
@@ -243,6 +243,6 @@ func (t *table) describe(goType reflect.Type) (string, int) {
 		}
 		return "{" + letters, message
 	default:
-		panic(fmt.Sprintf("%s is of no kind that Kubernetes' API has", goType))
+		panic(fmt.Sprintf("%s has a kind that the Kubernetes API does not use", goType))
 	}
 }

@@ -19,10 +19,10 @@ import (
 )
 
 var (
-	nodes    = flag.Int("nodes", 30_000, "nodes of cluster")
-	warm     = flag.Duration("warm", 20*time.Second, "time before -seconds that cluster doesn't count")
-	podBytes = flag.Int("pod", 8192, "bytes of a pod of cluster")
-	podLife  = flag.Duration("pod-life", 2*time.Minute, "age at which cluster deletes a pod")
+	nodes    = flag.Int("nodes", 30_000, "number of nodes in the cluster workload")
+	warm     = flag.Duration("warm", 20*time.Second, "unmeasured warm-up time of the cluster workload, in addition to -seconds")
+	podBytes = flag.Int("pod", 8192, "size of a pod in bytes in the cluster workload")
+	podLife  = flag.Duration("pod-life", 2*time.Minute, "age at which the cluster workload deletes a pod")
 )
 
 const (
@@ -138,7 +138,7 @@ func dialPlain(n int) (*grpc.ClientConn, error) {
 // limit.
 func (c *cluster) await(tasks *sync.WaitGroup, limit time.Duration) {
 	defer time.AfterFunc(limit, func() {
-		c.fail(fmt.Errorf("writes were still unanswered after %s", limit))
+		c.fail(fmt.Errorf("writes were still pending after %s", limit))
 		c.cancel()
 	}).Stop()
 	tasks.Wait()

@@ -31,26 +31,26 @@ import (
 )
 
 var (
-	endpoint  = flag.String("endpoint", "127.0.0.1:2379", "endpoints of the store, comma separated")
-	cacert    = flag.String("cacert", "", "certificates of the authorities that issue the store's, PEM; without it there is no TLS")
-	cert      = flag.String("cert", "", "with -cacert: the client's certificate, PEM")
-	certKey   = flag.String("key", "", "key of -cert, PEM")
+	endpoint  = flag.String("endpoint", "127.0.0.1:2379", "comma-separated endpoints of the store")
+	cacert    = flag.String("cacert", "", "PEM file of CA certificates for verifying the store; TLS is disabled if unset")
+	cert      = flag.String("cert", "", "with -cacert: PEM file of the client certificate")
+	certKey   = flag.String("key", "", "PEM file of the private key for -cert")
 	workloads = flag.String("workloads", "create,update,get,list,watch,delete",
-		"comma separated, in order: fill, create, update, put, get, list, count, delete, watch, soak; or cluster alone")
-	clients   = flag.Int("clients", 50, "concurrent requesters")
-	conns     = flag.Int("conns", 8, "gRPC connections that the requesters and watchers share")
-	n         = flag.Int("n", 20000, "operations of a workload at most; puts of the watch workload")
-	seconds   = flag.Int("seconds", 60, "a workload starts no operation after so long; fill is not limited by it")
-	keys      = flag.Int("keys", 0, "number of keys that fill leaves below the prefix")
-	valueSize = flag.Int("value", 1024, "bytes of a value, at least 8")
-	prefix    = flag.String("prefix", "/registry/load/", "where the keys are; nothing else may be there")
-	page      = flag.Int("page", 500, "limit of a list")
-	watchers  = flag.Int("watchers", 100, "streams of the watch workload; watchers of soak")
-	rate      = flag.Int("rate", 2000, "updates a second of soak")
-	every     = flag.Duration("every", 10*time.Second, "time between two lines of soak or cluster")
+		"comma-separated workloads to run in order: fill, create, update, put, get, list, count, delete, watch, soak; or cluster alone")
+	clients   = flag.Int("clients", 50, "number of concurrent clients")
+	conns     = flag.Int("conns", 8, "number of gRPC connections shared by the clients and watchers")
+	n         = flag.Int("n", 20000, "maximum number of operations per workload; for the watch workload, the number of puts")
+	seconds   = flag.Int("seconds", 60, "time limit in seconds after which a workload starts no new operations; does not apply to fill")
+	keys      = flag.Int("keys", 0, "number of keys under the prefix after the fill workload")
+	valueSize = flag.Int("value", 1024, "size of a value in bytes, at least 8")
+	prefix    = flag.String("prefix", "/registry/load/", "key prefix, which must not contain any other keys")
+	page      = flag.Int("page", 500, "page size of a list request")
+	watchers  = flag.Int("watchers", 100, "number of streams in the watch workload, or of watchers in the soak workload")
+	rate      = flag.Int("rate", 2000, "updates per second in the soak workload")
+	every     = flag.Duration("every", 10*time.Second, "reporting interval of the soak and cluster workloads")
 	// This corresponds to kube-apiserver's --etcd-compaction-interval.
-	compactEvery = flag.Duration("compact", 5*time.Minute, "soak and cluster compact so often, to the revision of the time before; 0 never")
-	label        = flag.String("label", "", "copied into every line")
+	compactEvery = flag.Duration("compact", 5*time.Minute, "compaction interval of the soak and cluster workloads, which compact to the revision of one interval earlier; 0 disables compaction")
+	label        = flag.String("label", "", "label to include in every output line")
 )
 
 // requestTimeout is the time after which a request is considered failed. It is far above any
@@ -66,7 +66,8 @@ func main() {
 		}
 	}
 	if min(*clients, *conns, *n, *seconds, *page, *watchers, *rate, *nodes) < 1 || *every <= 0 || *keys < 0 || *valueSize < 8 || flag.NArg() > 0 {
-		usage("clients, conns, n, seconds, page, watchers, rate, nodes and every are at least 1, value at least 8; no further arguments")
+		usage("-clients, -conns, -n, -seconds, -page, -watchers, -rate, -nodes and -every must be positive, " +
+			"-value must be at least 8, and positional arguments are not accepted")
 	}
 	if slices.Contains(names, "fill") && *keys == 0 {
 		usage("fill needs -keys")

@@ -67,7 +67,7 @@ func (s *space) watch(limit time.Duration) (result, error) {
 	for i := range received {
 		end = max(end, last[i])
 		if missing := started - puts.Errors - len(received[i].latencies); missing != 0 {
-			received[i].fail(fmt.Errorf("watcher %d lacks %d events", i, missing))
+			received[i].fail(fmt.Errorf("watcher %d is missing %d events", i, missing))
 		}
 	}
 	r := summarize("watch", received, end-began)
@@ -156,7 +156,7 @@ func (f *fanOut) listen(ctx context.Context, c *clientv3.Client, id int, got *sa
 			last = now
 		}
 	}
-	got.fail(fmt.Errorf("watcher %d ended early: %w", id, err))
+	got.fail(fmt.Errorf("watcher %d stopped early: %w", id, err))
 	return last
 }
 

@@ -42,7 +42,7 @@ func openSpace(conns []*clientv3.Client) (*space, error) {
 	defer cancel()
 	r, err := conns[0].Get(ctx, *prefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
-		return nil, fmt.Errorf("counting the keys at the start: %w", err)
+		return nil, fmt.Errorf("counting the existing keys: %w", err)
 	}
 	return &space{conns: conns, value: string(value), total: int(r.Count), revisions: make([]int64, r.Count)}, nil
 }
@@ -60,7 +60,7 @@ func (s *space) workload(name string) (result, error) {
 		return s.watch(limit)
 	}
 	if s.total < *clients {
-		return result{}, fmt.Errorf("%d keys below %s are too few for %d clients", s.total, *prefix, *clients)
+		return result{}, fmt.Errorf("%d keys under %s are too few for %d clients", s.total, *prefix, *clients)
 	}
 	switch name {
 	case "update", "delete", "soak":
@@ -173,7 +173,7 @@ func (s *space) delete(limit time.Duration) result {
 		defer cancel()
 		r, err := kv(w.client).Txn(ctx, deleteTxn(key(last-i), s.revisions[last-i]))
 		if err == nil && !r.Succeeded {
-			err = errors.New("delete refused: the key was changed by someone else")
+			err = errors.New("delete refused: the key was changed by another client")
 		}
 		return err
 	})

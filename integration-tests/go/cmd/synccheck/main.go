@@ -21,7 +21,7 @@ import (
 
 var (
 	endpoint = flag.String("endpoint", "127.0.0.1:2379", "client address of one of the servers")
-	members  = flag.Int("members", 3, "how many servers there are")
+	members  = flag.Int("members", 3, "number of servers")
 )
 
 const (

@@ -47,7 +47,7 @@ func run(ctx context.Context) error {
 		return err
 	}
 	if !store.LeaderElect || len(store.Endpoints) != 1 || store.Endpoints[0] != *url {
-		return fmt.Errorf("kine doesn't pass the endpoint on, but gives %v", store.Endpoints)
+		return fmt.Errorf("kine returned %v instead of the configured endpoint", store.Endpoints)
 	}
 	c, err := client.New(store)
 	if err != nil {
@@ -60,7 +60,7 @@ func run(ctx context.Context) error {
 func bootstrap(ctx context.Context, c client.Client) error {
 	const path = "/bootstrap/5f1d"
 	if _, err := c.Get(ctx, path); !errors.Is(err, client.ErrNotFound) {
-		return fmt.Errorf("a missing key: %v", err)
+		return fmt.Errorf("get of a missing key: got %v; want ErrNotFound", err)
 	}
 	if err := c.Create(ctx, path, []byte("first")); err != nil {
 		return err
@@ -73,20 +73,20 @@ func bootstrap(ctx context.Context, c client.Client) error {
 		return err
 	}
 	if len(found) != 1 || !bytes.Equal(found[0].Data, []byte("first")) {
-		return fmt.Errorf("the list has %d keys, not the one that was created", len(found))
+		return fmt.Errorf("list returned %d keys; want only the created key", len(found))
 	}
 	if err := c.Update(ctx, path, found[0].Modified, []byte("renewed")); err != nil {
 		return err
 	}
 	if err := c.Update(ctx, path, found[0].Modified, []byte("stale")); err == nil {
-		return errors.New("an update of an old revision succeeded")
+		return errors.New("an update with a stale revision succeeded")
 	}
 	renewed, err := c.Get(ctx, path)
 	if err != nil {
 		return err
 	}
 	if !bytes.Equal(renewed.Data, []byte("renewed")) {
-		return fmt.Errorf("the key has %q", renewed.Data)
+		return fmt.Errorf("unexpected value %q after the update", renewed.Data)
 	}
 	if _, err := c.Compact(ctx, found[0].Modified); err != nil {
 		return err

@@ -48,13 +48,17 @@ public final class AlarmCases {
   public static List<Case> cases() {
     return List.of(
         new Case("M-2 alarms are raised, listed and disarmed", AlarmCases::lifecycle),
-        new Case("M-2 an alarm of an unknown type is kept", AlarmCases::unknownType),
-        new Case("M-1 a status lists the alarms", AlarmCases::status),
-        new Case("M-11 NOSPACE refuses what grows", AlarmCases::noSpace),
-        new Case("M-12 CORRUPT refuses what writes", AlarmCases::corrupt),
-        new Case("M-12 CORRUPT goes before NOSPACE", AlarmCases::both),
-        new Case("C-11 alarms come after static checks, before others", AlarmCases::order),
-        new Case("M-12 a lease does not end while CORRUPT is raised", AlarmCases::leaseStays));
+        new Case("M-2 an alarm of an unknown type is stored", AlarmCases::unknownType),
+        new Case("M-1 Status lists the active alarms", AlarmCases::status),
+        new Case("M-11 NOSPACE rejects requests that grow the store", AlarmCases::noSpace),
+        new Case("M-12 CORRUPT rejects write requests", AlarmCases::corrupt),
+        new Case("M-12 CORRUPT takes precedence over NOSPACE", AlarmCases::both),
+        new Case(
+            "C-11 alarms are checked after request validation and before other checks",
+            AlarmCases::order),
+        new Case(
+            "M-12 an expired lease is not revoked while CORRUPT is raised",
+            AlarmCases::leaseStays));
   }
 
   private static void alarm(Side s, AlarmAction action, long member, AlarmType type) {

@@ -35,17 +35,21 @@ public final class AuthCases {
   /** Returns the cases. They do not delete the users that they create. */
   public static List<Case> cases() {
     return List.of(
-        new Case("A-1 A-2 the switch and the revision", AuthCases::onAndOff),
-        new Case("A-3 users", AuthCases::users),
-        new Case("A-4 roles of users", AuthCases::grants),
-        new Case("A-5 roles", AuthCases::roles),
-        new Case("A-6 permissions of roles", AuthCases::permissions),
-        new Case("A-7 root stays root", AuthCases::root),
-        new Case("A-8 logins", AuthCases::logins),
-        new Case("A-3 A-8 passwords that are no text", AuthCases::passwords),
-        new Case("A-9 which tokens are valid, and until when", AuthCases::tokens),
-        new Case("A-9 C-7 where a token stands", AuthCases::headers),
-        new Case("A-14 users may ask about themselves", AuthCases::self));
+        new Case(
+            "A-1 A-2 enabling and disabling authentication, and the auth revision",
+            AuthCases::onAndOff),
+        new Case("A-3 users can be added, listed, changed and deleted", AuthCases::users),
+        new Case("A-4 roles can be granted to users and revoked", AuthCases::grants),
+        new Case("A-5 roles can be added, listed and deleted", AuthCases::roles),
+        new Case("A-6 permissions can be granted to roles and revoked", AuthCases::permissions),
+        new Case("A-7 the root user cannot be deleted or lose the root role", AuthCases::root),
+        new Case("A-8 login requires an existing user and the correct password", AuthCases::logins),
+        new Case(
+            "A-3 A-8 login with long, non-ASCII and pre-hashed passwords", AuthCases::passwords),
+        new Case("A-9 malformed and invalidated tokens are rejected", AuthCases::tokens),
+        new Case(
+            "A-9 C-7 a token is read from the token or authorization header", AuthCases::headers),
+        new Case("A-14 users may read their own user record and roles", AuthCases::self));
   }
 
   /**

@@ -48,21 +48,28 @@ public final class ClusterCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("CL-1 CL-2 C-6 the list of members", ClusterCases::members),
-        new Case("CL-3 a member needs URLs to be added", ClusterCases::badUrls),
-        new Case("CL-4 CL-5 CL-6 a member that there is not", ClusterCases::unknownMember),
-        new Case("C-7 a client tells the version of its API", ClusterCases::clientVersion),
-        new Case("C-7 a client wants a leader", ClusterCases::hasLeader),
-        new Case("M-1 a status has every field", ClusterCases::status),
-        new Case("X-6 the health service says that it serves", ClusterCases::health),
+        new Case(
+            "CL-1 CL-2 C-6 MemberList returns the members sorted by ID", ClusterCases::members),
+        new Case("CL-3 adding a member without valid peer URLs fails", ClusterCases::badUrls),
+        new Case(
+            "CL-4 CL-5 CL-6 removing, updating or promoting an unknown member fails",
+            ClusterCases::unknownMember),
+        new Case(
+            "C-7 requests with the client-api-version header are served",
+            ClusterCases::clientVersion),
+        new Case("C-7 requests with the hasleader header are served", ClusterCases::hasLeader),
+        new Case("M-1 Status populates every field", ClusterCases::status),
+        new Case("X-6 the gRPC health service reports SERVING", ClusterCases::health),
         new Case("C-12 an unknown method or service is unimplemented", ClusterCases::unknown));
   }
 
   /** Returns the cases that require a single-member cluster. */
   public static List<Case> casesOfOneMember() {
     return List.of(
-        new Case("CL-4 CL-6 the only member stays and is a voter", ClusterCases::onlyMember),
-        new Case("CL-1 M-1 the only member leads itself", ClusterCases::leadsItself));
+        new Case(
+            "CL-4 CL-6 the only member cannot be removed or promoted", ClusterCases::onlyMember),
+        new Case(
+            "CL-1 M-1 the only member reports itself as the leader", ClusterCases::leadsItself));
   }
 
   private static void members(Side s) {

@@ -28,20 +28,32 @@ public final class ElectionCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("EL-1 a candidate's key, value and revision", ElectionCases::campaigns),
-        new Case("EL-1 without a lease a new one is granted", ElectionCases::newLease),
-        new Case("EL-1 the same lease with another value", ElectionCases::anotherValue),
-        new Case("EL-1 a missing lease", ElectionCases::missingLease),
-        new Case("EL-1 it blocks until elected", ElectionCases::blocks),
-        new Case("EL-1 a candidate that goes away", ElectionCases::cancelled),
-        new Case("EL-1 a candidate whose key is gone", ElectionCases::keyGone),
-        new Case("EL-2 proclaiming", ElectionCases::proclaims),
-        new Case("EL-2 proclaiming binds the key to the named lease", ElectionCases::proclaimLease),
-        new Case("EL-2 resigning", ElectionCases::resigns),
-        new Case("EL-2 the leader is the first to come", ElectionCases::leads),
-        new Case("EL-2 observing from the leader on", ElectionCases::observes),
-        new Case("EL-2 observing before there is a leader", ElectionCases::observesNone),
-        new Case("EL-2 observing creates no lease", ElectionCases::observesWithoutLease));
+        new Case(
+            "EL-1 Campaign creates the candidate's key and returns its revision",
+            ElectionCases::campaigns),
+        new Case("EL-1 Campaign without a lease grants a new lease", ElectionCases::newLease),
+        new Case(
+            "EL-1 campaigning again with the same lease updates the value",
+            ElectionCases::anotherValue),
+        new Case("EL-1 Campaign with an unknown lease fails", ElectionCases::missingLease),
+        new Case("EL-1 Campaign blocks until the candidate is elected", ElectionCases::blocks),
+        new Case(
+            "EL-1 cancelling a campaign deletes the candidate's key", ElectionCases::cancelled),
+        new Case(
+            "EL-1 Campaign succeeds even if the waiting candidate's key is deleted",
+            ElectionCases::keyGone),
+        new Case(
+            "EL-2 Proclaim updates the value only for the current leader",
+            ElectionCases::proclaims),
+        new Case("EL-2 Proclaim attaches the key to the given lease", ElectionCases::proclaimLease),
+        new Case(
+            "EL-2 Resign deletes the leader's key only if key and revision match",
+            ElectionCases::resigns),
+        new Case("EL-2 Leader returns the earliest candidate", ElectionCases::leads),
+        new Case(
+            "EL-2 Observe reports the current leader and later changes", ElectionCases::observes),
+        new Case("EL-2 Observe waits until there is a leader", ElectionCases::observesNone),
+        new Case("EL-2 Observe does not create a lease", ElectionCases::observesWithoutLease));
   }
 
   private static void campaigns(Side s) {

@@ -25,8 +25,8 @@ public final class FreshCases {
     return List.of(
         new Case("C-1 a fresh store is at revision 1", FreshCases::revisionOne),
         new Case("C-1 KV-60 compacting revision 0 succeeds once", FreshCases::compactZero),
-        new Case("KV-56 nothing is compacted at first", FreshCases::negativeRevision),
-        new Case("W-4 a watcher of all history", FreshCases::allHistory));
+        new Case("KV-56 a fresh store has no compacted revisions", FreshCases::negativeRevision),
+        new Case("W-4 a watch from revision 1 replays the entire history", FreshCases::allHistory));
   }
 
   private static void revisionOne(Side s) {

@@ -29,15 +29,17 @@ public final class HashCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("M-5 the golden vector", HashCases::golden),
-        new Case("M-5 hashes of a fresh store, and of revisions it lacks", HashCases::limits),
-        new Case("M-5 leases and deletions by them", HashCases::leases),
-        new Case("M-5 a store of which nothing is left", HashCases::nothingLeft),
-        new Case("M-5 a compaction at a deletion", HashCases::deletionAtCompaction),
-        new Case("M-5 the last ten compactions are remembered", HashCases::remembered),
-        new Case("M-5 random histories, seed " + SEEDS[0], s -> random(s, SEEDS[0])),
-        new Case("M-5 random histories, seed " + SEEDS[1], s -> random(s, SEEDS[1])),
-        new Case("M-5 random histories, seed " + SEEDS[2], s -> random(s, SEEDS[2])));
+        new Case("M-5 HashKV matches the golden test vector", HashCases::golden),
+        new Case("M-5 HashKV of a fresh store and of out-of-range revisions", HashCases::limits),
+        new Case("M-5 HashKV covers leased keys and their deletion by a revoke", HashCases::leases),
+        new Case("M-5 HashKV after all keys are deleted and compacted", HashCases::nothingLeft),
+        new Case(
+            "M-5 HashKV after compacting at the revision of a deletion",
+            HashCases::deletionAtCompaction),
+        new Case("M-5 the hashes of the last ten compactions are retained", HashCases::remembered),
+        new Case("M-5 HashKV after random operations, seed " + SEEDS[0], s -> random(s, SEEDS[0])),
+        new Case("M-5 HashKV after random operations, seed " + SEEDS[1], s -> random(s, SEEDS[1])),
+        new Case("M-5 HashKV after random operations, seed " + SEEDS[2], s -> random(s, SEEDS[2])));
   }
 
   private static void hash(Side s, long revision) {

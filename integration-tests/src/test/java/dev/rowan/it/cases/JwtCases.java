@@ -40,8 +40,8 @@ public final class JwtCases {
   /** Returns the cases, each of which needs its own servers. */
   public static List<Case> cases() {
     return List.of(
-        new Case("A-10 a token is of one auth revision", JwtCases::revisions),
-        new Case("A-10 tokens made by others", JwtCases::foreign));
+        new Case("A-10 a JWT becomes invalid when the auth revision changes", JwtCases::revisions),
+        new Case("A-10 externally issued JWTs are validated", JwtCases::foreign));
   }
 
   /**

@@ -21,14 +21,17 @@ public final class LeaseCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("L-1 a grant's id and time", LeaseCases::grants),
-        new Case("L-1 an id that the server chooses is positive", LeaseCases::chosenId),
-        new Case("L-2 a revoke deletes the keys in one revision", LeaseCases::revokes),
-        new Case("L-3 an expiry deletes the keys in one revision", LeaseCases::expiry),
-        new Case("L-4 renewals of live and missing leases", LeaseCases::keepAlives),
-        new Case("L-5 time to live with and without keys", LeaseCases::timeToLive),
-        new Case("L-7 a key has the lease of its latest put", LeaseCases::attachment),
-        new Case("L-7 attachments inside a transaction", LeaseCases::txnAttachment));
+        new Case("L-1 LeaseGrant rejects duplicate IDs and excessive TTLs", LeaseCases::grants),
+        new Case("L-1 server-assigned lease IDs are positive", LeaseCases::chosenId),
+        new Case("L-2 revoking a lease deletes its keys in one revision", LeaseCases::revokes),
+        new Case("L-3 lease expiry deletes the attached keys in one revision", LeaseCases::expiry),
+        new Case("L-4 keepalives for existing and unknown leases", LeaseCases::keepAlives),
+        new Case(
+            "L-5 LeaseTimeToLive lists the attached keys only on request", LeaseCases::timeToLive),
+        new Case("L-7 a key is attached to the lease of its latest put", LeaseCases::attachment),
+        new Case(
+            "L-7 a transaction attaches keys to leases and detaches them",
+            LeaseCases::txnAttachment));
   }
 
   /**
@@ -38,8 +41,8 @@ public final class LeaseCases {
    */
   public static List<Case> casesOfOneMember() {
     return List.of(
-        new Case("L-1 the shortest time of a lease", LeaseCases::shortest),
-        new Case("L-6 leases are listed by time left", LeaseCases::listed));
+        new Case("L-1 a TTL below the minimum is raised to the minimum", LeaseCases::shortest),
+        new Case("L-6 leases are listed in order of remaining TTL", LeaseCases::listed));
   }
 
   private static void grants(Side s) {

@@ -35,10 +35,12 @@ public final class LimitCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("C-9 a put at the limit of a request", LimitCases::requests),
-        new Case("C-9 a message at the limit of the transport", LimitCases::messages),
-        new Case("C-9 a read has only the transport's limit", LimitCases::reads),
-        new Case("C-9 the order of checks of a large request", LimitCases::order));
+        new Case("C-9 a put over the request size limit is rejected", LimitCases::requests),
+        new Case("C-9 a message over the gRPC size limit is rejected", LimitCases::messages),
+        new Case("C-9 reads are subject only to the gRPC size limit", LimitCases::reads),
+        new Case(
+            "C-9 error precedence for a put that is both oversized and invalid",
+            LimitCases::order));
   }
 
   /** Returns a put request with the given serialized size. */

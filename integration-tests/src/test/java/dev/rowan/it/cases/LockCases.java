@@ -28,20 +28,29 @@ public final class LockCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("LK-1 a lock's key is its name and its lease", LockCases::keys),
-        new Case("LK-1 without a lease a new one is granted, and not renewed", LockCases::newLease),
-        new Case("LK-1 the same lease again returns at once", LockCases::reentrant),
-        new Case("LK-1 a missing lease", LockCases::missingLease),
-        new Case("LK-1 whoever came first is first", LockCases::order),
-        new Case("LK-1 the same lease waits twice", LockCases::waitsTwice),
-        new Case("LK-1 a waiter that goes away", LockCases::cancelled),
-        new Case("LK-1 the waiter in the middle goes away", LockCases::middleCancelled),
-        new Case("LK-1 its own key is lost while it waits", LockCases::ownKeyLost),
-        new Case("LK-1 the holder's lease ends", LockCases::holderEnds),
-        new Case("LK-1 whatever is below the name counts", LockCases::foreignKeys),
-        new Case("LK-1 a compaction while it waits", LockCases::compaction),
-        new Case("LK-2 unlocking", LockCases::unlocks),
-        new Case("LK-2 errors are Unknown", LockCases::unlockErrors));
+        new Case("LK-1 a lock's key consists of its name and the lease ID", LockCases::keys),
+        new Case(
+            "LK-1 Lock without a lease grants a new lease and does not renew it",
+            LockCases::newLease),
+        new Case(
+            "LK-1 locking again with the same lease returns immediately", LockCases::reentrant),
+        new Case(
+            "LK-1 Lock with an unknown lease fails unless its key already exists",
+            LockCases::missingLease),
+        new Case("LK-1 waiters acquire the lock in order of arrival", LockCases::order),
+        new Case(
+            "LK-1 two waiters with the same lease both acquire the lock", LockCases::waitsTwice),
+        new Case("LK-1 cancelling a pending Lock call deletes its key", LockCases::cancelled),
+        new Case(
+            "LK-1 cancelling one waiter does not unblock the next waiter",
+            LockCases::middleCancelled),
+        new Case("LK-1 Lock fails if the waiter's key is deleted", LockCases::ownKeyLost),
+        new Case("LK-1 revoking the holder's lease releases the lock", LockCases::holderEnds),
+        new Case(
+            "LK-1 any older key under the lock's prefix blocks the lock", LockCases::foreignKeys),
+        new Case("LK-1 a pending Lock call survives a compaction", LockCases::compaction),
+        new Case("LK-2 Unlock deletes the given key", LockCases::unlocks),
+        new Case("LK-2 Unlock errors have the status code Unknown", LockCases::unlockErrors));
   }
 
   private static void keys(Side s) {

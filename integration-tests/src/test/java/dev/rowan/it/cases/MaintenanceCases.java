@@ -33,8 +33,8 @@ public final class MaintenanceCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("M-3 defragmenting keeps everything", MaintenanceCases::defragment),
-        new Case("M-4 a hash of everything stays and changes with it", MaintenanceCases::hash));
+        new Case("M-3 Defragment preserves all data", MaintenanceCases::defragment),
+        new Case("M-4 Hash is stable until the store changes", MaintenanceCases::hash));
   }
 
   /**
@@ -43,14 +43,18 @@ public final class MaintenanceCases {
    */
   public static List<Case> casesOfOneMember() {
     return List.of(
-        new Case("M-7 the leader is moved to itself or not at all", MaintenanceCases::moveLeader));
+        new Case(
+            "M-7 MoveLeader on a single member accepts only that member as the target",
+            MaintenanceCases::moveLeader));
   }
 
   /** Returns the cases that need their own servers because they leave state behind. */
   public static List<Case> freshCases() {
     return List.of(
-        new Case("M-8 targets of a downgrade", MaintenanceCases::downgradeTargets),
-        new Case("M-8 a downgrade is begun once and cancelled", MaintenanceCases::downgradeJob));
+        new Case("M-8 Downgrade validates the target version", MaintenanceCases::downgradeTargets),
+        new Case(
+            "M-8 a downgrade cannot be enabled twice and can be cancelled",
+            MaintenanceCases::downgradeJob));
   }
 
   private static void defragment(Side s) {

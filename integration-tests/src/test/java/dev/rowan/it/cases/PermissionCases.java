@@ -58,13 +58,21 @@ public final class PermissionCases {
   /** Returns the cases. They do not delete the users that they create. */
   public static List<Case> cases() {
     return List.of(
-        new Case("A-13 points, unions and open ends", PermissionCases::ranges),
-        new Case("A-14 reads and writes of keys", PermissionCases::keys),
-        new Case("A-14 transactions, with both branches", PermissionCases::transactions),
-        new Case("A-14 L-9 leases and their keys", PermissionCases::leases),
-        new Case("A-14 W-5 watches", PermissionCases::watches),
-        new Case("A-11 A-14 calls without keys", PermissionCases::calls),
-        new Case("C-11 the order of refusals", PermissionCases::order));
+        new Case(
+            "A-13 permissions cover single keys, merged ranges and open-ended ranges",
+            PermissionCases::ranges),
+        new Case("A-14 reads and writes require permission for their keys", PermissionCases::keys),
+        new Case(
+            "A-14 a transaction requires permission for both branches",
+            PermissionCases::transactions),
+        new Case(
+            "A-14 L-9 lease operations require permission for the attached keys",
+            PermissionCases::leases),
+        new Case("A-14 W-5 creating a watch requires read permission", PermissionCases::watches),
+        new Case("A-11 A-14 administrative calls require the root role", PermissionCases::calls),
+        new Case(
+            "C-11 precedence of authentication, permission and validation errors",
+            PermissionCases::order));
   }
 
   private static void ranges(Side s) {

@@ -53,8 +53,11 @@ public final class QuotaCases {
   /** Returns the cases, each of which needs its own store. */
   public static List<Case> cases() {
     return List.of(
-        new Case("M-10 M-11 a full store takes no puts until it is made room in", QuotaCases::full),
-        new Case("M-10 a put, a transaction and a lease count", QuotaCases::costs));
+        new Case(
+            "M-10 M-11 a full store rejects puts until space is freed and the alarm disarmed",
+            QuotaCases::full),
+        new Case(
+            "M-10 the size of a put or transaction counts towards the quota", QuotaCases::costs));
   }
 
   /** Returns random bytes, so that the database cannot compress the value. */

@@ -27,16 +27,21 @@ public final class RangeCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("KV-1 a range without a key or of an unknown order is refused", RangeCases::bad),
-        new Case("KV-2 reads at each revision, past, compacted and future", RangeCases::revisions),
-        new Case("KV-3 linearizable and serializable reads", RangeCases::serializable),
-        new Case("KV-4 KV-5 KV-7 KV-8 each order, target and limit", RangeCases::orders),
-        new Case("KV-5 count ignores limit and filters", RangeCases::counts),
-        new Case("KV-6 filters with orders and limits", RangeCases::filters),
-        new Case("KV-8 ties keep the keys ascending", RangeCases::ties),
-        new Case("KV-9 only the count", RangeCases::countOnly),
-        new Case("KV-10 KV-12 only the keys", RangeCases::keysOnly),
-        new Case("KV-11 a missing key is no error", RangeCases::missing));
+        new Case(
+            "KV-1 Range with an empty key or an unknown sort option is rejected", RangeCases::bad),
+        new Case("KV-2 Range at past, compacted and future revisions", RangeCases::revisions),
+        new Case(
+            "KV-3 linearizable and serializable reads return the latest write",
+            RangeCases::serializable),
+        new Case(
+            "KV-4 KV-5 KV-7 KV-8 Range with every sort order, sort target and limit",
+            RangeCases::orders),
+        new Case("KV-5 the count ignores the limit and the revision filters", RangeCases::counts),
+        new Case("KV-6 revision filters combine with sorting and limits", RangeCases::filters),
+        new Case("KV-8 ties in sorting are broken by ascending key", RangeCases::ties),
+        new Case("KV-9 count_only returns the count without keys", RangeCases::countOnly),
+        new Case("KV-10 KV-12 keys_only omits the values", RangeCases::keysOnly),
+        new Case("KV-11 reading a missing key is not an error", RangeCases::missing));
   }
 
   /**

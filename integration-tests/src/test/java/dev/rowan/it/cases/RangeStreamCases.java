@@ -21,11 +21,18 @@ public final class RangeStreamCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("KV-20 a stream has no custom order and no filters", RangeStreamCases::rejected),
-        new Case("KV-21 KV-22 small streams", RangeStreamCases::small),
-        new Case("KV-21 KV-22 streams in chunks", RangeStreamCases::chunks),
-        new Case("KV-21 chunks shrink with large values", RangeStreamCases::large),
-        new Case("KV-22 streams at a revision, past, compacted, future", RangeStreamCases::revs));
+        new Case(
+            "KV-20 RangeStream rejects custom sorting and revision filters",
+            RangeStreamCases::rejected),
+        new Case(
+            "KV-21 KV-22 RangeStream returns empty and small results", RangeStreamCases::small),
+        new Case(
+            "KV-21 KV-22 RangeStream splits larger results into chunks", RangeStreamCases::chunks),
+        new Case(
+            "KV-21 RangeStream sends fewer keys per chunk when values are large",
+            RangeStreamCases::large),
+        new Case(
+            "KV-22 RangeStream at past, compacted and future revisions", RangeStreamCases::revs));
   }
 
   private static void rejected(Side s) {

@@ -59,13 +59,14 @@ public final class StoreCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("C-1 each change of the store adds one revision", StoreCases::revisions),
-        new Case("C-2 versions restart with each life of a key", StoreCases::lives),
-        new Case("C-3 ranges have every form in range and delete", StoreCases::ranges),
-        new Case("C-3 ranges have every form in a compare", StoreCases::compareRanges),
+        new Case(
+            "C-1 each change to the store increments the revision by one", StoreCases::revisions),
+        new Case("C-2 a key's version restarts when the key is recreated", StoreCases::lives),
+        new Case("C-3 Range and DeleteRange accept every form of key range", StoreCases::ranges),
+        new Case("C-3 comparisons accept every form of key range", StoreCases::compareRanges),
         new Case("C-4 keys and values are arbitrary bytes", StoreCases::bytesOfAnyKind),
-        new Case("C-5 each answer's header is as the table says", StoreCases::headers),
-        new Case("C-7 metadata of a request", StoreCases::metadata));
+        new Case("C-5 each kind of response has the documented header", StoreCases::headers),
+        new Case("C-7 Range with valid and invalid request metadata", StoreCases::metadata));
   }
 
   private static void revisions(Side s) {

@@ -28,15 +28,24 @@ public final class TxnCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("KV-53 as many operations as allowed, and one more", TxnCases::operations),
-        new Case("KV-54 both branches are checked", TxnCases::staticChecks),
-        new Case("KV-55 a key put twice is refused", TxnCases::duplicates),
-        new Case("KV-55 a key put and deleted is refused", TxnCases::putAndDelete),
-        new Case("KV-55 duplicates across nested transactions", TxnCases::nestedDuplicates),
-        new Case("KV-56 the chosen path is checked before it runs", TxnCases::preconditions),
-        new Case("KV-56 the other path is not checked", TxnCases::otherPath),
-        new Case("KV-57 a transaction that only reads", TxnCases::readOnly),
-        new Case("KV-58 all changes share a revision and a response", TxnCases::oneRevision));
+        new Case("KV-53 a transaction with too many operations is rejected", TxnCases::operations),
+        new Case("KV-54 both branches of a transaction are validated", TxnCases::staticChecks),
+        new Case("KV-55 a transaction that puts a key twice is rejected", TxnCases::duplicates),
+        new Case(
+            "KV-55 a transaction that puts and deletes the same key is rejected",
+            TxnCases::putAndDelete),
+        new Case(
+            "KV-55 duplicate keys are detected across nested transactions",
+            TxnCases::nestedDuplicates),
+        new Case(
+            "KV-56 the chosen branch is checked against the store before it runs",
+            TxnCases::preconditions),
+        new Case(
+            "KV-56 the branch not taken is not checked against the store", TxnCases::otherPath),
+        new Case("KV-57 a read-only transaction does not change the revision", TxnCases::readOnly),
+        new Case(
+            "KV-58 a transaction's changes share one revision and one watch response",
+            TxnCases::oneRevision));
   }
 
   private static TxnRequest.Builder gets(int count) {

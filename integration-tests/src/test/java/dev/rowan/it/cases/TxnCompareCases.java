@@ -28,11 +28,19 @@ public final class TxnCompareCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("KV-50 KV-51 each result and target with each union", TxnCompareCases::matrix),
-        new Case("KV-50 values compare bytewise unsigned", TxnCompareCases::values),
-        new Case("KV-51 all compares must hold", TxnCompareCases::conjunction),
-        new Case("KV-51 a compare of a range", TxnCompareCases::ranges),
-        new Case("KV-52 nested compares see the state before", TxnCompareCases::nested));
+        new Case(
+            "KV-50 KV-51 comparisons with every operator, target and operand type",
+            TxnCompareCases::matrix),
+        new Case("KV-50 values are compared as unsigned bytes", TxnCompareCases::values),
+        new Case(
+            "KV-51 a transaction succeeds only if all comparisons are true",
+            TxnCompareCases::conjunction),
+        new Case(
+            "KV-51 a comparison over a range applies to every key in the range",
+            TxnCompareCases::ranges),
+        new Case(
+            "KV-52 nested comparisons see the state before the transaction",
+            TxnCompareCases::nested));
   }
 
   private static void matrix(Side s) {

@@ -32,24 +32,38 @@ public final class WatchCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("W-1 a stream outlives its half-close", WatchCases::halfClose),
-        new Case("W-1 many watchers on a stream", WatchCases::many),
+        new Case(
+            "W-1 a watch stream delivers events after the client half-closes it",
+            WatchCases::halfClose),
+        new Case("W-1 one stream supports multiple watchers", WatchCases::many),
         new Case("W-1 an empty request is ignored", WatchCases::emptyRequest),
-        new Case("W-2 ids are chosen in order or given", WatchCases::ids),
-        new Case("W-3 ranges of a watcher", WatchCases::ranges),
-        new Case("W-4 a future revision is waited for", WatchCases::future),
-        new Case("W-6 a cancel is answered once", WatchCases::cancel),
-        new Case("W-7 W-8 events carry what changed and what was", WatchCases::events),
-        new Case("W-8 no previous value behind a compaction", WatchCases::compactedPrevious),
+        new Case(
+            "W-2 watch IDs are assigned sequentially unless the client chooses them",
+            WatchCases::ids),
+        new Case(
+            "W-3 watches on single keys and on bounded, open-ended and empty ranges",
+            WatchCases::ranges),
+        new Case("W-4 a watch from a future revision skips earlier events", WatchCases::future),
+        new Case("W-6 cancelling a watch twice produces only one response", WatchCases::cancel),
+        new Case(
+            "W-7 W-8 events contain the new value and, on request, the previous value",
+            WatchCases::events),
+        new Case(
+            "W-8 an event omits a previous value that has been compacted",
+            WatchCases::compactedPrevious),
         new Case("W-9 filters drop events and empty responses", WatchCases::filters),
-        new Case("W-10 W-11 W-12 one live response a revision", WatchCases::atomicity),
         new Case(
-            "W-10 W-12 concurrent writes come in order, each once", WatchCases::concurrentWrites),
-        new Case("W-15 progress on request", WatchCases::progress),
+            "W-10 W-11 W-12 a synced watcher receives one response per revision",
+            WatchCases::atomicity),
         new Case(
-            "W-15 progress is dropped without watchers or before a future one",
+            "W-10 W-12 concurrent writes are delivered in order and exactly once",
+            WatchCases::concurrentWrites),
+        new Case("W-15 a progress request returns the current revision", WatchCases::progress),
+        new Case(
+            "W-15 progress requests are ignored with no watchers or a future start revision",
             WatchCases::droppedProgress),
-        new Case("W-19 a read after an event sees it", WatchCases::readAfterEvent));
+        new Case(
+            "W-19 a read after a watch event sees the event's write", WatchCases::readAfterEvent));
   }
 
   private static void halfClose(Side s) {

@@ -23,14 +23,27 @@ public final class WatchHistoryCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("W-4 a past revision replays history", WatchHistoryCases::past),
-        new Case("W-4 W-20 a compacted revision ends the watcher", WatchHistoryCases::compacted),
-        new Case("W-4 a negative revision is compacted", WatchHistoryCases::negative),
-        new Case("W-10 W-11 a long history comes whole and in order", WatchHistoryCases::longPast),
-        new Case("W-12 a catching-up header is the store's", WatchHistoryCases::catchUpHeader),
-        new Case("W-14 periodic progress of a quiet watcher", WatchHistoryCases::periodic),
-        new Case("W-16 a large response comes in fragments", WatchHistoryCases::fragments),
-        new Case("W-16 without fragments a message has any size", WatchHistoryCases::whole),
+        new Case("W-4 a watch from a past revision replays the history", WatchHistoryCases::past),
+        new Case(
+            "W-4 W-20 a watch from a compacted revision is cancelled",
+            WatchHistoryCases::compacted),
+        new Case(
+            "W-4 a negative start revision is treated as compacted", WatchHistoryCases::negative),
+        new Case(
+            "W-10 W-11 a long history is delivered completely and in order",
+            WatchHistoryCases::longPast),
+        new Case(
+            "W-12 a catch-up response has the store's current revision in its header",
+            WatchHistoryCases::catchUpHeader),
+        new Case(
+            "W-14 an idle watcher receives periodic progress notifications",
+            WatchHistoryCases::periodic),
+        new Case(
+            "W-16 a large watch response is split into fragments on request",
+            WatchHistoryCases::fragments),
+        new Case(
+            "W-16 without fragmentation, a large watch response is sent as one message",
+            WatchHistoryCases::whole),
         new Case("W-20 KV-63 a synced watcher survives a compaction", WatchHistoryCases::survivor));
   }
 

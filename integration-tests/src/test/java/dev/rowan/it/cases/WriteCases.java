@@ -22,14 +22,23 @@ public final class WriteCases {
 
   public static List<Case> cases() {
     return List.of(
-        new Case("KV-30 a put without a key or with a contradiction is refused", WriteCases::bad),
-        new Case("KV-31 a put keeps the value or the lease", WriteCases::ignore),
-        new Case("KV-32 a put returns what was before and moves its lease", WriteCases::previous),
-        new Case("KV-33 an equal put is a change", WriteCases::equalPut),
-        new Case("KV-40 a delete returns what it deleted", WriteCases::deletes),
-        new Case("KV-60 a compaction of the past or the future is refused", WriteCases::rejected),
-        new Case("KV-61 a compaction is visible at once", WriteCases::compaction),
-        new Case("KV-62 what a compaction keeps", WriteCases::kept));
+        new Case(
+            "KV-30 a put with an empty key or conflicting options is rejected", WriteCases::bad),
+        new Case(
+            "KV-31 ignore_value and ignore_lease preserve the current value and lease",
+            WriteCases::ignore),
+        new Case(
+            "KV-32 a put returns the previous value and replaces the key's lease",
+            WriteCases::previous),
+        new Case("KV-33 putting an unchanged value creates a new revision", WriteCases::equalPut),
+        new Case("KV-40 DeleteRange returns the deleted keys", WriteCases::deletes),
+        new Case(
+            "KV-60 compacting at an already compacted or future revision fails",
+            WriteCases::rejected),
+        new Case("KV-61 a compaction takes effect immediately", WriteCases::compaction),
+        new Case(
+            "KV-62 compaction retains the state at the compacted revision and later",
+            WriteCases::kept));
   }
 
   private static void bad(Side s) {

@@ -13,10 +13,12 @@ final class JsonCases {
 
   static List<HttpCase> cases() {
     return List.of(
-        new HttpCase("H-6 what is taken", JsonCases::taken),
-        new HttpCase("H-6 what is refused", JsonCases::rejected),
-        new HttpCase("H-6 timeouts and headers", JsonCases::headers),
-        new HttpCase("C-9 requests that are too large", JsonCases::large));
+        new HttpCase("H-6 lenient forms of JSON are parsed", JsonCases::taken),
+        new HttpCase("H-6 malformed JSON is rejected", JsonCases::rejected),
+        new HttpCase(
+            "H-6 requests with content type, timeout and authorization headers",
+            JsonCases::headers),
+        new HttpCase("C-9 oversized requests are rejected", JsonCases::large));
   }
 
   private static void taken(HttpSide s) {

@@ -14,9 +14,10 @@ final class KvHttpCases {
         new HttpCase("H-5 put, range and delete", KvHttpCases::keys),
         new HttpCase("H-5 transactions", KvHttpCases::transactions),
         new HttpCase("H-5 compaction", KvHttpCases::compaction),
-        new HttpCase("H-5 L-10 leases, by both paths", KvHttpCases::leases),
+        new HttpCase(
+            "H-5 L-10 lease calls are served under both URL prefixes", KvHttpCases::leases),
         new HttpCase("H-5 members, status and alarms", KvHttpCases::server),
-        new HttpCase("H-6 keys of every byte, and empty values", KvHttpCases::bytes));
+        new HttpCase("H-6 keys may contain any byte and values may be empty", KvHttpCases::bytes));
   }
 
   static String b64(String text) {

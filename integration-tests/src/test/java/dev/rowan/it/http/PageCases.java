@@ -12,11 +12,13 @@ final class PageCases {
 
   static List<HttpCase> cases() {
     return List.of(
-        new HttpCase("H-2 health", PageCases::health),
-        new HttpCase("H-3 livez and readyz", PageCases::checks),
-        new HttpCase("H-4 version", s -> s.send("GET", "/version", "")),
-        new HttpCase("H-1 origins and OPTIONS", PageCases::origins),
-        new HttpCase("H-2 H-3 H-5 methods and paths that there are not", PageCases::rejected));
+        new HttpCase("H-2 /health reports a healthy server", PageCases::health),
+        new HttpCase("H-3 /livez and /readyz report their checks", PageCases::checks),
+        new HttpCase(
+            "H-4 /version returns the server's version", s -> s.send("GET", "/version", "")),
+        new HttpCase("H-1 cross-origin and OPTIONS requests are allowed", PageCases::origins),
+        new HttpCase(
+            "H-2 H-3 H-5 unsupported methods and unknown paths are rejected", PageCases::rejected));
   }
 
   private static void health(HttpSide s) {

@@ -24,10 +24,12 @@ final class StreamHttpCases {
 
   static List<HttpCase> cases() {
     return List.of(
-        new HttpCase("H-6 a watch of the past, and one that waits", StreamHttpCases::watch),
-        new HttpCase("H-6 a body of several messages", StreamHttpCases::several),
-        new HttpCase("H-6 keepalives", StreamHttpCases::keepAlives),
-        new HttpCase("H-6 a WebSocket", StreamHttpCases::webSocket));
+        new HttpCase(
+            "H-6 watches from a past revision and from the current revision",
+            StreamHttpCases::watch),
+        new HttpCase("H-6 a request body may contain several messages", StreamHttpCases::several),
+        new HttpCase("H-6 lease keepalives are streamed", StreamHttpCases::keepAlives),
+        new HttpCase("H-6 a watch works over a WebSocket", StreamHttpCases::webSocket));
   }
 
   private static String create(String key, String more) {
