@@ -75,8 +75,8 @@ export function notice(kind, ...children) {
 const ADVICE = [
   [/permission denied/, 'Your roles do not allow this. Open keys that you have access to, or ask an administrator for a role that can read these keys.'],
   [/neither a time nor a revision/, 'Choose a time or revision with the button at the top.'],
-  [/no times of its revisions|which revision it had/, 'Choose a revision instead of a time, with the button at the top.'],
-  [/before the history|compacted/, 'Choose a later time with the button at the top. The flag --history-retention sets how long history is retained.'],
+  [/no timestamps for its revisions|which revision it had/, 'Choose a revision instead of a time, with the button at the top.'],
+  [/before the start of the history|compacted/, 'Choose a later time with the button at the top. The flag --history-retention sets how long history is retained.'],
   [/future revision/, 'The store has not reached this revision yet. Choose an earlier one.'],
   [/too many requests/, 'The server is busy. Try again in a moment.'],
   [/CommonName/, 'This server identifies users by their client certificates, which the JSON gateway does not support. Use the console with a certificate without a common name.'],
