@@ -63,7 +63,7 @@ class JetcdTest {
     var appender = (ListAppender<ILoggingEvent>) root.getAppender("lines");
 
     synchronized (appender) {
-      assertTrue(appender.list.stream().anyMatch(line -> line.getMessage().equals("read the log")));
+      assertTrue(appender.list.stream().anyMatch(line -> line.getMessage().equals("loaded the store from the log")));
     }
   }
 }

@@ -70,13 +70,13 @@ class MembershipTest {
           .hasMessageContaining("is unreachable");
       assertThatThrownBy(() -> Cluster.get(cluster.member(1).addLearner(1, "127.0.0.1:1")))
           .cause()
-          .hasMessage("it is a member already");
+          .hasMessage("it is already a member");
       assertThatThrownBy(() -> Cluster.get(cluster.member(1).remove(1)))
           .cause()
           .hasMessage("it is the only voter");
       assertThatThrownBy(() -> Cluster.get(cluster.member(1).promote(1)))
           .cause()
-          .hasMessage("it is no learner");
+          .hasMessage("it is not a learner");
     }
   }
 

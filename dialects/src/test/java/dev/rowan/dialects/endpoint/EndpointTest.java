@@ -202,7 +202,7 @@ final class EndpointTest {
     "postgres://h/db?port=http, not a number",
     "postgres://h/db?connect_timeout=soon, connect_timeout",
     "postgres://h/db?pooler=maybe, pooler=maybe",
-    "postgres://u:p@h/db?password_file=/run/password, leave one out",
+    "postgres://u:p@h/db?password_file=/run/password, remove one of them",
   })
   void unsupportedEndpointIsRejectedWithSpecificMessage(String endpoint, String name) {
     assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
@@ -328,7 +328,7 @@ final class EndpointTest {
       String endpoint = scheme + "://h/db?sslcert=" + certificate + "&sslkey=" + key;
       assertThatThrownBy(() -> Endpoint.parse(endpoint, DATA))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("is not the certificate's");
+          .hasMessageContaining("does not match the certificate");
     }
   }
 

@@ -156,7 +156,7 @@ final class LibpqTest {
     Path file = Files.writeString(home.resolve("services"), "[s]\npassword=\ns3cret\n");
 
     assertThatThrownBy(() -> parse("postgres://h/d?service=s", "PGSERVICEFILE=" + file))
-        .hasMessage("line 3 of " + file + " is not name=value");
+        .hasMessage("line 3 of " + file + " is not in the form name=value");
   }
 
   @Test

@@ -94,7 +94,7 @@ final class MysqlEndpointTest {
   @ParameterizedTest
   @CsvSource({
     "time_zoon=1, time_zoon",
-    "time_zone=nowhere, refuses a variable",
+    "time_zone=nowhere, rejects a session variable",
     "allowNativePasswords=false, allowNativePasswords",
     "tls=true, certif",
     "tls=true&allowFallbackToPlaintext=true, certif",

@@ -52,6 +52,6 @@ final class MysqlKineTest extends KineTableContract {
 
     assertThatThrownBy(() -> new Endpoint.Mysql(Server.host(), database, login).findKine())
         .isInstanceOf(LogException.Unavailable.class)
-        .hasMessageContaining("the user needs the right SELECT on the table kine");
+        .hasMessageContaining("the user needs the SELECT privilege on the table kine");
   }
 }

@@ -187,7 +187,7 @@ final class MysqlLogTest extends ServerLogContract {
       assertThatThrownBy(() -> log.announce(self)).isInstanceOf(LogException.Unavailable.class);
       assertThatThrownBy(log::head)
           .isInstanceOf(LogException.Unavailable.class)
-          .hasMessageContaining("takes no writes");
+          .hasMessageContaining("does not accept writes");
     } finally {
       Server.execute("", "SET GLOBAL read_only = 0");
     }

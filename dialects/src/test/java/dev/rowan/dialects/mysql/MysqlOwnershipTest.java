@@ -47,7 +47,7 @@ final class MysqlOwnershipTest extends OwnershipContract {
     assertRejected(this::keepHistory, "the table history_value has Rowan's columns");
 
     execute("CREATE TABLE moment (revision bigint PRIMARY KEY, time_ms bigint NOT NULL)");
-    assertRejected(this::keepHistory, "the table moment is not Rowan's (it lacks the index");
+    assertRejected(this::keepHistory, "the table moment is not Rowan's (it is missing the index");
   }
 
   /**

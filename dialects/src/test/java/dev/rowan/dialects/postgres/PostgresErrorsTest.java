@@ -103,7 +103,7 @@ final class PostgresErrorsTest {
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> PostgresDatabase.checkVersion(12, "postgres://h/db"))
         .isInstanceOf(LogException.Unavailable.class)
-        .hasMessageContaining("is PostgreSQL 12; 13 or newer is needed");
+        .hasMessageContaining("is PostgreSQL 12; 13 or newer is required");
   }
 
   @Test

@@ -63,7 +63,7 @@ final class PostgresFailoverTest {
           .untilAsserted(() ->
               assertThatThrownBy(() -> log.append(waiting))
                   .isInstanceOf(LogException.Unavailable.class)
-                  .hasMessageContaining("takes no writes"));
+                  .hasMessageContaining("does not accept writes"));
       fillPool(log);
 
       Server.execute("postgres", setting.formatted("RESET"));

@@ -48,6 +48,6 @@ final class PostgresKineTest extends KineTableContract {
 
     assertThatThrownBy(() -> new Endpoint.Postgres(Server.host(), database, login).findKine())
         .isInstanceOf(LogException.Unavailable.class)
-        .hasMessageContaining("the user needs the right SELECT on the table kine");
+        .hasMessageContaining("the user needs the SELECT privilege on the table kine");
   }
 }

@@ -264,7 +264,7 @@ final class PostgresLogTest extends ServerLogContract {
 
     assertThatThrownBy(() -> log.append(batches.next(batches.put("a", "1"))))
         .isInstanceOf(LogException.Unavailable.class)
-        .hasMessageContaining("takes no writes");
+        .hasMessageContaining("does not accept writes");
     assertThat(log.head().revision()).isEqualTo(1);
   }
 

@@ -144,7 +144,7 @@ final class HostsTest {
         assertThat(hosts.get(chosen)).isEqualTo(RESTORED);
       }
       assertThatThrownBy(() -> election.connect(address -> loginAt(ABANDONED, address, asked)))
-          .hasMessageContaining("holds another store than the one that this instance serves");
+          .hasMessageContaining("contains a different store from the one that this instance serves");
     }
   }
 

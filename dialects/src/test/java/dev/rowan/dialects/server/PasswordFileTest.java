@@ -68,7 +68,7 @@ final class PasswordFileTest {
   @Test
   void invalidContentIsRejectedWithoutBeingRevealed() throws IOException {
     Files.write(path, new byte[] {'s', '3', (byte) 0xff});
-    assertThatThrownBy(file::read).hasMessage("password_file=" + path + " is not a text in UTF-8");
+    assertThatThrownBy(file::read).hasMessage("password_file=" + path + " is not valid UTF-8 text");
 
     Files.writeString(path, "s3".repeat(40_000));
     assertThatThrownBy(file::read)

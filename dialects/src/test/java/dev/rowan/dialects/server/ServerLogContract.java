@@ -225,7 +225,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
       assertThat(log.changesSince(known, 10).rows()).isNotEmpty();
       assertThatThrownBy(() -> log.changesSince(other, 10))
           .isInstanceOf(LogException.Corrupt.class)
-          .hasMessageContaining("went backwards and was written on");
+          .hasMessageContaining("went backwards and then received new writes");
       assertThatThrownBy(() -> log.changesSince(forgotten, 10))
           .isInstanceOf(LogException.Pruned.class);
     }
@@ -245,7 +245,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
 
     assertThatThrownBy(() -> database("missing", "rowan_poor", "p-1-Poor").openLog())
         .isInstanceOf(LogException.Unavailable.class)
-        .hasMessageContaining("give the user the right CREATE");
+        .hasMessageContaining("grant the user the CREATE");
   }
 
   @Test

@@ -106,7 +106,7 @@ final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements Fi
     Files.copy(aside, file());
     assertThatThrownBy(() -> log.append(batch))
         .isInstanceOf(LogException.Unavailable.class)
-        .hasMessageContaining("another file has this name");
+        .hasMessageContaining("the name now refers to a different file");
     assertThatThrownBy(() -> Scanned.from(log)).isInstanceOf(LogException.Unavailable.class);
 
     Files.move(aside, file(), StandardCopyOption.REPLACE_EXISTING);

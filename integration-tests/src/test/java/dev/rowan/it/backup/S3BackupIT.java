@@ -306,13 +306,13 @@ final class S3BackupIT {
   void startupWaitsForUnreachableBucketOnlyIfStoreIsEmpty() throws Exception {
     relay.set(Relay.Fault.RESET);
     Server server = launch(S3Server.ADMIN, "--restore-if-empty");
-    awaitLog(server, "the start waits");
+    awaitLog(server, "delaying startup");
     assertThat(Scrape.ask(server.port(), "/readyz"))
         .contains("restoring the store from its archive");
 
     relay.set(Relay.Fault.NONE);
     server.process().awaitReady();
-    assertThat(server.process().log()).contains("the archive has no backup");
+    assertThat(server.process().log()).contains("the archive contains no backup");
 
     relay.set(Relay.Fault.SILENCE);
     server.killAndStartAgain();
@@ -374,7 +374,7 @@ final class S3BackupIT {
 
     assertThat(restored.output()).contains("revision 21", "20 changes of keys");
     assertThat(run("backup", "verify", url).output())
-        .contains("name its file in --backup-key-file");
+        .contains("specify the key's file with --backup-key-file");
   }
 
   @Test

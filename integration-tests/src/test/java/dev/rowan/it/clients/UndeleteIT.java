@@ -111,7 +111,7 @@ final class UndeleteIT {
           "kubectl wait namespace/shop --for=condition=NamespaceFinalizersRemaining --timeout=120s");
 
       String blocked = cluster.attempt("rowan deleted -n shop").err();
-      assertThat(blocked).contains("configmap/guarded waits for the finalizers");
+      assertThat(blocked).contains("configmap/guarded is waiting for the finalizers");
       cluster.run(String.join(" && ", commands(blocked)));
       cluster.run("kubectl wait --for=delete namespace/shop --timeout=120s");
       compact(store);
@@ -236,7 +236,7 @@ final class UndeleteIT {
     cluster.run(commands(first.err()).getFirst());
     assertThat(cluster.attempt(apply).err())
         .contains("objects in the manifests: 0")
-        .doesNotContain("other content");
+        .doesNotContain("different content");
     return first.err();
   }
 

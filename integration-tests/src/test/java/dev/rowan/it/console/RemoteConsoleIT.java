@@ -107,7 +107,7 @@ class RemoteConsoleIT {
       URI page = get(invited, address).uri();
       URI range = page.resolve("../v3/kv/range");
 
-      assertThat(get(other, address).body()).contains("used already");
+      assertThat(get(other, address).body()).contains("already been used");
       assertThat(post(other, range, "same-origin").statusCode()).isEqualTo(403);
       assertThat(post(invited, address.resolve("/v3/kv/range"), "same-origin").statusCode())
           .isEqualTo(403);
@@ -121,7 +121,7 @@ class RemoteConsoleIT {
               "lease/grant",
               "maintenance/snapshot")) {
         assertThat(post(invited, page.resolve("../v3/" + write), "same-origin").body())
-            .contains("only reads");
+            .contains("is read-only");
       }
       assertThat(post(invited, range, "same-origin").body()).contains("aGVsbG8=");
     }

@@ -38,7 +38,7 @@ final class PgBouncerIT {
   /**
    * Part of the warning that Rowan logs if the database server doesn't sync its commits to disk.
    */
-  private static final String LOSS = "it may lose when it crashes";
+  private static final String LOSS = "may lose acknowledged writes if it crashes";
 
   /** The longest polling interval of one second, plus some slack for a busy machine. */
   private static final Duration EVENT_MAX = Duration.ofSeconds(3);
@@ -149,6 +149,8 @@ final class PgBouncerIT {
     }
     audited.check(writes);
     audited.checkFullReplay();
-    assertThat(second.process().log()).doesNotContain("prepared statement");
+    // Rowan's own notice about the pooler also mentions prepared statements.
+    String log = second.process().log().replace("Rowan does not use prepared statements", "");
+    assertThat(log).doesNotContain("prepared statement");
   }
 }

@@ -150,7 +150,7 @@ final class PostgresFailoverIT extends FailoverContract {
       database.failOver();
 
       assertThat(put(server, "new")).isGreaterThan(lost + 1_000_000);
-      assertThat(server.process().log()).contains("the server hides its timeline");
+      assertThat(server.process().log()).contains("the server does not expose its timeline");
     }
   }
 
@@ -159,7 +159,7 @@ final class PostgresFailoverIT extends FailoverContract {
     execute("CREATE ROLE anon", "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO anon");
 
     try (Server server = Rowan.over(database.endpoint())) {
-      assertThat(server.process().log()).containsPattern("other roles may read.*anon");
+      assertThat(server.process().log()).containsPattern("other roles can read.*anon");
     }
   }
 }

@@ -51,7 +51,7 @@ final class QuorumFullDiskIT {
               "the member cannot go on with its data directory",
               group.folder(0).resolve("data").toString(),
               "bytes are free",
-              "start it again");
+              "restart the member");
       group.put(1, "while it is away", "1");
       acknowledged.add("while it is away");
       assertHeld(group, 1, acknowledged);

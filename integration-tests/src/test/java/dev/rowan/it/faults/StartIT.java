@@ -141,7 +141,7 @@ final class StartIT {
 
     try (ServerProcess export = ServerProcess.start(command, folder.resolve("log"))) {
       assertThat(export.awaitExit()).isEqualTo(1);
-      assertThat(export.log()).contains("there is no file " + folder);
+      assertThat(export.log()).contains("the file is missing or empty: " + folder);
     }
   }
 }

@@ -112,7 +112,7 @@ final class EmbeddingPageIT {
                 "<dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter</artifactId></dependency></dependencies>");
 
     assertThat(run(project("spring", SPRING_BOOT, xml), ROOT + "/mvnw test"))
-        .contains("Tests run: 1, Failures: 0", "read the log");
+        .contains("Tests run: 1, Failures: 0", "loaded the store from the log");
   }
 
   private static Path project(String name, String parent, String dependencies) throws IOException {

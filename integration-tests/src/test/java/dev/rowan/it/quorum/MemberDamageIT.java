@@ -164,7 +164,7 @@ final class MemberDamageIT {
       channel.truncate(end(segment) - 100);
     }
 
-    assertThat(rejection()).contains("which was applied", WHAT_TO_DO);
+    assertThat(rejection()).contains("which was already applied", WHAT_TO_DO);
   }
 
   /** Also checks that the remedy in the error message works. */
@@ -177,7 +177,7 @@ final class MemberDamageIT {
     overwrite(segment, middle, new byte[] {(byte) (there ^ 0x10)});
 
     assertThat(rejection())
-        .contains(segment.getFileName().toString(), "it is damaged at byte", WHAT_TO_DO);
+        .contains(segment.getFileName().toString(), "the file is damaged at byte", WHAT_TO_DO);
 
     group.remove(group.leader(), damagedId);
     QuorumGroup.delete(data());
@@ -217,7 +217,7 @@ final class MemberDamageIT {
     stopAfterSomeEntries();
     deleteDatabase();
 
-    assertThat(rejection()).contains("entries from 0 on are missing", WHAT_TO_DO);
+    assertThat(rejection()).contains("entries starting at 0 are missing", WHAT_TO_DO);
   }
 
   /**

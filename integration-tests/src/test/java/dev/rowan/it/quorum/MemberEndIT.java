@@ -127,7 +127,7 @@ final class MemberEndIT {
       enough.complete(null);
       assertThat(written.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isPositive();
       assertThat(stopped.log())
-          .contains("handed leadership over", "\"to\":\"" + Long.toHexString(group.id(next)));
+          .contains("transferred leadership", "\"to\":\"" + Long.toHexString(group.id(next)));
       assertThat(after.getRaftTerm()).as("one election").isEqualTo(before.getRaftTerm() + 1);
     }
   }

@@ -148,6 +148,6 @@ final class EtcdRestoreIT {
     Files.move(elsewhere.resolve("member"), data.resolve("member"));
 
     assertThatThrownBy(() -> start(data, List.of()).close())
-        .hasMessageContaining("has a restored etcd's data, but Rowan has another store already");
+        .hasMessageContaining("contains restored etcd data, but Rowan already has another store");
   }
 }

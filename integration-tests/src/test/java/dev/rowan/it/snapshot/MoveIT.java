@@ -51,7 +51,7 @@ final class MoveIT {
         compactRevision = Histories.write(client);
       }
       assertThat(Embedded.output("import", "--from", url(etcd), "--endpoint=" + file))
-          .contains("imported into ", "HashKV at revision", "is the source's");
+          .contains("imported into ", "HashKV at revision", "matches the source");
       before = Picture.of(etcd, compactRevision);
     }
     try (Server rowan = Embedded.over(file)) {
@@ -155,7 +155,7 @@ final class MoveIT {
                   "--user=alice:hers",
                   "--prefix=a/",
                   "--endpoint=" + file))
-          .contains("250 changes of keys, 1 leases", "keys as they were at revision");
+          .contains("250 changes of keys, 1 leases", "keys were imported as of revision");
 
       try (Server rowan = Embedded.over(file);
           Client there = rowan.client()) {
@@ -205,7 +205,7 @@ final class MoveIT {
                   "--cert=" + own.get(0),
                   "--key=" + own.get(1),
                   "--endpoint=" + file))
-          .contains("revision 1,", "is the source's");
+          .contains("revision 1,", "matches the source");
     }
   }
 
@@ -251,7 +251,7 @@ final class MoveIT {
     assertThat(
             Embedded.failure(
                 "import", "--from", "http://127.0.0.1:1", "--endpoint=sqlite://" + file))
-        .contains("a snapshot at http://127.0.0.1:1: ");
+        .contains("taking a snapshot at http://127.0.0.1:1: ");
 
     assertThat(Files.exists(file.getParent())).isFalse();
     assertThat(folder).isEmptyDirectory();

@@ -93,14 +93,14 @@ final class PredecessorIT {
       before = Picture.of(etcd, compactRevision);
       assertThat(
               Embedded.failure("import", "--from", folder.resolve("data").toString(), "--name=x"))
-          .contains("is in use: stop the etcd, or import from its URL");
+          .contains("is in use: stop etcd, or import from its URL");
       Etcd.stop(etcd);
       data = copy(folder.resolve("data"));
     }
 
     String rejection = fails("--data-dir=" + data);
     assertThat(rejection)
-        .contains(data + " has the data of an etcd. To move it, run: rowan import");
+        .contains(data + " has the data of an etcd. To import it, run: rowan import");
     assertThat(run(command(rejection))).contains("restored into ");
 
     try (Server rowan = Embedded.over("sqlite://" + data.resolve("rowan.db"))) {
@@ -131,7 +131,7 @@ final class PredecessorIT {
     joining.add("--initial-cluster-state=existing");
     String rejection = fails(joining.toArray(String[]::new));
     assertThat(rejection)
-        .contains("lists nobody but node1. " + data + " has the data of an etcd. To move it, run:")
+        .contains("lists no member other than node1. " + data + " has the data of an etcd. To import it, run:")
         .contains(String.join(" ", command(fails(flags))));
     assertThat(run(command(rejection))).contains("restored into ");
 
@@ -159,9 +159,9 @@ final class PredecessorIT {
       etcd.process().kill();
 
       assertThat(Embedded.failure("import", "--from", data.toString(), endpoint))
-          .contains("has no log of an etcd", "--wal-dir DIR");
+          .contains("contains no etcd write-ahead log", "--wal-dir DIR");
       assertThat(Embedded.failure("import", "--from", data.toString(), log, endpoint))
-          .contains("lacks the last changes");
+          .contains("is missing the latest changes");
 
       etcd.process().startAgain();
       Etcd.stop(etcd);
@@ -263,13 +263,13 @@ final class PredecessorIT {
     String database = newKine(product);
 
     assertThat(fails("--endpoint=" + database))
-        .contains("has the data of a kine. To move it, stop kine and run: rowan import");
+        .contains("has the data of a kine. To import it, stop kine and run: rowan import");
 
     try (Server rowan = inPlaceOfKine(database);
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
       assertThat(rowan.process().log())
-          .contains("its table is no longer used, and stays as it is")
+          .contains("its table is no longer used, and is left unchanged")
           .contains("a job that backs up only that table must now back up Rowan's store")
           .containsOnlyOnce("serving this store")
           .contains("it was imported from kine's table in ");
@@ -326,8 +326,8 @@ final class PredecessorIT {
                 "--endpoint=" + database,
                 "--listen-address=127.0.0.1:" + Ports.free(),
                 "--metrics-bind-address=0"))
-        .contains("was imported from the kine in postgres://")
-        .contains(" at revision 1, and that is at revision 2 now");
+        .contains("was imported from the kine data in postgres://")
+        .contains(" at revision 1, but that data is now at revision 2");
 
     try (Server rowan = Embedded.over(database, "--ignore-newer-source");
         Client client = rowan.client()) {
@@ -351,7 +351,7 @@ final class PredecessorIT {
                 "--endpoint=" + database,
                 "--listen-address=127.0.0.1:" + Ports.free(),
                 "--metrics-bind-address=0"))
-        .contains("two locations could hold the store")
+        .contains("two locations could contain the store")
         .contains("(1 key at revision 2), and kine's table in ", "(1 key at revision 1)");
 
     // The operator's choice is remembered without the flag, until a client writes to kine again.
@@ -362,7 +362,7 @@ final class PredecessorIT {
       statement.execute("INSERT INTO kine (name, created, deleted) VALUES ('/registry/b', 1, 0)");
     }
     assertThat(rejection(startAsKine(database, Ports.free())))
-        .contains(" at revision 1, and that is at revision 2 now");
+        .contains(" at revision 1, but that data is now at revision 2");
   }
 
   /**
@@ -385,7 +385,7 @@ final class PredecessorIT {
 
     // Without the kine subcommand, the same URL refers to the database "rowan".
     assertThat(fails("--endpoint=" + server))
-        .contains("/kubernetes has a store already. To use it, add the database's name");
+        .contains("/kubernetes already contains a store. To use it, add the database's name");
     try (Server rowan = Embedded.over(server + "rowan");
         Client client = rowan.client()) {
       var _ = client.kv().put(Requests.put("k", "of 0.1").build());
@@ -396,7 +396,7 @@ final class PredecessorIT {
                 "--endpoint=" + server,
                 "--listen-address=127.0.0.1:" + Ports.free(),
                 "--metrics-bind-address=0"))
-        .contains("/rowan and ", "/kubernetes both have a store");
+        .contains("/rowan and ", "/kubernetes both contain a store");
 
     execute(server + "postgres", "DROP DATABASE kubernetes WITH (FORCE)");
     try (Server rowan = inPlaceOfKine(server);
@@ -456,7 +456,7 @@ final class PredecessorIT {
     String url = "http://127.0.0.1:" + port;
 
     assertThat(rejection(in(folder, Launcher.script(), "ETCD_LISTEN_CLIENT_URLS=" + url)))
-        .contains("./db/state.db has the data of a kine. To move it, stop kine and run: rowan")
+        .contains("./db/state.db has the data of a kine. To import it, stop kine and run: rowan")
         .contains("add --begin-empty");
 
     Path kine = Files.createSymbolicLink(folder.resolve("kine"), Launcher.script());

@@ -108,7 +108,7 @@ final class QuorumRestoreIT {
 
       assertThat(other.awaitExit()).isNotZero();
       assertThat(other.log())
-          .contains("restored from another file")
+          .contains("restored from a different file")
           .doesNotContain("ready to serve");
     }
   }
@@ -128,7 +128,7 @@ final class QuorumRestoreIT {
       assertThat(group.member(0).process().terminate()).isZero();
 
       assertThat(Embedded.failure(restore(group, snapshot, 0)))
-          .contains("is of a member that has run or was restored: delete");
+          .contains("belongs to a member that has already run or been restored: delete");
     }
   }
 

@@ -268,9 +268,9 @@ abstract class SnapshotContract {
 
     assertRejected(damagedFile, store, "is damaged: its SHA-256 is");
     assertRejected(cutOff, store, "does not end with a checksum");
-    assertRejected(cutOff, store, "cut off", "--skip-hash-check");
+    assertRejected(cutOff, store, "truncated", "--skip-hash-check");
     assertRejected(overwritten, store, "damaged", "--skip-hash-check");
-    assertRejected(copied, store, "--skip-hash-check restores a copy");
+    assertRejected(copied, store, "--skip-hash-check to restore such a copy");
     try (Server restored = Tools.rowanOver(snapshot, store)) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }

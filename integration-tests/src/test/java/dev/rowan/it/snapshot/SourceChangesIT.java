@@ -71,7 +71,7 @@ final class SourceChangesIT {
       IntStream.range(0, writes).forEach(_ -> Tools.etcdctl(rebuilt, "put", "new", "1"));
       try (Server rowan = Rowan.over(file, flags);
           Client client = rebuilt.client()) {
-        await().until(() -> rowan.process().log().contains("another cluster has the former"));
+        await().until(() -> rowan.process().log().contains("another cluster is at the former"));
 
         assertThat(client.kv().put(Requests.put("new", "2").build()).getHeader().getRevision())
             .isEqualTo(writes + 2);

@@ -147,7 +147,7 @@ final class TakeoverIT {
         Embedded.output("switch", "--freeze", "--endpoints=" + Members.url(rowan.port()));
 
         assertThat(plain.process().awaitExit()).isOne();
-        assertThat(plain.process().log()).contains("Start this one with --follow");
+        assertThat(plain.process().log()).contains("Start this instance with --follow");
       }
     }
   }

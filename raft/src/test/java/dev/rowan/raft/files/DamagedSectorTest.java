@@ -54,7 +54,7 @@ class DamagedSectorTest {
     byte[] before = Files.readAllBytes(file);
     assertThatThrownBy(() -> cluster.open(1, RaftConfig.Start.NEW))
         .isInstanceOf(RaftException.DamagedLog.class)
-        .hasMessageContaining(file + ": it is damaged at byte ")
+        .hasMessageContaining(file + ": the file is damaged at byte ")
         .hasMessageContaining(why);
     assertThat(file).hasBinaryContent(before);
   }
@@ -73,7 +73,7 @@ class DamagedSectorTest {
     Cluster cluster = withEntries(8);
     cluster.ledger(1).persist();
 
-    assertRejected(cluster, loseSector(cluster, 3), ", which was applied");
+    assertRejected(cluster, loseSector(cluster, 3), ", which was already applied");
   }
 
   @Test

@@ -26,7 +26,7 @@ class OwnFilesTest {
 
     assertThatThrownBy(() -> OwnFiles.checkUnused(folder))
         .isInstanceOf(RaftException.WrongFolder.class)
-        .hasMessageContaining("it holds " + Path.of(name).getName(0));
+        .hasMessageContaining("it contains " + Path.of(name).getName(0));
   }
 
   @Test

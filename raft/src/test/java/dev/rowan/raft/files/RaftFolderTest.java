@@ -98,7 +98,7 @@ class RaftFolderTest {
     assertThatThrownBy(
             () -> RaftMembers.open(other, new Ledger(folder.resolve("x")), NOBODY, new Asked(1)))
         .isInstanceOf(RaftException.WrongFolder.class)
-        .hasMessageContaining("it belongs to member 0000000000000001 of cluster 00000000000000c1");
+        .hasMessageContaining("the directory belongs to member 0000000000000001 of cluster 00000000000000c1");
   }
 
   @Test
@@ -235,7 +235,7 @@ class RaftFolderTest {
     Throwable thrown = catchThrowable(() -> cluster.open(1, RaftConfig.Start.NEW));
     assertThat(thrown)
         .isInstanceOf(RaftException.DamagedLog.class)
-        .hasMessageContaining(segment.path() + ": it is damaged at byte ");
+        .hasMessageContaining(segment.path() + ": the file is damaged at byte ");
     assertThat(((RaftException.DamagedLog) thrown).file()).isEqualTo(segment.path());
     assertThat(Files.readAllBytes(segment.path())).isEqualTo(before);
   }
@@ -336,7 +336,7 @@ class RaftFolderTest {
 
     assertThatThrownBy(() -> cluster.open(1, RaftConfig.Start.NEW))
         .isInstanceOf(RaftException.DamagedLog.class)
-        .hasMessageContaining("entries from 0 on are missing before it");
+        .hasMessageContaining("entries starting at 0 are missing before this file");
   }
 
   @Test

@@ -49,7 +49,7 @@ class LeaderAppendsTest {
       await().until(() -> cluster.member(1).status().appliedIndex() == 1);
 
       assertThatThrownBy(() -> leader.append(2, 1, leader.entry(2, 1)))
-          .hasMessageContaining("the leader's log lacks entry 1 of term 1");
+          .hasMessageContaining("the leader's log is missing entry 1 of term 1");
 
       assertThat(Cluster.get(cluster.member(1).stopped())).isInstanceOf(RaftStop.Failed.class);
     }

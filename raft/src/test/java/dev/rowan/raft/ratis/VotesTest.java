@@ -114,7 +114,7 @@ class VotesTest {
 
       RaftStop stop = Cluster.get(cluster.open(1, RaftConfig.Start.NEW).stopped());
 
-      assertThat(stop).asString().contains("the others have begun an empty store");
+      assertThat(stop).asString().contains("the other members have initialized an empty store");
       assertThat(cluster.ledger(1).texts()).containsExactly("restored");
     }
   }

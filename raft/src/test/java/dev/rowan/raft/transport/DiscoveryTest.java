@@ -110,7 +110,7 @@ class DiscoveryTest {
       assertThatThrownBy(() -> RaftMembers.discover(silent, null, SHORT))
           .isInstanceOf(RaftException.NotDiscovered.class)
           .hasMessageContaining(silent)
-          .hasMessageContaining("no answer in");
+          .hasMessageContaining("no response within");
     }
   }
 }

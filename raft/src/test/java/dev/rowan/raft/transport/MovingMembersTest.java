@@ -148,7 +148,7 @@ class MovingMembersTest {
       PeerLink link = links.fresh(1, cluster.address(1), Cluster.PATIENCE);
 
       assertThatThrownBy(() -> Cluster.get(ping(link))).hasCauseInstanceOf(PeerError.class);
-      await().atMost(Cluster.PATIENCE).until(() -> link.failure().contains("it needs TLS"));
+      await().atMost(Cluster.PATIENCE).until(() -> link.failure().contains("it requires TLS"));
     }
   }
 

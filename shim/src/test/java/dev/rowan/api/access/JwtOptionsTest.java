@@ -190,7 +190,7 @@ class JwtOptionsTest {
     assertThatThrownBy(() -> key("sign-method", "RS256", "priv-key", "/nowhere"))
         .hasMessageContaining("priv-key cannot be read");
     assertThatThrownBy(() -> key("sign-method", "RS256", "priv-key", rsa, "pub-key", other))
-        .hasMessageContaining("do not belong together");
+        .hasMessageContaining("do not match");
     assertThatThrownBy(() -> key("sign-method", "RS256", "priv-key", curve))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> key("sign-method", "ES384", "priv-key", curve, "pub-key", other))

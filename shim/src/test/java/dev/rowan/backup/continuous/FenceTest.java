@@ -250,7 +250,7 @@ final class FenceTest extends BackedUpStores {
     var _ = former.archiver.archiveChanges();
 
     assertThat(segments()).isEqualTo(segments);
-    assertThat(former.error(BackupTask.SEGMENT)).contains("another process has begun generation");
+    assertThat(former.error(BackupTask.SEGMENT)).contains("another process has started generation");
   }
 
   /**

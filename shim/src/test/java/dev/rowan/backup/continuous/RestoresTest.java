@@ -89,9 +89,9 @@ final class RestoresTest extends BackedUpStores {
     assertThat(restored(time(now)).revision()).isEqualTo(4);
     assertThat(restored(time(now.minusMillis(1))).revision()).isEqualTo(3);
     assertThatThrownBy(() -> restored(time(now.minusSeconds(31))))
-        .hasMessageContaining("does not have a state from before");
+        .hasMessageContaining("does not contain a state from before");
     assertThatThrownBy(() -> restored(revision(5)))
-        .hasMessageContaining("does not have revision 5");
+        .hasMessageContaining("does not contain revision 5");
   }
 
   @Test
@@ -224,7 +224,7 @@ final class RestoresTest extends BackedUpStores {
                 ArchiveRestore.restore(archive(), null, 0, target, Progress.IGNORED),
                 ArchiveReport.list(archive()),
                 ArchiveReport.verify(archive(), Progress.IGNORED)))
-        .allMatch(text -> text.contains("generation 2 was begun later and has no backup"));
+        .allMatch(text -> text.contains("generation 2 was started later but contains no backup"));
   }
 
   @Test
@@ -235,7 +235,7 @@ final class RestoresTest extends BackedUpStores {
 
     var target = new ArchiveRestore.Target(disk("target"), null);
     assertThat(ArchiveRestore.restore(archive(), time(now), 0, target, Progress.IGNORED))
-        .contains(newest + " was archived, and is missing");
+        .contains(newest + " was archived but is now missing");
   }
 
   @Test
@@ -255,7 +255,7 @@ final class RestoresTest extends BackedUpStores {
           return refused.isDone();
         });
 
-    assertThat(refused.join()).hasMessageContaining("Give this member the same --at");
+    assertThat(refused.join()).hasMessageContaining("Restore this member with the same --at");
     assertThat(restoreMember("late", pinned)).contains("revision 4");
   }
 
@@ -344,7 +344,7 @@ final class RestoresTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(machine.content());
     assertThatThrownBy(() -> restored(revision(3))).hasMessageContainingAll(old, "add that key");
     keys = ArchiveKeys.NONE;
-    assertRefused("name its file in --backup-key-file");
+    assertRefused("specify the key's file with --backup-key-file");
   }
 
   private void unzip(String name) throws IOException {
@@ -372,7 +372,7 @@ final class RestoresTest extends BackedUpStores {
     assertThatThrownBy(() -> useKeys(OLD_KEY + "\nmy password"))
         .hasMessageContainingAll("line 2", "openssl rand")
         .hasMessageNotContaining("my password");
-    assertThatThrownBy(() -> useKeys("\n")).hasMessageContaining("has no key");
+    assertThatThrownBy(() -> useKeys("\n")).hasMessageContaining("contains no key");
   }
 
   @Test
@@ -399,7 +399,7 @@ final class RestoresTest extends BackedUpStores {
     for (String name : objects("0.*")) {
       Files.delete(root().resolve(name));
     }
-    assertThatThrownBy(() -> restoreIfEmpty("b")).hasMessageContaining("has had a backup");
+    assertThatThrownBy(() -> restoreIfEmpty("b")).hasMessageContaining("once contained a backup");
   }
 
   @Test

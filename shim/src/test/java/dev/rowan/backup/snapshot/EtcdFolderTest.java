@@ -36,10 +36,10 @@ class EtcdFolderTest {
     assertThat(EtcdFolder.lacksLog(folder)).isTrue();
     assertThatThrownBy(() -> EtcdFolder.store(folder, null))
         .isInstanceOf(CommandException.class)
-        .hasMessageStartingWith(folder.resolve("member/wal") + " has no log of an etcd")
+        .hasMessageStartingWith(folder.resolve("member/wal") + " contains no etcd write-ahead log")
         .hasMessageEndingWith("--wal-dir DIR");
     assertThatThrownBy(() -> EtcdFolder.store(folder, log))
-        .hasMessageStartingWith(log + " has no log of an etcd");
+        .hasMessageStartingWith(log + " contains no etcd write-ahead log");
 
     Files.createFile(log.resolve("0.wal"));
     assertThat(EtcdFolder.store(folder, log)).isEqualTo(store);

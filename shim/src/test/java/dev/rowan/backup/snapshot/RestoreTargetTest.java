@@ -67,8 +67,8 @@ class RestoreTargetTest {
 
       assertThatThrownBy(() -> restoreTarget.finish(2, -1))
           .isInstanceOf(CommandException.class)
-          .hasMessageContaining("there does not hold what was written into it")
-          .hasMessageContaining("delete what is there");
+          .hasMessageContaining("there does not contain what was written into it")
+          .hasMessageContaining("delete the store");
     }
   }
 

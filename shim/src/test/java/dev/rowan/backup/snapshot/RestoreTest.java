@@ -244,7 +244,7 @@ class RestoreTest {
         new RevisionKey(2, 0, false).encode(),
         KeyValue.newBuilder().setKey(A).setModRevision(3).build().toByteString());
 
-    assertRejected("the change at 2/0 is of another revision");
+    assertRejected("the change at 2/0 belongs to another revision");
   }
 
   @Test
@@ -269,7 +269,7 @@ class RestoreTest {
     assertThatThrownBy(() ->
             Restore.restore(
                 new RestoreSource(folder.resolve("none"), false, 0), target(), Progress.IGNORED))
-        .hasMessageContaining("there is no file");
+        .hasMessageContaining("no such file");
   }
 
   @Test
@@ -338,7 +338,7 @@ class RestoreTest {
     assertThatThrownBy(() ->
             Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED))
         .isInstanceOf(CommandException.class)
-        .hasMessageContaining("raft is of a member that has run");
+        .hasMessageContaining("raft belongs to a member that has already run");
     assertThat(member("m1").file()).doesNotExist();
   }
 }

@@ -87,7 +87,7 @@ class ZippedSnapshotTest {
     Files.write(zip, Arrays.copyOf(Files.readAllBytes(zip), 100));
 
     assertThatThrownBy(this::restore)
-        .hasMessageContaining("is a ZIP archive that is cut off or damaged")
+        .hasMessageContaining("is a ZIP archive that is truncated or damaged")
         .hasMessageNotContaining("--skip-hash-check");
   }
 }

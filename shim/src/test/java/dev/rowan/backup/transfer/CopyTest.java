@@ -120,7 +120,7 @@ class CopyTest {
     assertThatThrownBy(
             () -> Copy.copy(endpoint("from.db"), endpoint("to.db"), null, (done, all) -> {}))
         .isInstanceOf(CommandException.class)
-        .hasMessageContaining("there is no file");
+        .hasMessageContaining("the file is missing or empty");
     assertThat(Files.exists(folder.resolve("from.db"))).isFalse();
     assertThat(Files.exists(folder.resolve("to.db"))).isFalse();
   }

@@ -58,12 +58,12 @@ class ExportTest {
 
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
         .isInstanceOf(CommandException.class)
-        .hasMessageContaining("is there already");
+        .hasMessageContaining("already exists");
     assertThat(Files.readString(file)).isEqualTo("mine");
 
     Path link = Files.createSymbolicLink(folder.resolve("link.db"), folder.resolve("missing"));
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), link, null, (done, all) -> {}))
-        .hasMessageContaining("is there already");
+        .hasMessageContaining("already exists");
     assertThat(link).isSymbolicLink();
     assertThat(folder.resolve("missing")).doesNotExist();
   }
@@ -74,7 +74,7 @@ class ExportTest {
 
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
         .isInstanceOf(CommandException.class)
-        .hasMessageContaining("there is no file");
+        .hasMessageContaining("the file is missing or empty");
     assertThat(Files.exists(file)).isFalse();
   }
 }

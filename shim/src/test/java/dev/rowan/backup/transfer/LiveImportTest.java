@@ -30,7 +30,7 @@ class LiveImportTest {
                     ByteString.EMPTY));
         TempFile file = TempFile.open(folder, 0)) {
       assertThatThrownBy(() -> LiveImport.download(etcd, file, Progress.IGNORED, () -> true))
-          .hasMessageContaining("nothing came for 3 s");
+          .hasMessageContaining("received no data for 3 s");
     }
   }
 }

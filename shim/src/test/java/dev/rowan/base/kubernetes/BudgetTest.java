@@ -24,19 +24,19 @@ class BudgetTest {
   private static final String YAML = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\n";
 
   static Stream<Arguments> beyond() {
-    String levels = "it has more than 320 levels";
-    String memory = "its fields take more than 32 MiB of memory";
+    String levels = "it is nested deeper than 320 levels";
+    String memory = "its fields need more than 32 MiB of memory";
     return Stream.of(
         argumentSet("deep JSON", widget(nested(320, "1")), levels),
         argumentSet("deeper than Kubernetes allows", widget(nested(20_000, "1")), levels),
         argumentSet("deep YAML", utf8(YAML + "a: " + "[".repeat(100_000)), levels),
-        argumentSet("deep protobuf", schema(600), "it has more than 200 levels"),
+        argumentSet("deep protobuf", schema(600), "it is nested deeper than 200 levels"),
         argumentSet(
-            "indentation", widget(nested(240, list("0", 20_000))), "its YAML has more than 8 MiB"),
+            "indentation", widget(nested(240, list("0", 20_000))), "its YAML is larger than 8 MiB"),
         argumentSet("empty objects", widget(list("{}", 400_000)), memory),
         argumentSet("empty messages", Extremes.emptyContainers(200_000), memory),
         argumentSet("aliases", Extremes.aliases(), memory),
-        argumentSet("size", widget('"' + "a".repeat(8 << 20) + '"'), "it has more than 8 MiB"));
+        argumentSet("size", widget('"' + "a".repeat(8 << 20) + '"'), "it is larger than 8 MiB"));
   }
 
   @ParameterizedTest
