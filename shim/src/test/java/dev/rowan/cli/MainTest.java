@@ -64,7 +64,7 @@ final class MainTest {
 
     assertThat(status).isEqualTo(1);
     assertThat(errors.toString(UTF_8))
-        .isEqualTo("rowan: the output is not complete: it could not be written\n");
+        .isEqualTo("rowan: the output is incomplete because it could not be written\n");
   }
 
   private static String classPathWithout(String library) {

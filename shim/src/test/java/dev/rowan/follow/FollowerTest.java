@@ -356,7 +356,7 @@ class FollowerTest {
     stop.set(true);
     writes.join();
 
-    assertThat(printed).contains(direct ? "of the key /forgotten" : "puts came through Rowan");
+    assertThat(printed).contains(direct ? "for the key /forgotten" : "puts came through Rowan");
     assertThat(follower.state().getPhase()).isEqualTo(direct ? Phase.FOLLOWING : Phase.OWN);
   }
 
@@ -390,7 +390,7 @@ class FollowerTest {
     enableAuthentication(source);
 
     assertThat(run(1, follower, "--force"))
-        .contains("still answers (etcdserver: user name is empty)");
+        .contains("still responds (etcdserver: user name is empty)");
   }
 
   @Test
@@ -398,15 +398,16 @@ class FollowerTest {
     Running source = source();
     Running follower = follower();
     follower.put("a", "1");
-    assertThat(run(1, follower, "--force")).contains("still answers");
+    assertThat(run(1, follower, "--force")).contains("still responds");
     follower.stop();
     source.put("b", "lost");
     source.stop();
 
     Running again = follower();
     await().until(() -> again.state().getLagMs() > 0);
-    assertThat(run(1, again, "--check")).contains("no member of the source serves");
-    assertThat(run(0, again, "--force")).contains("May be missing", "directly after revision 2");
+    assertThat(run(1, again, "--check")).contains("no member of the source is available");
+    assertThat(run(0, again, "--force"))
+        .contains("May be missing", "direct writes to the source after revision 2");
 
     assertThat(again.get("a")).containsExactly("1");
     assertThat(again.put("b", "new")).isEqualTo(3);
@@ -437,7 +438,7 @@ class FollowerTest {
     Running restored = follower(flag);
 
     assertThat(run(0, restored, "--force"))
-        .contains("has raised the revision", "directly after revision 1,");
+        .contains("has raised the revision", "direct writes to the source after revision 1,");
     assertThat(restored.put("a", "new")).isGreaterThan(lost + 1_000_000);
   }
 
@@ -453,7 +454,7 @@ class FollowerTest {
     Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
 
     assertThat(command(1, List.of("bump", "--data-dir=" + folder.resolve("follower"))))
-        .contains("follows another one");
+        .contains("mirrors another store");
     assertThat(follower().put("b", "")).isEqualTo(relayed + 1);
   }
 
@@ -525,7 +526,7 @@ class FollowerTest {
     assertThat(command(1, List.of("show", "kept", "--at=" + (copied + 1), at)))
         .contains("gap of the history", "are %d and %d".formatted(copied, compacted));
     assertThat(command(0, List.of("history", "changed", at)))
-        .contains("gap between the revisions %d and %d".formatted(copied, compacted));
+        .contains("gap between revisions %d and %d".formatted(copied, compacted));
     await().until(() -> page(follower, "/metrics").contains("rowan_follow_recopies_total 1"));
     await()
         .ignoreExceptions()
@@ -788,7 +789,7 @@ class FollowerTest {
     start("other", sourcePort);
 
     assertThat(run(1, follower, "--force"))
-        .contains("this store is a copy of cluster", "--assume-stopped");
+        .contains("this store is a mirror of cluster", "--assume-stopped");
   }
 
   /**
@@ -917,7 +918,7 @@ class FollowerTest {
 
     try (var silent = new ServerSocket(sourcePort, 50, InetAddress.getLoopbackAddress())) {
       assertThat(run(1, follower, "--force"))
-          .contains(silent.getLocalPort() + ": no answer in time", "--assume-stopped");
+          .contains(silent.getLocalPort() + ": no response in time", "--assume-stopped");
       assertThat(run(0, follower, "--force", "--assume-stopped")).contains("Rowan owns the store");
     }
   }
@@ -929,8 +930,8 @@ class FollowerTest {
   @ParameterizedTest
   @CsvSource({
     "0, went backwards",
-    "1, continue the copy|different keys",
-    "3, continue the copy|different keys"
+    "1, inconsistent with the mirror|different keys",
+    "3, inconsistent with the mirror|different keys"
   })
   void mirrorStopsIfSourceIsRestoredFromOldFile(int writes, String reason) throws Exception {
     loseAWriteAtTheSource(source());
@@ -951,7 +952,7 @@ class FollowerTest {
 
     Running other = start("other", sourcePort);
 
-    assertThat(follower.failure.join()).hasMessageContaining("this store is a copy of cluster");
+    assertThat(follower.failure.join()).hasMessageContaining("this store is a mirror of cluster");
     assertThat(other.put("a", "1")).isEqualTo(2);
   }
 
@@ -1006,10 +1007,10 @@ class FollowerTest {
         "--follow=http://etcd | --follow",
         "--follow=http://etcd:2379 --follow-cacert=ca | needs https://",
         "--follow=https://etcd:2379 --follow-cert=c | must be used together",
-        "--follow=http://etcd:2379 --initial-cluster=default=http://localhost:2380 | Follow with one server",
+        "--follow=http://etcd:2379 --initial-cluster=default=http://localhost:2380 | Mirror the source with a single server",
         "switch --check --force | only one of",
         "switch --assume-stopped | only for --force",
-        "switch --freeze --observe=1s | only for a switch",
+        "switch --freeze --observe=1s | only to the switch itself",
         "switch --observe=1h | at most 10m",
         "switch --observe=30 | a duration",
         "switch --follow=etcd | a list of URLs"

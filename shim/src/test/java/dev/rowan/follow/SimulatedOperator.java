@@ -258,7 +258,7 @@ final class SimulatedOperator {
     var force = SimulatedTakeover.request(Action.FORCE).setAssumeStopped(!cut).build();
     var takeover = TakeoverGrpc.newBlockingStub(instance.served.client);
     assertThatThrownBy(() -> takeover.switch_(force).forEachRemaining(_ -> {}))
-        .hasMessageContaining(cut ? "--assume-stopped" : "still answers");
+        .hasMessageContaining(cut ? "--assume-stopped" : "still responds");
     instance.faults.cut = false;
     seen.add("mistaken force");
   }

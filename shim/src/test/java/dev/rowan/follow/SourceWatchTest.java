@@ -142,7 +142,7 @@ class SourceWatchTest {
     try (SourceWatch watch = SourceWatch.open(stranger, 2, folder)) {
       assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
           .isInstanceOf(StatusRuntimeException.class)
-          .hasMessageContaining("this store is a copy of cluster 1");
+          .hasMessageContaining("this store is a mirror of cluster 1");
     }
   }
 

@@ -78,7 +78,7 @@ class BootstrapTest {
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining(folder() + " may be another program's");
+        .hasMessageContaining(folder() + " may belong to another program");
   }
 
   @Test
@@ -121,9 +121,10 @@ class BootstrapTest {
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
         .hasMessage(
-            "--initial-cluster-state=new: members of --initial-cluster run already, in cluster 77,"
-                + " and these flags begin cluster %x; existing joins one"
-                    .formatted(MemberIds.cluster(List.of(3L, -2L))));
+            "--initial-cluster-state=new: members of --initial-cluster are already running in"
+                + " cluster 77, but these flags would create cluster %x; use"
+                    .formatted(MemberIds.cluster(List.of(3L, -2L)))
+                + " --initial-cluster-state=existing to join a running cluster");
   }
 
   @Test
@@ -228,12 +229,13 @@ class BootstrapTest {
   void joinFailsWithoutReachablePeer() {
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A))
         .isInstanceOf(StartException.class)
-        .hasMessage("--initial-cluster-state=existing: --initial-cluster lists nobody but a");
+        .hasMessage(
+            "--initial-cluster-state=existing: --initial-cluster lists no member other than a");
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A, B))
         .isInstanceOf(StartException.class)
         .hasMessage(
-            "cannot fetch cluster info from peer urls: none of --initial-cluster's other members"
-                + " answers");
+            "cannot fetch cluster info from peer urls: no other member in --initial-cluster"
+                + " responds");
   }
 
   @Test
@@ -251,7 +253,8 @@ class BootstrapTest {
   void forceNewClusterWithoutDataFails() {
     assertThatThrownBy(() -> bootstrap(Start.FORCE_NEW, A, B))
         .isInstanceOf(StartException.class)
-        .hasMessage("--force-new-cluster: " + folder() + " holds no member's log to go on with");
+        .hasMessage(
+            "--force-new-cluster: " + folder() + " contains no member log to continue from");
   }
 
   /** The flag would remove the running members, whose data may be newer. */
@@ -267,7 +270,8 @@ class BootstrapTest {
             () -> Bootstrap.checkLast(raft, stored, address -> new Bootstrap.Answer(77, stored)))
         .isInstanceOf(StartException.class)
         .hasMessageStartingWith(
-            "--force-new-cluster: member b (%x) of the cluster still runs at ".formatted(B.id()));
+            "--force-new-cluster: member b (%x) of the cluster is still running at "
+                .formatted(B.id()));
   }
 
   @Test
@@ -279,7 +283,7 @@ class BootstrapTest {
     assertThatThrownBy(() -> Bootstrap.checkLast(raft, stored, address -> null))
         .isInstanceOf(StartException.class)
         .hasMessage(
-            "--force-new-cluster: the other members removed member %x, which cannot go on as the last"
+            "--force-new-cluster: member %x was removed from the cluster, so it cannot continue as the only member"
                 .formatted(A.id()));
   }
 
@@ -292,8 +296,8 @@ class BootstrapTest {
         .hasMessage(
             "--data-dir: "
                 + directory
-                + " holds the data of member b (fffffffffffffffe), not of a (--name); each member"
-                + " needs a directory of its own");
+                + " contains the data of member b (fffffffffffffffe), not of a (--name); each"
+                + " member needs a directory of its own");
   }
 
   @Test

@@ -164,7 +164,7 @@ final class MemberFilesTest {
 
     until(() -> !survivor.runs());
     assertThat(survivor.failure())
-        .hasMessageContainingAll("store differs", "A restart doesn't help");
+        .hasMessageContainingAll("store differs", "A restart will not help");
     crash(others);
     start(Start.FORCE_NEW, List.of(survivor));
     until(() -> log(survivor).head().revision() == kept);

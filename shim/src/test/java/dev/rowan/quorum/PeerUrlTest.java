@@ -78,6 +78,6 @@ class PeerUrlTest {
     assertThatThrownBy(() -> PeerUrl.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith(
-            "\"" + text + "\" is not http:// or https:// with a host and a port, and nothing else");
+            "\"" + text + "\" must be http:// or https:// followed by only a host and a port");
   }
 }

@@ -106,6 +106,7 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
             QuorumLog.open(
                 folder.resolve("rowan.db"), config(9), new Membership(List.of()), relay, relay))
         .isInstanceOf(LogException.Conflict.class)
-        .hasMessageContaining("is of cluster 0000000000000077, and this member is of");
+        .hasMessageContaining(
+            "belongs to cluster 0000000000000077, but this member belongs to cluster");
   }
 }

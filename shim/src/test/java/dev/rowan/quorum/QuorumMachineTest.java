@@ -59,7 +59,7 @@ final class QuorumMachineTest {
   private static void assertDiffers(QuorumMachine machine, Head proposers) {
     assertThatThrownBy(() -> machine.apply(new LogPosition(1, 1), entry(next(proposers))))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("this member's store differs from the others'");
+        .hasMessageContaining("this member's store differs from that of the other members");
   }
 
   @Test

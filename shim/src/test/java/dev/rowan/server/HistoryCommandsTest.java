@@ -99,7 +99,7 @@ class HistoryCommandsTest {
 
       Output deleted = run("deleted", "--output", "manifest", "--endpoints=" + url);
 
-      assertThat(before.err()).contains("no deleted object of /registry/ is missing now");
+      assertThat(before.err()).contains("no deleted object of /registry/ is still missing");
       assertThat(deleted.out()).contains("kind: ConfigMap", "colour: red");
       assertThat(deleted.err()).startsWith("rowan: Left out").contains("encrypted with aescbc");
       assertThat(deleted.status()).isZero();
@@ -128,7 +128,7 @@ class HistoryCommandsTest {
               .containsExactly(
                   "rowan: Left out, because the history doesn't keep compacted keys with this prefix (--history-exclude):",
                   "    /registry/secrets/",
-                  "rowan: Kubernetes generates these by itself: 1 ConfigMap",
+                  "rowan: Kubernetes generates these automatically: 1 ConfigMap",
                   "rowan: objects in the manifests: 1. Left out, apart from those that Kubernetes generates: 1, where a whole prefix counts as one",
                   "rowan: apply the manifests with kubectl apply --server-side. Then run:",
                   "    rowan deleted --namespace=shop --output=ownership --show-secrets "
@@ -167,17 +167,17 @@ class HistoryCommandsTest {
 
       assertThat(run("show", "deploy", "web", "-n", "shop", tenant, at).out()).isEqualTo("kept\n");
       assertThat(run("show", "deploy/web", "-n", "shop", tenant, "--at=2", at).err())
-          .contains("did not exist then");
+          .contains("did not exist at that time");
       assertThat(run("show", "deploy/web", "-n", "shop", at).err())
           .contains("add --etcd-prefix /tenant1/")
           .doesNotContain("did not exist");
       assertThat(run("show", "deplyo/web", "-n", "shop", tenant, at).err())
-          .contains("no Kubernetes resource \"deplyo\"")
+          .contains("doesn't know a Kubernetes resource \"deplyo\"")
           .doesNotContain("did not exist");
       assertThat(run("show", "deploy/web", tenant, at).err())
-          .contains("These have that name: /tenant1/deployments/shop/web");
+          .contains("These keys have that name: /tenant1/deployments/shop/web");
       assertThat(run("deleted", "-n", "shpo", tenant, at).err())
-          .contains("in namespace shpo", "no such namespace");
+          .contains("in namespace shpo", "doesn't know this namespace");
     });
   }
 
@@ -223,7 +223,8 @@ class HistoryCommandsTest {
       assertThat(run("show", "lock", "-o", "json", at).out()).contains("\"lease\":7");
 
       var _ = leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(7).build());
-      assertThat(run("undelete", "lock", "--write", at).out()).contains("its lease has ended");
+      assertThat(run("undelete", "lock", "--write", at).out())
+          .contains("its lease no longer exists");
       assertThat(run("undelete", "lock", "--write", "--without-lease", at).status()).isZero();
       assertThat(run("show", "lock", "-o", "json", at).out()).contains("\"lease\":0");
     });

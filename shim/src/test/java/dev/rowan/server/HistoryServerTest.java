@@ -148,7 +148,7 @@ class HistoryServerTest {
       assertThat(deleted.out()).contains("4  deleted  greeting");
       assertThat(before.err()).contains("no such deletion of g");
       assertThat(never.status()).isEqualTo(1);
-      assertThat(never.err()).contains("greeting or /registry/greeting did not exist then");
+      assertThat(never.err()).contains("greeting or /registry/greeting did not exist at that time");
       changes = history.out();
     }
 
@@ -176,8 +176,8 @@ class HistoryServerTest {
       assertThat(deleted.out()).contains("5  deleted  greeting");
       assertThat(deleted.err())
           .startsWith("rowan: the store doesn't know which revision it had at 2025-01-01T00:00:00Z")
-          .contains("its history has times from revision 3 (")
-          .contains(") on. These are all changes that are known")
+          .contains("its history has timestamps from revision 3 (")
+          .contains(") on. Showing all known changes")
           .hasLineCount(1);
     }
   }
@@ -315,7 +315,7 @@ class HistoryServerTest {
       assertThat(found.err()).isEmpty();
       assertThat(found.out()).isEqualTo("here\n");
       assertThat(missing.err())
-          .startsWith("rowan: /registry/deployments/shop/api did not exist then");
+          .startsWith("rowan: /registry/deployments/shop/api did not exist at that time");
       assertThat(rejected.err()).contains("permission denied");
     }
   }

@@ -119,7 +119,7 @@ class HttpServerTest {
         post("/v3/kv/put", put(30_000_000)),
         429,
         8,
-        "a message of the request's body is larger than 8388608 bytes");
+        "a message in the request body is larger than 8388608 bytes");
     assertThat(post("/v3/kv/put", put(1_000_000)).statusCode()).isEqualTo(200);
   }
 

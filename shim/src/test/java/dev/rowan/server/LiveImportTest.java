@@ -105,7 +105,7 @@ class LiveImportTest {
               percents.add(100 * done / all);
             });
 
-    assertThat(imported.text()).contains("HashKV at revision 2 is the source's");
+    assertThat(imported.text()).contains("HashKV at revision 2 matches the source");
     assertThat(percents).isSorted().endsWith(100L);
   }
 }

@@ -85,13 +85,14 @@ class StoppedMemberTest {
 
   @Test
   void pointInTimeAfterMembersLastChangeIsRejected() {
-    String end = "ends with revision 3 (2025-06-01T12:01:00Z), and the others may have later ones";
+    String end =
+        "ends at revision 3 (2025-06-01T12:01:00Z), and other members may have later revisions";
 
     assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=4")).contains(end);
     assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=1h")).contains(end);
     assertThat(run("deleted", "--since=1h", "--data-dir=" + folder)).contains(end);
     assertThat(run("copy", url("rowan.db"), url("copy.db")))
-        .contains("or name an earlier moment with --at");
+        .contains("or name an earlier point in time with --at");
   }
 
   @Test

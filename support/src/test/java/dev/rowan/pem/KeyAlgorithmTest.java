@@ -58,7 +58,7 @@ class KeyAlgorithmTest {
     KeyPair pair = curve("secp256r1");
 
     assertThatThrownBy(() -> KeyAlgorithm.P256.publicKeyOf(pair.getPrivate()))
-        .hasMessage("the private key does not hold the public one");
+        .hasMessage("the private key does not contain the public key");
   }
 
   @Test
@@ -85,6 +85,6 @@ class KeyAlgorithmTest {
     assertThatThrownBy(() -> KeyAlgorithm.P256.publicKey(cut))
         .hasMessage("no public key of algorithm EC in it");
     assertThatThrownBy(() -> KeyAlgorithm.RSA.privateKey(damaged))
-        .hasMessage("its base64 is damaged");
+        .hasMessage("the base64 encoding is invalid");
   }
 }

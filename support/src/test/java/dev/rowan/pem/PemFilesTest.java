@@ -122,7 +122,7 @@ class PemFilesTest {
     Path key = file("k.pem", root.getPrivateKeyPEM());
 
     assertThatThrownBy(() -> PemFiles.certificates(key))
-        .hasMessage(key + " is no PEM file of certificates, or damaged");
+        .hasMessage(key + " is not a PEM certificate file, or is damaged");
   }
 
   @Test
@@ -135,11 +135,11 @@ class PemFilesTest {
     Path missing = folder.resolve("missing.pem");
 
     assertThatThrownBy(() -> PemFiles.keyPair(certificate, others))
-        .hasMessage("the key in " + others + " is not the certificate's in " + certificate);
+        .hasMessage("the key in " + others + " does not match the certificate in " + certificate);
     assertThatThrownBy(() -> PemFiles.certificates(text))
-        .hasMessage(text + " is no PEM file of certificates, or damaged");
+        .hasMessage(text + " is not a PEM certificate file, or is damaged");
     assertThatThrownBy(() -> PemFiles.certificates(empty))
-        .hasMessage(empty + " holds no certificate");
+        .hasMessage(empty + " contains no certificate");
     assertThatThrownBy(() -> PemFiles.issuers(missing)).hasMessage("there is no file " + missing);
     assertThatThrownBy(() -> PemFiles.read(folder)).hasMessageStartingWith("cannot read " + folder);
   }

@@ -79,7 +79,7 @@ class PemKeyTest {
   void errorsIncludeFileNameButNotKeyMaterial() throws Exception {
     Path encrypted = pem("ENCRYPTED PRIVATE KEY", new byte[] {1, 2, 3});
     assertThatThrownBy(() -> PemKey.read(encrypted))
-        .hasMessage("the key in " + encrypted + " has a password; store it without");
+        .hasMessage("the key in " + encrypted + " has a password; store it unencrypted");
     Path old = directory.resolve("old.pem");
     Files.writeString(
         old,
@@ -94,12 +94,12 @@ class PemKeyTest {
     assertThatThrownBy(() -> PemKey.read(old)).hasMessageContaining("has a password");
     Path damaged = pem("PRIVATE KEY", new byte[] {0x30, 3, 2, 1, 0});
     assertThatThrownBy(() -> PemKey.read(damaged))
-        .hasMessage("the key in " + damaged + " is none of RSA, EC, EdDSA, or damaged");
+        .hasMessage("the key in " + damaged + " is not one of RSA, EC, EdDSA, or is damaged");
     Path cut = pem("EC PRIVATE KEY", new byte[] {0x30, 5, 2, 1});
     assertThatThrownBy(() -> PemKey.read(cut)).hasMessage("the key in " + cut + " is damaged");
     Path other = pem("CERTIFICATE", new byte[] {1});
     assertThatThrownBy(() -> PemKey.read(other))
-        .hasMessage(other + " holds no private key in PEM form");
+        .hasMessage(other + " contains no private key in PEM format");
     Path missing = directory.resolve("missing");
     assertThatThrownBy(() -> PemKey.read(missing)).hasMessage("there is no file " + missing);
   }

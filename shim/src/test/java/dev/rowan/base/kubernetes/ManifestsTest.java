@@ -329,7 +329,7 @@ class ManifestsTest {
         .containsExactly(
             """
             # It gets a new token. The old one is no longer valid.
-            # Left out: annotations of this Secret that may hold its values.
+            # Left out: annotations of this Secret that may contain its values.
             apiVersion: v1
             kind: Secret
             metadata:

@@ -125,7 +125,7 @@ class ServerFieldsTest {
       value = {
         "v1 Service | spec: {clusterIP: 10.0.0.1} | new cluster IP",
         "v1 Service | spec: {healthCheckNodePort: 30001} | port for health checks",
-        "v1 Pod | spec: {nodeName: a} | scheduled again",
+        "v1 Pod | spec: {nodeName: a} | rescheduled",
         "v1 Pod | spec: {ephemeralContainers: []} | ephemeral containers",
         "v1 Secret | type: kubernetes.io/service-account-token | new token",
         "batch/v1 Job | {spec: {}, status: {conditions: [{type: Failed, status: \"True\"}]}} | suspended"

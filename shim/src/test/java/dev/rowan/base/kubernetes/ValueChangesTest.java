@@ -27,7 +27,7 @@ class ValueChangesTest {
 
     assertThat(ValueChanges.between(before + "z: old\n", before + "z: new\n"))
         .containsExactly(
-            "compared as text, because its fields take more than 32 MiB of memory",
+            "compared as text, because its fields need more than 32 MiB of memory",
             "after " + (before.length() + 3) + " characters: old → new");
   }
 

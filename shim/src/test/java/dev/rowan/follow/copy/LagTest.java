@@ -48,6 +48,6 @@ class LagTest {
 
     assertThat(lag.revisions()).isZero();
     assertThat(lag.time()).hasSeconds(7);
-    assertThat(lag.lastAnswer()).isEqualTo("The source last answered 8 s ago, at revision 10");
+    assertThat(lag.lastAnswer()).isEqualTo("The source last responded 8 s ago, at revision 10");
   }
 }

@@ -148,7 +148,7 @@ class ProtocolsTest {
       left.bind(UnixDomainSocketAddress.of(path));
       assertThatThrownBy(() -> new OpenPort(LONG, null, List.of(), ANY_PORT, url))
           .isInstanceOf(StartException.class)
-          .hasMessage("cannot listen on " + url + ": another process listens there");
+          .hasMessage("cannot listen on " + url + ": another process is listening on the socket");
       assertThat(path).exists();
     }
     assertThat(path).exists();
@@ -158,7 +158,7 @@ class ProtocolsTest {
     }
     Files.writeString(path, "precious");
     assertThatThrownBy(() -> new OpenPort(LONG, null, List.of(), url))
-        .hasMessage("cannot listen on " + url + ": the file is there and is no socket");
+        .hasMessage("cannot listen on " + url + ": the file exists and is not a socket");
     assertThat(path).hasContent("precious");
   }
 

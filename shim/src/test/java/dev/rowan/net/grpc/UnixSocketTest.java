@@ -35,7 +35,7 @@ class UnixSocketTest {
     Exec.output("mkfifo", path().toString());
 
     assertThatThrownBy(() -> UnixSocket.removeStale(address()))
-        .hasMessageContaining("is no socket");
+        .hasMessageContaining("is not a socket");
     UnixSocket.remove(address());
 
     assertThat(path()).exists();
@@ -54,7 +54,7 @@ class UnixSocketTest {
       theirs.bind(new DomainSocketAddress(path().toString()));
 
       assertThatThrownBy(() -> UnixSocket.removeStale(address()))
-          .hasMessageContaining("another process may use the socket");
+          .hasMessageContaining("another process may be using the socket");
 
       assertThat(path()).exists();
     } finally {

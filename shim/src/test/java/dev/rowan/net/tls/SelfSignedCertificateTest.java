@@ -35,7 +35,7 @@ class SelfSignedCertificateTest {
     String pem = name.equals("key.pem") ? pair.getPrivateKeyPEM() : pair.getCertificatePEM();
     Path theirs = Files.writeString(directory.resolve(name), pem);
 
-    assertThatThrownBy(this::make).hasMessageContaining(theirs + " is there without");
+    assertThatThrownBy(this::make).hasMessageContaining(theirs + " exists without");
 
     assertThat(theirs).hasContent(pem);
     assertThat(directory.toFile().list()).containsExactly(name);

@@ -69,13 +69,13 @@ class TlsContextsTest {
         .hasMessage(
             "the key in "
                 + directory.resolve("server.key")
-                + " is not the certificate's in "
+                + " does not match the certificate in "
                 + directory.resolve("server.pem"));
     Authority.write(directory, "server", authority.server());
     Path empty = Files.createFile(directory.resolve("empty"));
     assertThatThrownBy(
             () -> TlsContexts.open(config(new TlsConfig.Clients(true, empty, null, List.of()))))
-        .hasMessage(empty + " holds no certificate");
+        .hasMessage(empty + " contains no certificate");
     assertThatThrownBy(
             () -> TlsContexts.open(config(new TlsConfig.Clients(true, null, empty, List.of()))))
         .hasMessageContaining(empty.toString());

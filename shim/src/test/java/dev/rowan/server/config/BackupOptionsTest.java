@@ -48,15 +48,15 @@ final class BackupOptionsTest {
         "--backup-url=/var/backups | file:///directory with an absolute path",
         "--backup-url=file://backups | file:///directory with an absolute path",
         "--backup-url=https://s3.example.com/bucket | --backup-s3-endpoint",
-        "--backup-url=s3://id:hunter2@bucket | takes no credentials",
-        "--backup-url=s3://b --backup-s3-endpoint=https://id:hunter2@s3 | takes no credentials",
+        "--backup-url=s3://id:hunter2@bucket | must not contain credentials",
+        "--backup-url=s3://b --backup-s3-endpoint=https://id:hunter2@s3 | must not contain credentials",
         "--backup-url=s3://b --backup-s3-endpoint=s3.example.com | is not a URL like",
         "--backup-url=s3://b --backup-s3-ca-file=missing.pem | --backup-s3-ca-file: ",
         "--backup-url=file:///b --backup-s3-kms-key-id=1 | is for s3:// URLs",
         "--backup-url=file:///b --backup-interval=0 | from 100ms to 1h",
         "--backup-url=file:///b --backup-retention=7 | a duration like 12h or 7d",
         "--backup-url=file:///b --backup-key-file=missing | --backup-key-file: missing cannot be read",
-        "--backup-url=file:///b --restore-if-empty --name=a --initial-cluster=a=http://127.0.0.1:2380 | is not for a quorum"
+        "--backup-url=file:///b --restore-if-empty --name=a --initial-cluster=a=http://127.0.0.1:2380 | cannot be used in a quorum"
       })
   void invalidFlagsAreRejectedWithoutRevealingSecrets(String flags, String message) {
     assertThatThrownBy(() -> parse(Map.of(), flags))

@@ -201,7 +201,7 @@ class ConfigFileTest {
         .hasMessage(
             "--config-file: " + list + " must contain flags, such as data-dir: /var/lib/rowan");
     assertThatThrownBy(() -> serve("--config-file=/no/such"))
-        .hasMessage("--config-file: there is no file /no/such");
+        .hasMessage("--config-file: no such file: /no/such");
     String broken = file("name: [");
     assertThatThrownBy(() -> serve("--config-file=" + broken))
         .hasMessageStartingWith("--config-file: " + broken + " is not YAML: ")

@@ -123,7 +123,7 @@ class OptionsTest {
         "help hisotry | unknown command \"hisotry\"; did you mean rowan history?",
         "--name=a start | \"start\" is not a flag",
         "--quota-backend-bytes=9999999999TiB | --quota-backend-bytes: \"9999999999TiB\" is not a number of bytes, 0 for 2 GiB, a negative number for no limit, or a size like 8GiB",
-        "deleted --endpoint=http://a:2379 | deleted: --endpoint names a database. For a running server, use --endpoints",
+        "deleted --endpoint=http://a:2379 | deleted: --endpoint specifies a database. For a running server, use --endpoints",
         "-- | \"--\" is not a flag",
         "--=x | unknown flag --",
         "--help=maybe | --help: \"maybe\" is not true or false",
@@ -180,7 +180,7 @@ class OptionsTest {
         "--endpoint=oracle | --endpoint: the endpoint's scheme is missing; use sqlite://,"
             + " postgres://, mariadb:// or mysql://",
         "--endpoint=postgres://h/d --data-dir=x | --endpoint and --data-dir cannot be used"
-            + " together: both set where the data is",
+            + " together: both specify the location of the data",
         "--enable-console --enable-grpc-gateway=false | --enable-console needs the JSON gateway,"
             + " which --enable-grpc-gateway switches off. Remove one of the two"
       })
@@ -230,7 +230,7 @@ class OptionsTest {
     assertThatThrownBy(() -> serve("", env))
         .hasMessage(
             variable
-                + " is a variable of kine: run rowan kine. To ignore it, set --data-dir or"
+                + " is a kine variable: run rowan kine. To ignore it, set --data-dir or"
                 + " --endpoint");
     assertThat(serve("--data-dir=d", env).notes()).isEmpty();
     assertThat(parse("--version", env, false)).isInstanceOf(Invocation.Print.class);

@@ -89,8 +89,8 @@ class PeerTlsOptionsTest {
     assertThat(serve.notes())
         .extracting(Flags.Note::message)
         .containsExactly(
-            "self-signed certificates identify nobody: anyone who reaches --listen-peer-urls is"
-                + " accepted as a member");
+            "self-signed certificates do not authenticate members: anyone who reaches"
+                + " --listen-peer-urls is accepted as a member");
   }
 
   @Test

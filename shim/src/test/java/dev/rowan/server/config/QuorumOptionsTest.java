@@ -172,8 +172,8 @@ class QuorumOptionsTest {
             + " initial cluster configuration (--initial-cluster)",
         "--name=a --initial-cluster=http://h:1 | --initial-cluster: \"http://h:1\" is not a list"
             + " like a=http://10.0.0.1:2380,b=http://10.0.0.2:2380, each with a host and a port",
-        "--name=a --initial-cluster=a=ftps:///s | --initial-cluster: \"ftps:///s\" is not http://"
-            + " or https:// with a host and a port, and nothing else, nor unix:// or unixs:// with a path",
+        "--name=a --initial-cluster=a=ftps:///s | --initial-cluster: \"ftps:///s\" must be http://"
+            + " or https:// followed by only a host and a port, or unix:// or unixs:// followed by a path",
         "--name=a --initial-cluster=a=http://h:0 | --initial-cluster: \"a=http://h:0\" is not a"
             + " list like a=http://10.0.0.1:2380,b=http://10.0.0.2:2380, each with a host and a"
             + " port",
@@ -188,8 +188,8 @@ class QuorumOptionsTest {
             + " --initial-advertise-peer-urls=http://h:1,http://i:1 | --initial-advertise-peer-urls"
             + " has http://i:1 but missing from --initial-cluster=a=http://h:1",
         "--name=a --initial-cluster=a=http://h:1 --initial-advertise-peer-urls=h:1 |"
-            + " --initial-advertise-peer-urls: \"h:1\" is not http:// or https:// with a host and a"
-            + " port, and nothing else, nor unix:// or unixs:// with a path",
+            + " --initial-advertise-peer-urls: \"h:1\" must be http:// or https:// followed by only"
+            + " a host and a port, or unix:// or unixs:// followed by a path",
         "--name=a --initial-cluster=a=http://h:1 --initial-cluster-state=old |"
             + " --initial-cluster-state: \"old\" is not new or existing",
         "--name=a --initial-cluster=a=http://h:1 --listen-peer-urls=http://h:1,i:1 |"
@@ -203,8 +203,8 @@ class QuorumOptionsTest {
         "--name=a --initial-cluster=a=http://h:1 --endpoint=postgres://h/d | --initial-cluster and"
             + " --endpoint cannot be used together: members of a quorum keep their data in files",
         "--name=a --initial-cluster=a=http://h:1 --unsafe-no-fsync | --unsafe-no-fsync and"
-            + " --initial-cluster cannot be used together: members of a quorum always wait for the"
-            + " disk",
+            + " --initial-cluster cannot be used together: members of a quorum always sync writes"
+            + " to disk",
         "--name=a --initial-cluster=a=http://h:1 --max-request-bytes=67108865 | --max-request-bytes"
             + " must be at most 67108864 with --initial-cluster",
         "--name=a --initial-cluster=a=http://h:1 --max-learners=-1 | --max-learners: \"-1\" is not"
@@ -284,7 +284,7 @@ class QuorumOptionsTest {
 
     assertThatThrownBy(() -> serve("--data-dir=" + directory))
         .isInstanceOf(UsageException.class)
-        .hasMessageStartingWith(folder + " is where a member of a quorum keeps its log");
+        .hasMessageStartingWith(folder + " is the log directory of a quorum member");
     assertThat(quorum(ONE + "--data-dir=" + directory).folder()).isEqualTo(folder);
   }
 

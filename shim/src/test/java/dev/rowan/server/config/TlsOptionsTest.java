@@ -108,7 +108,7 @@ class TlsOptionsTest {
         "--cipher-suites=TLS_NONE | --cipher-suites: \"TLS_NONE\" is not the Go name of a cipher"
             + " suite, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
         "--cipher-suites=TLS_RSA_WITH_RC4_128_SHA | --cipher-suites: Java supports none of these"
-            + " cipher suites; name others, or remove the flag",
+            + " cipher suites; choose different ones, or remove the flag",
         "--tls-min-version=TLS1.3 --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 |"
             + " --cipher-suites is for TLS 1.2, but --tls-min-version is TLS1.3: remove one of"
             + " them",

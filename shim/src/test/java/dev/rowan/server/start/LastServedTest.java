@@ -91,7 +91,7 @@ class LastServedTest {
 
     for (int attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> put("new", "--on-lost-writes=stop"))
-          .hasMessageContaining("rowan.db-served has revision " + lost);
+          .hasMessageContaining("rowan.db-served has seen revision " + lost);
     }
     assertThat(bump("--by=500")).isZero();
     assertThat(put("new", "--on-lost-writes=stop")).isEqualTo(lost + 501);

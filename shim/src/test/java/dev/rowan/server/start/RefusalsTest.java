@@ -103,8 +103,9 @@ class RefusalsTest {
     assertThat(served(single(folder.resolve("b.rowan")))).isEqualTo("empty");
     assertThat(refusal(single(folder.resolve("a.rowan"))))
         .isEqualTo(
-            "%1$s/a.etcd has the data of an etcd. To move it, run: rowan import --from %1$s/a.etcd"
-                + " --data-dir %1$s/a.rowan. To begin with an empty store, add --begin-empty",
+            "%1$s/a.etcd has the data of an etcd. To import it, run: rowan import --from"
+                + " %1$s/a.etcd --data-dir %1$s/a.rowan. To start with an empty store, add"
+                + " --begin-empty",
             folder);
     assertThat(folder.resolve("a.rowan")).doesNotExist();
   }
@@ -124,7 +125,7 @@ class RefusalsTest {
 
     Fixtures.etcd(data, 3);
 
-    assertThat(refusal(single(data))).startsWith("two locations could hold the store");
+    assertThat(refusal(single(data))).startsWith("two locations could contain the store");
     assertThat(served(single(data, "--ignore-newer-source"))).isEqualTo("etcd");
     assertThat(served(single(data))).isEqualTo("etcd");
   }
@@ -142,7 +143,7 @@ class RefusalsTest {
     for (int puts = 2; puts <= 3; puts++) {
       Fixtures.etcd(data, puts);
       String message = refusal(single(own));
-      assertThat(message).startsWith("two locations could hold the store");
+      assertThat(message).startsWith("two locations could contain the store");
       obey(message, "To use the other data, run: ");
       Fixtures.etcd(copy, puts);
       obey(importing, "run: ");
@@ -158,7 +159,7 @@ class RefusalsTest {
             .formatted(kine),
         "run: ");
 
-    assertThat(refusal(single(data))).contains("has a store already").doesNotContain("import");
+    assertThat(refusal(single(data))).contains("already contains a store").doesNotContain("import");
   }
 
   @Test
@@ -166,7 +167,7 @@ class RefusalsTest {
     Fixtures.kine(kine, 1);
     obey(refusal(single(data)), "run: ");
 
-    assertThat(refusal(Fixtures.asKine(kine))).startsWith(store + " has a store already");
+    assertThat(refusal(Fixtures.asKine(kine))).startsWith(store + " already contains a store");
   }
 
   @Test
@@ -190,7 +191,8 @@ class RefusalsTest {
     assertThat(served(single(data))).isEqualTo("empty");
     Files.write(store, new byte[0]);
 
-    assertThat(refusal(single(data))).contains("the file is empty, although it had a store");
+    assertThat(refusal(single(data)))
+        .contains("the file is empty, although it once contained a store");
     Files.delete(store);
     assertThat(served(single(data))).isEqualTo("empty");
   }
@@ -214,11 +216,11 @@ class RefusalsTest {
         "run: rowan restore %1$s --data-dir %1$s --name a --initial-cluster a=%2$s"
             .formatted(data, peer);
 
-    assertThat(refusal(member(peer))).contains(restore + ". To begin");
+    assertThat(refusal(member(peer))).contains(restore + ". To start");
     assertThat(refusal(member(peer, "--initial-cluster-token=x")))
-        .contains(restore + " --initial-cluster-token TOKEN. To begin");
+        .contains(restore + " --initial-cluster-token TOKEN. To start");
     assertThat(refusal(member(peer, "--initial-cluster-state=existing")))
-        .contains("lists nobody but a. " + data + " has the data of an etcd.")
+        .contains("lists no member other than a. " + data + " has the data of an etcd.")
         .endsWith(restore + ". Then start Rowan without --initial-cluster-state=existing");
 
     // A failed restore leaves an empty store behind.
@@ -226,7 +228,7 @@ class RefusalsTest {
     assertThat(refusal(member(peer))).contains(restore);
     assertThat(refusal(member(peer, "--initial-cluster-state=existing")))
         .endsWith(
-            "To begin a quorum with the data, start Rowan without --initial-cluster-state=existing");
+            "To start a new quorum with the data, start Rowan without --initial-cluster-state=existing");
   }
 
   @Test
@@ -271,7 +273,7 @@ class RefusalsTest {
     }
 
     assertThat(refusal(single(data.resolveSibling("one.rowan"), "--name=one")))
-        .startsWith(unnamed.resolve("rowan.db") + " has a store already");
+        .startsWith(unnamed.resolve("rowan.db") + " already contains a store");
   }
 
   @ParameterizedTest
@@ -289,7 +291,7 @@ class RefusalsTest {
         KineImport.read(
             new Endpoint.Sqlite(elsewhere), new Endpoint.Sqlite(imported), Progress.IGNORED);
 
-    assertThat(refusal(named)).startsWith(imported + " has a store already");
+    assertThat(refusal(named)).startsWith(imported + " already contains a store");
   }
 
   @Test
@@ -305,7 +307,7 @@ class RefusalsTest {
     Fixtures.etcd(data, 3);
 
     String message = refusal(member(peer));
-    assertThat(message).startsWith("two locations could hold the store");
+    assertThat(message).startsWith("two locations could contain the store");
     obey(message, "To use the other data, on every member, run: ");
     obey(restore, "run: ");
     try (Stream<Path> files = Files.walk(data)) {
@@ -331,7 +333,7 @@ class RefusalsTest {
     Fixtures.kine(kine, 1);
     List<String> member = member("http://127.0.0.1:" + Ports.free());
 
-    obey(refusal(member), kine + " has the data of a kine. To move it, stop kine and run: ");
+    obey(refusal(member), kine + " has the data of a kine. To import it, stop kine and run: ");
 
     assertThat(served(member)).isEqualTo("kine");
   }
@@ -341,7 +343,7 @@ class RefusalsTest {
     Fixtures.kine(kine, 1);
     String peer = "http://127.0.0.1:2380";
     String message =
-        ("%1$s has the data of a kine. To move it, stop kine and run: rowan import --from"
+        ("%1$s has the data of a kine. To import it, stop kine and run: rowan import --from"
                 + " kine:sqlite://%1$s --endpoint sqlite://%1$s.rowan. Then start Rowan with that --endpoint")
             .formatted(kine);
 
@@ -361,8 +363,9 @@ class RefusalsTest {
 
     assertThat(message)
         .isEqualTo(
-            "this store was imported from the etcd in %1$s at revision 2, and that is at revision 3"
-                + " now. Both were written to since, and their changes cannot be merged. The"
+            "this store was imported from the etcd data in %1$s at revision 2, but that data is now"
+                + " at revision 3. Both have been written to since then, and their changes cannot"
+                + " be merged. The"
                 + " candidates are Rowan's store in %1$s/rowan.db (1 key at revision 4), and etcd's"
                 + " data in %1$s (1 key at revision 3). To use the first, add"
                 + " --ignore-newer-source, or set ETCD_IGNORE_NEWER_SOURCE=true. To use the other"
@@ -462,7 +465,7 @@ class RefusalsTest {
     Files.move(aside, store);
 
     assertThat(refusal(single(data)))
-        .contains("which has a store of its own now")
+        .contains("which now contains a different Rowan store")
         .endsWith("start Rowan with --endpoint sqlite://" + kine);
   }
 

@@ -68,6 +68,6 @@ class StartupTest {
 
     assertThatThrownBy(() -> start(() -> Fixtures.kine(file, 1)))
         .isInstanceOf(StartException.class)
-        .hasMessageStartingWith("two locations could hold the store");
+        .hasMessageStartingWith("two locations could contain the store");
   }
 }

@@ -112,7 +112,7 @@ class DeletedNamespaceTest {
     assertThat(file(request()))
         .containsSubsequence("kind: Namespace", "kind: Secret", "kind: Widget", "type: running")
         .doesNotContain("kind: RoleBinding", "torn down", "empty", "ownerReferences")
-        .contains("(--until " + before + " brings it back): RoleBinding shop/revoked");
+        .contains("(--until " + before + " restores it): RoleBinding shop/revoked");
   }
 
   @Test

@@ -65,7 +65,7 @@ class HistoryImageTest {
       HistoryImage image = begin(store);
       var _ = store.expire(5, 10);
 
-      assertThatThrownBy(() -> rows(image)).hasMessageContaining("expired meanwhile");
+      assertThatThrownBy(() -> rows(image)).hasMessageContaining("expired while it was being read");
     }
   }
 }

@@ -279,7 +279,7 @@ class HistoryManifestsTest {
     assertThat(read(first)).hasSize(1);
 
     assertThatThrownBy(() -> read(new HistoryManifests(past, deleted(), _ -> true, memory)))
-        .hasMessageContaining("no memory for more manifests");
+        .hasMessageContaining("not enough memory for more manifests");
     first.close();
     assertThat(read(new HistoryManifests(past, deleted(), _ -> true, memory))).hasSize(1);
   }

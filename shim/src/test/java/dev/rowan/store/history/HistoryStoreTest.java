@@ -155,7 +155,7 @@ class HistoryStoreTest {
 
       assertThat(HistoryModel.read(past, 4, 10)).containsExactly("a=3");
       assertThatThrownBy(() -> past.range(everything().setAt(revision(3)).build()))
-          .hasMessageContaining("revision 3 is before the history")
+          .hasMessageContaining("revision 3 is before the start of the history")
           .hasMessageContaining("complete from revision 4 on")
           .hasMessageContaining("--history-retention");
       assertThatThrownBy(() -> past.range(everything().setAt(revision(5)).build()))
@@ -221,7 +221,7 @@ class HistoryStoreTest {
 
       assertThat(HistoryModel.readSince(past, 0, 10)).containsExactly("4 a=3");
       assertThatThrownBy(() -> past.range(only("a").setAt(revision(3)).build()))
-          .hasMessageContaining("revision 3 is before the history");
+          .hasMessageContaining("revision 3 is before the start of the history");
     }
   }
 
@@ -263,9 +263,9 @@ class HistoryStoreTest {
 
       assertThat(past.range(only("a").setAt(revision(2)).build()).getRowsCount()).isEqualTo(1);
       assertThatThrownBy(() -> past.range(only("b").setAt(revision(3)).build()))
-          .hasMessageContaining("revision 3 is before the history");
+          .hasMessageContaining("revision 3 is before the start of the history");
       assertThatThrownBy(() -> past.range(everything().setAt(revision(2)).build()))
-          .hasMessageContaining("revision 2 is before the history");
+          .hasMessageContaining("revision 2 is before the start of the history");
     }
   }
 

@@ -127,7 +127,7 @@ class MomentsTest {
       HistoryStore past = past(store, ALL);
 
       assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
-          .hasMessageContaining("1970-01-01T00:00:01Z is before the history")
+          .hasMessageContaining("1970-01-01T00:00:01Z is before the start of the history")
           .hasMessageContaining("complete from revision 4");
     }
   }
@@ -147,7 +147,7 @@ class MomentsTest {
       store.put("a", "3");
       assertThatThrownBy(() -> past.range(everything().setAt(EARLY).build()))
           .hasMessageContaining("doesn't know which revision")
-          .hasMessageContaining("its history has times from revision 3 (2");
+          .hasMessageContaining("its history has timestamps from revision 3 (2");
     }
   }
 }
