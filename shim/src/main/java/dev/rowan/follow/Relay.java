@@ -442,7 +442,7 @@ final class Relay implements AutoCloseable {
    * Copies the effects of a command that produce no watch event: lease grants, lease revocations
    * and compactions.
    */
-  private CompletableFuture<Void> copyRest(Command<?> command, Object response, Ownership under) {
+  private CompletableFuture<Void> copyRest(Command.OfClient<?> command, Object response, Ownership under) {
     if (FollowRows.isOvertaken(copy.ownership())) {
       // Committing a batch here would force the recopy to wait for it or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
@@ -453,7 +453,7 @@ final class Relay implements AutoCloseable {
     return switch (command) {
       case Command.LeaseRevoke(var lease) -> copy.copy(under, Map.of(), Set.of(lease.getID()), -1);
       case Command.Compact(var to) -> copy.copy(under, Map.of(), Set.of(), to.getRevision());
-      default -> CompletableFuture.completedFuture(null);
+      case Command.Put _, Command.DeleteRange _, Command.Txn _, Command.LeaseGrant _, Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _, Command.Alarm _ -> CompletableFuture.completedFuture(null);
     };
   }
 

@@ -255,7 +255,7 @@ public final class Restore {
           e.getMessage()
               + ". It is unknown whether the restore completed: retry it, and it will be "
                   + "refused if it did";
-      default -> String.valueOf(e.getMessage());
+      case LogException.Unavailable _, LogException.Rejected _, LogException.Full _, LogException.Pruned _, LogException.Corrupt _ -> String.valueOf(e.getMessage());
     };
   }
 }

@@ -337,14 +337,8 @@ public final class Applier {
    */
   private static boolean writes(Command<?> command) {
     return switch (command) {
-      case Command.Put _ -> true;
-      case Command.DeleteRange _ -> true;
-      case Command.Txn _ -> true;
-      case Command.Compact _ -> true;
-      case Command.LeaseGrant _ -> true;
-      case Command.LeaseRevoke _ -> true;
-      case Command.ExpireLeases _ -> true;
-      default -> false;
+      case Command.Put _, Command.DeleteRange _, Command.Txn _, Command.Compact _, Command.LeaseGrant _, Command.LeaseRevoke _, Command.ExpireLeases _ -> true;
+case Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _, Command.Alarm _, Command.Downgrade _, Command.Auth<?> _, Command.Copy _, Command.ListLeases _, Command.MoveOwnership _, Command.PutMeta _, Command.BeginTerm _ -> false;
     };
   }
 
@@ -358,7 +352,7 @@ public final class Applier {
       case Command.Put _ -> true;
       case Command.Txn txn -> WriteCost.of(txn.request()) > 0;
       case Command.LeaseGrant _ -> true;
-      default -> false;
+case Command.DeleteRange _, Command.Compact _, Command.LeaseRevoke _, Command.ExpireLeases _, Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _, Command.Alarm _, Command.Downgrade _, Command.Auth<?> _, Command.Copy _, Command.ListLeases _, Command.MoveOwnership _, Command.PutMeta _, Command.BeginTerm _ -> false;
     };
   }
 

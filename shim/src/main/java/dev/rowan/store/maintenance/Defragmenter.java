@@ -154,7 +154,7 @@ public final class Defragmenter {
     return switch (e) {
       case LogException.Full _ -> EtcdError.NO_SPACE;
       case LogException.Corrupt _ -> EtcdError.CORRUPT;
-      default -> EtcdError.TIMED_OUT;
+      case LogException.Conflict _, LogException.Unavailable _, LogException.UnknownOutcome _, LogException.Rejected _, LogException.Pruned _ -> EtcdError.TIMED_OUT;
     };
   }
 
