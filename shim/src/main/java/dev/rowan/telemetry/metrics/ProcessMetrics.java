@@ -1,49 +1,32 @@
 package dev.rowan.telemetry.metrics;
 
+import com.sun.management.UnixOperatingSystemMXBean;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
-import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Process and JVM metrics, under the names that the official Prometheus clients use. They are read
- * at each scrape. Metrics that come from /proc are omitted on systems that don't have it.
+ * The metrics of the process and its JVM. Prometheus' library provides the {@code process_}
+ * metrics. The others are registered here, because the library has different names for them, or
+ * none.
  */
 final class ProcessMetrics {
-  private static final Path PROC = Path.of("/proc/self");
-  private static final Pattern OPEN_FILES = Pattern.compile("Max open files\\s+(\\d+)");
   private static final double MILLIS_PER_SECOND = 1e3;
-  private static final double NANOS_PER_SECOND = 1e9;
-  private static final double KIB = 1024;
 
   private ProcessMetrics() {}
 
   static void register(Registrar register) {
-    jvm(register);
-    register.gauge(
-        "Time when the process started, in seconds since 1970.",
-        ProcessMetrics::start,
-        "process_start_time_seconds");
-    register.counter("CPU time used.", ProcessMetrics::cpu, "process_cpu_seconds_total");
-    if (Files.isReadable(PROC.resolve("status"))) {
-      register.gauge(
-          "Resident memory.", () -> status("VmRSS:") * KIB, "process_resident_memory_bytes");
-      register.gauge(
-          "Virtual memory.", () -> status("VmSize:") * KIB, "process_virtual_memory_bytes");
-      register.gauge(
-          "Open file descriptors.", ProcessMetrics::openFiles, "process_open_fds", "os_fd_used");
+    io.prometheus.metrics.instrumentation.jvm.ProcessMetrics.builder()
+        .register(register.registry());
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
+      register.gauge("Open file descriptors.", system::getOpenFileDescriptorCount, "os_fd_used");
       register.gauge(
           "Maximum number of open file descriptors.",
-          ProcessMetrics::openFilesMax,
-          "process_max_fds",
+          system::getMaxFileDescriptorCount,
           "os_fd_limit");
     }
+    jvm(register);
   }
 
   private static void jvm(Registrar register) {
@@ -79,50 +62,5 @@ final class ProcessMetrics {
 
   private static Stream<GarbageCollectorMXBean> collectors() {
     return ManagementFactory.getGarbageCollectorMXBeans().stream();
-  }
-
-  private static double start() {
-    return ManagementFactory.getRuntimeMXBean().getStartTime() / MILLIS_PER_SECOND;
-  }
-
-  private static double cpu() {
-    return ManagementFactory.getOperatingSystemMXBean()
-            instanceof com.sun.management.OperatingSystemMXBean system
-        ? system.getProcessCpuTime() / NANOS_PER_SECOND
-        : Double.NaN;
-  }
-
-  /** Reads a value in kibibytes from /proc/self/status. */
-  private static double status(String key) {
-    return lines("status").stream()
-        .filter(line -> line.startsWith(key))
-        .mapToDouble(line -> Double.parseDouble(line.replaceAll("\\D", "")))
-        .findFirst()
-        .orElse(Double.NaN);
-  }
-
-  private static double openFiles() {
-    try (Stream<Path> open = Files.list(PROC.resolve("fd"))) {
-      return open.count();
-    } catch (IOException e) {
-      return Double.NaN;
-    }
-  }
-
-  private static double openFilesMax() {
-    return lines("limits").stream()
-        .map(OPEN_FILES::matcher)
-        .filter(Matcher::find)
-        .mapToDouble(line -> Double.parseDouble(line.group(1)))
-        .findFirst()
-        .orElse(Double.NaN);
-  }
-
-  private static List<String> lines(String file) {
-    try {
-      return Files.readAllLines(PROC.resolve(file));
-    } catch (IOException e) {
-      return List.of();
-    }
   }
 }
