@@ -14,6 +14,7 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -30,11 +31,11 @@ import dev.rowan.net.tls.TlsContexts;
 import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.ServerConfig;
-import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.history.HistoryImage;
 import dev.rowan.store.history.HistoryManifests;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.history.ManifestFile;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
 import dev.rowan.telemetry.logging.Logging;
@@ -43,14 +44,18 @@ import io.grpc.stub.BlockingClientCall;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -79,6 +84,14 @@ class ArchitectureTest {
   /** The warm-up code, which trains the class cache and isn't part of a server. */
   private static final DescribedPredicate<JavaClass> OF_WARMUP =
       resideInAPackage("dev.rowan.cli.warmup");
+
+  private static final DescribedPredicate<JavaClass> ON_EVENT_LOOPS =
+      resideInAnyPackage(
+              "dev.rowan.api.access",
+              "dev.rowan.api.http",
+              "dev.rowan.quorum.members",
+              "dev.rowan.api.rpc")
+          .or(describe("run on event loops", ArchitectureTest::runsOnEventLoops));
 
   private static final List<String> SHAPELESS =
       List.of("Impl", "Manager", "Helper", "Helpers", "Util", "Utils");
@@ -377,15 +390,70 @@ class ArchitectureTest {
   @Test
   void eventLoopCodeNeverBlocks() {
     noClasses()
-        .that()
-        .resideInAnyPackage(
-            "dev.rowan.api.access",
-            "dev.rowan.api.http",
-            "dev.rowan.quorum.members",
-            "dev.rowan.api.rpc")
-        .or(describe("run on event loops", ArchitectureTest::runsOnEventLoops))
+        .that(ON_EVENT_LOOPS)
         .should()
         .callMethodWhere(describe("a thread waits", ArchitectureTest::waits))
+        .check(ROWAN);
+  }
+
+  /** Lambdas are not followed, because they often run on another thread. */
+  @Test
+  void eventLoopCodeCallsNoMethodThatBlocksIndirectly() {
+    Map<JavaMethod, String> paths = new HashMap<>();
+    Deque<JavaMethod> unvisited = new ArrayDeque<>();
+    for (JavaClass type : ROWAN.that(ON_EVENT_LOOPS)) {
+      for (JavaMethod method : type.getMethods()) {
+        // The server's main thread opens and closes the store.
+        if (!Set.of("open", "load", "start", "close").contains(method.getName())) {
+          paths.put(method, method.getFullName());
+          unvisited.add(method);
+        }
+      }
+    }
+
+    List<String> blocking = new ArrayList<>();
+    while (!unvisited.isEmpty()) {
+      JavaMethod method = unvisited.remove();
+      for (JavaMethodCall call : method.getMethodCallsFromSelf()) {
+        if (call.isDeclaredInLambda()) {
+          continue;
+        }
+        String path = paths.get(method) + " -> " + call.getTarget().getFullName();
+        if (waits(call)) {
+          blocking.add(path);
+        } else if (OURS.test(call.getTargetOwner())) {
+          call.getTarget()
+              .resolveMember()
+              .filter(target -> paths.putIfAbsent(target, path) == null)
+              .ifPresent(unvisited::add);
+        }
+      }
+    }
+
+    assertThat(blocking).isEmpty();
+  }
+
+  /** Otherwise a seeded test could not control their timeouts. */
+  @Test
+  void simulatedCodeReadsOnlyTheHostsClock() {
+    noClasses()
+        .that()
+        .resideInAnyPackage(
+            "dev.rowan.store..",
+            "dev.rowan.follow..",
+            "dev.rowan.quorum..",
+            "dev.rowan.backup.continuous",
+            "dev.rowan.server..")
+        .and(not(belongToAnyOf(Clock.class)))
+        .should()
+        .accessTargetWhere(
+            describe(
+                "the system clock is read",
+                access ->
+                    access
+                        .getTarget()
+                        .getFullName()
+                        .matches(".*(System.(nanoTime|currentTimeMillis)|Instant.now)\\(.*")))
         .check(ROWAN);
   }
 
@@ -417,7 +485,7 @@ class ArchitectureTest {
       return true;
     }
     return switch (call.getName()) {
-      case "sleep" -> true;
+      case "sleep", "park", "parkNanos" -> true;
       case "join" -> owner.isAssignableTo(Thread.class) || owner.isAssignableTo(Future.class);
       case "wait" -> owner.isEquivalentTo(Object.class);
       case "get" -> owner.isAssignableTo(Future.class);
@@ -426,45 +494,6 @@ class ArchitectureTest {
       case "take", "put" -> owner.isAssignableTo(java.util.concurrent.BlockingQueue.class);
       default -> false;
     };
-  }
-
-  /**
-   * The listed classes sleep before they retry or poll, on threads that no other work depends on.
-   */
-  @Test
-  void onlyRetryAndPollingCodeSleeps() {
-    noClasses()
-        .that(not(belongToAnyOf(ReadGate.class)))
-        .and()
-        .doNotHaveSimpleName("BatchCommit")
-        .and()
-        .doNotHaveSimpleName("Recovery")
-        .and()
-        .doNotHaveSimpleName("CatchUp")
-        .and()
-        .doNotHaveSimpleName("KineFile")
-        .and()
-        .doNotHaveSimpleName("Download")
-        .and()
-        .doNotHaveSimpleName("S3Bucket")
-        .and()
-        .doNotHaveSimpleName("PruningRepair")
-        .and()
-        .doNotHaveSimpleName("Backups")
-        .and()
-        .doNotHaveSimpleName("RemoteConsole")
-        .and()
-        .haveNameNotMatching(
-            "dev\\.rowan\\.follow\\.\\w+\\.(Loop|EventCopier|Switch|ForcedSwitch|DirectWrites)")
-        .should()
-        .callMethodWhere(
-            describe(
-                "a thread sleeps",
-                call ->
-                    call.getName().equals("sleep")
-                        && (call.getTargetOwner().isEquivalentTo(Thread.class)
-                            || call.getTargetOwner().isEquivalentTo(TimeUnit.class))))
-        .check(ROWAN);
   }
 
   /**

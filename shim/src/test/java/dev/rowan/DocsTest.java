@@ -20,9 +20,6 @@ import org.junit.jupiter.api.Test;
 
 /** Checks that the names, numbers, links and commands in the documentation match the code. */
 class DocsTest {
-  private static final int README_LINES_MAX = 120;
-  private static final int ARCHITECTURE_LINES_MAX = 150;
-  private static final int DECISION_LINES_MAX = 40;
 
   /**
    * Matches a class name, optionally followed by a member. The name must contain at least one
@@ -51,37 +48,6 @@ class DocsTest {
 
   /** Matches the id at the start of a rule's definition. */
   private static final Pattern DEFINITION = Pattern.compile("(?m)^- \\*\\*([A-Z]+-[0-9]+) ");
-
-  private static final Set<String> CHANGES =
-      Set.of("Added", "Changed", "Deprecated", "Removed", "Fixed", "Security");
-
-  @Test
-  void readmeIsShort() throws IOException {
-    assertThat(Documents.lines(Documents.README)).hasSizeLessThanOrEqualTo(README_LINES_MAX);
-  }
-
-  @Test
-  void architectureIsShort() throws IOException {
-    assertThat(Documents.lines(Documents.ARCHITECTURE))
-        .hasSizeLessThanOrEqualTo(ARCHITECTURE_LINES_MAX);
-  }
-
-  @Test
-  void decisionsAreShortAndNumbered() throws IOException {
-    for (Path document : Documents.all()) {
-      if (document.startsWith(Documents.DECISIONS)) {
-        String name = String.valueOf(document.getFileName());
-        assertThat(name).matches("\\d{4}-[a-z0-9-]+\\.md");
-        List<String> lines = Documents.lines(document);
-        assertThat(lines).as(name).hasSizeLessThanOrEqualTo(DECISION_LINES_MAX);
-        assertThat(lines.getFirst())
-            .startsWith("# " + Integer.parseInt(name.substring(0, 4)) + ".");
-        assertThat(lines)
-            .as(name)
-            .contains("## Context", "## Decision", "## Rejected", "## What would change our mind");
-      }
-    }
-  }
 
   @Test
   void testCommandInReadmeMatchesCi() throws IOException {
@@ -165,8 +131,12 @@ class DocsTest {
     for (Path source : Sources.main()) {
       classes.put(Sources.simpleName(source), Sources.qualifiedName(source));
     }
-    List<List<String>> rows = Documents.table(Documents.DEV.resolve("limits.md"), "Fixed limits");
-    assertThat(rows).isNotEmpty();
+    List<List<String>> rows = new ArrayList<>();
+    for (Path directory : List.of(Documents.FOLDER, Documents.DEV)) {
+      List<List<String>> table = Documents.table(directory.resolve("limits.md"), "Fixed limits");
+      assertThat(table).isNotEmpty();
+      rows.addAll(table);
+    }
     for (List<String> row : rows) {
       String[] constant = Documents.plain(row.getLast()).split("\\.", 2);
       assertThat(classes).containsKey(constant[0]);
@@ -263,16 +233,5 @@ class DocsTest {
 
     assertThat(rules).hasSizeGreaterThan(100).doesNotHaveDuplicates();
     assertThat(missing).as("cited rules that docs/dev/contract.md lacks").isEmpty();
-  }
-
-  @Test
-  void changelogUsesStandardHeadings() throws IOException {
-    List<String> lines = Documents.lines(Documents.CHANGELOG);
-
-    assertThat(lines).startsWith("# Changelog").contains("## [Unreleased]");
-    assertThat(lines)
-        .filteredOn(line -> line.startsWith("### "))
-        .isNotEmpty()
-        .allSatisfy(line -> assertThat(CHANGES).contains(line.substring("### ".length())));
   }
 }

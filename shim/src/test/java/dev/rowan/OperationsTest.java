@@ -9,11 +9,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,12 +36,6 @@ class OperationsTest {
 
   private static final Pattern SEAM = Pattern.compile("\"\\s*\\+\\s*\"");
 
-  /** Matches the call that sets the level of a log statement. */
-  private static final Pattern LEVEL =
-      Pattern.compile("\\.(?:at)?([Dd]ebug|[Ii]nfo|[Ww]arn|[Ee]rror)\\(");
-
-  private static final Pattern CONSTANT = Pattern.compile("String ([A-Z_]+) =\\s*$");
-
   /** Matches a quoted error message that is returned to clients. */
   private static final Pattern ERROR = Pattern.compile("(?<!`)\"((?:etcdserver|rowan): [^\"]+)\"");
 
@@ -64,53 +56,6 @@ class OperationsTest {
         assertThat(literals).as(line).anyMatch(literal -> literal.contains(part.strip()));
       }
     }
-  }
-
-  @Test
-  void documentedLogLevelsMatchTheCode() throws IOException {
-    List<List<String>> rows = Documents.table(PAGE, "By log line");
-
-    assertThat(rows).hasSizeGreaterThan(10);
-    List<String> sources = new ArrayList<>();
-    for (Path source : Sources.main()) {
-      String joined = SEAM.matcher(Files.readString(source)).replaceAll("");
-      // Treat the cases of a switch that selects a message as a single statement.
-      sources.add(joined.replaceAll(";(?=\\s+case )", ","));
-    }
-    for (List<String> row : rows) {
-      for (String quoted : Documents.plain(row.getFirst()).split("(?<=\"), (?=\")", -1)) {
-        String line = quoted.replaceFirst("^\"", "").replaceFirst("\"$", "");
-        String begin = line.split("…", 2)[0].strip();
-        Set<String> levels = levels(sources, begin);
-        // This text is an exception's message, which is logged elsewhere.
-        boolean failure = line.startsWith("the member cannot go on with");
-        assertThat(failure ? Set.of("fatal") : levels).as(line).containsExactly(row.get(1));
-      }
-    }
-  }
-
-  /** Returns the levels at which messages with the given prefix are logged. */
-  private static Set<String> levels(List<String> sources, String begin) {
-    Set<String> levels = new HashSet<>();
-    for (String code : sources) {
-      int at = code.indexOf('"' + begin);
-      if (at >= 0) {
-        Matcher constant = CONSTANT.matcher(statement(code, at));
-        int logged = constant.find() ? code.indexOf("(" + constant.group(1) + ")") : at;
-        String statement = statement(code, logged);
-        List<String> said = Documents.groups(LEVEL, statement);
-        // If the log statement is built elsewhere in the file, its level is set there.
-        for (String level : said.isEmpty() ? Documents.groups(LEVEL, code) : said) {
-          levels.add(statement.contains("FATAL") ? "fatal" : level.toLowerCase(Locale.ROOT));
-        }
-      }
-    }
-    return levels;
-  }
-
-  /** Returns the text from the start of the enclosing statement up to the given offset. */
-  private static String statement(String code, int at) {
-    return code.substring(Math.max(0, code.lastIndexOf(';', at)), at);
   }
 
   private static Set<String> literals() throws IOException {

@@ -41,7 +41,9 @@ public final class ChangesPage {
     checkOrder(known, head);
     if (known.revision() < prunedRevision || known.position() < forgottenPosition) {
       throw new LogException.Pruned(
-          "the changes after revision " + known.revision() + " have been partly pruned: the log must be reloaded");
+          "the changes after revision "
+              + known.revision()
+              + " have been partly pruned: the log must be reloaded");
     }
     this.known = known;
     this.head = head;
@@ -91,7 +93,9 @@ public final class ChangesPage {
     checkOrder(known, head);
     if (tokenThere == null) {
       throw new LogException.Pruned(
-          "position " + known.position() + " is older than the log retains: the log must be reloaded");
+          "position "
+              + known.position()
+              + " is older than the log retains: the log must be reloaded");
     }
     if (tokenThere != known.token()) {
       throw new LogException.Rewound(

@@ -233,7 +233,8 @@ public final class KineTable implements AutoCloseable {
   private static LogRow row(ResultSet result) throws SQLException {
     long id = result.getLong(1);
     if (id > RowId.REVISION_MAX) {
-      throw new SQLException("revision " + id + " exceeds the highest revision that Rowan supports");
+      throw new SQLException(
+          "revision " + id + " exceeds the highest revision that Rowan supports");
     }
     ByteString key =
         UnsafeByteOperations.unsafeWrap(result.getString(2).getBytes(StandardCharsets.UTF_8));

@@ -49,12 +49,6 @@ public interface LogUpkeep {
   @Nullable History history();
 
   /**
-   * Sets or clears the marker that identifies the store as a mirror ({@link Schema#FOLLOWER}).
-   * Unless the log is shared, only the appending thread may call this.
-   */
-  void markFollower(boolean follows) throws LogException;
-
-  /**
    * Uses idle time between requests for maintenance, such as a checkpoint. Takes a few
    * milliseconds.
    *
@@ -107,13 +101,4 @@ public interface LogUpkeep {
    * @param bytesInUse the part of that space that can't be reused for new rows
    */
   record LogSize(long bytes, long bytesInUse) {}
-
-  /**
-   * Starts a bulk load, as {@link RevisionLog#fill} does, that adds later revisions of the store
-   * that this log mirrors. Revisions may be skipped, so readers may have to reload the log. An
-   * existing {@link History} is preserved, and the timestamps of the new revisions are unknown.
-   *
-   * @throws LogException.Conflict if the head of the log isn't {@code base}
-   */
-  Filling fillAfter(Head base) throws LogException;
 }

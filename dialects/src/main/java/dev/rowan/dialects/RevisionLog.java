@@ -20,16 +20,4 @@ public interface RevisionLog extends CommitLog, LogScans, LogUpkeep, AutoCloseab
 
   @Override
   void close();
-
-  /**
-   * Starts a bulk load into a new, empty log. The appending thread calls this, and must not use the
-   * log for anything else until the bulk load is closed.
-   *
-   * @throws LogException.Conflict if the log has already been appended to
-   */
-  default Filling fill() throws LogException {
-    Head fresh = head();
-    fresh.checkFresh();
-    return fillAfter(fresh);
-  }
 }

@@ -13,6 +13,9 @@ import org.junit.jupiter.api.Test;
 public interface FillingContract extends LogFixture {
   MetaRow LEASE = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
 
+  @Override
+  DatabaseLog log();
+
   @Test
   default void bulkLoadPreservesRevisions() throws Exception {
     long clusterId = log().head().clusterId();

@@ -138,7 +138,7 @@ public abstract class KineTableContract {
     var wanted = new MetaRow("wanted", ByteString.copyFromUtf8("id"), ByteString.copyFromUtf8("1"));
     Head head;
 
-    try (RevisionLog log = endpoint.open(false)) {
+    try (DatabaseLog log = endpoint.open(false)) {
       assertThat(endpoint.findStore(List.of())).isNull();
       try (Filling filling = log.fill()) {
         LogRow deletion =

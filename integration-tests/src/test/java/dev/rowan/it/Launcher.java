@@ -64,7 +64,8 @@ public final class Launcher {
   }
 
   /**
-   * Copies the script to another directory and links the same build there. The caller may add sources.
+   * Copies the script to another directory and links the same build there. The caller may add
+   * sources.
    */
   public static Path copy(Path folder) throws IOException {
     Path built = Once.SCRIPT.resolveSibling("shim/target/dist");

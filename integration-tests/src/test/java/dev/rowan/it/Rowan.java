@@ -119,7 +119,9 @@ public final class Rowan {
         Launcher.command(List.of(), arguments), Server.newFolder("command").resolve("log"));
   }
 
-  /** Starts a new quorum, and waits until all members are ready. Each member has its own directory. */
+  /**
+   * Starts a new quorum, and waits until all members are ready. Each member has its own directory.
+   */
   public static List<Server> quorum(int count, String... flags) {
     return Members.start(
         count, (name, peerPort, cluster) -> member(name, peerPort, cluster, flags).awaitReady());

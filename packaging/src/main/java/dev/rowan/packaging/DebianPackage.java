@@ -161,7 +161,8 @@ record DebianPackage(String version, Path file) {
       if (entry.isFile() && !linked && wanted.test(path)) {
         Path target = folder.resolve(path).normalize();
         if (!target.startsWith(folder)) {
-          throw new IOException("a file in the package would be unpacked outside the target directory: " + path);
+          throw new IOException(
+              "a file in the package would be unpacked outside the target directory: " + path);
         }
         Files.createDirectories(target.getParent());
         Files.write(target, tar.readAllBytes());

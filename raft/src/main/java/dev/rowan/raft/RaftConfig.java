@@ -55,7 +55,8 @@ public record RaftConfig(
     peers = List.copyOf(peers);
     listeners = List.copyOf(listeners);
     if (listeners.isEmpty() || (tls == null && listeners.stream().anyMatch(Listener::secure))) {
-      throw new IllegalArgumentException("a member needs at least one listener, and a certificate if any listener uses TLS");
+      throw new IllegalArgumentException(
+          "a member needs at least one listener, and a certificate if any listener uses TLS");
     }
     if (memberId == 0) {
       throw new IllegalArgumentException("a member id must not be 0");
@@ -64,7 +65,8 @@ public record RaftConfig(
       throw new IllegalArgumentException("the peers of a new cluster must include this member");
     }
     if (start == Start.JOIN && !peers.isEmpty()) {
-      throw new IllegalArgumentException("a joining member must not specify peers, because it receives them from the leader");
+      throw new IllegalArgumentException(
+          "a joining member must not specify peers, because it receives them from the leader");
     }
   }
 
@@ -150,8 +152,9 @@ public record RaftConfig(
 
     public Limits {
       if (entryBytesMax < 1 || waitingMax < 1 || waitingBytesMax < entryBytesMax) {
-        throw new IllegalArgumentException("the limits on pending proposals must allow at least one proposal of the maximum "
-            + "size");
+        throw new IllegalArgumentException(
+            "the limits on pending proposals must allow at least one proposal of the maximum "
+                + "size");
       }
       if (snapshotEntries < 1 || catchUpEntries < 0 || segmentBytes < 1) {
         throw new IllegalArgumentException("the log limits must be positive");

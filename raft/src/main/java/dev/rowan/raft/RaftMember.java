@@ -33,11 +33,11 @@ public interface RaftMember extends AutoCloseable {
    * applied the entry. By then, a majority of the members have it on disk. The future fails with:
    *
    * <ul>
-   * <li>{@link RaftException.NotProposed}, {@link RaftException.Busy} or {@link
-   *     RaftException.Stopped} if the entry will never be applied. If another member is the leader,
-   *     the {@link LeadershipListener} has usually been notified already
-   * <li>{@link RaftException.UnknownOutcome} if the entry may have been applied, or may be applied
-   *     later
+   *   <li>{@link RaftException.NotProposed}, {@link RaftException.Busy} or {@link
+   *       RaftException.Stopped} if the entry will never be applied. If another member is the
+   *       leader, the {@link LeadershipListener} has usually been notified already
+   *   <li>{@link RaftException.UnknownOutcome} if the entry may have been applied, or may be
+   *       applied later
    * </ul>
    *
    * @throws IllegalArgumentException if the entry exceeds the maximum size

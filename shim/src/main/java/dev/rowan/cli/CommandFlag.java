@@ -61,14 +61,19 @@ enum CommandFlag {
       Of.NAMED_KEYS),
   PORT("port <number>", "The local port, for example for ssh -L. Default: any free port.", CONSOLE),
   PREFIX(
-      "prefix <text>", "Import only keys with this prefix. Applies only to a running etcd.", IMPORT),
+      "prefix <text>",
+      "Import only keys with this prefix. Applies only to a running etcd.",
+      IMPORT),
   CHECK("check", "Only show the lag, and check whether a switch would work.", SWITCH),
   OBSERVE(
       "observe <duration>",
       "How long to watch for clients that write directly to the source. Default: 30s; 0s "
           + "skips this.",
       SWITCH),
-  STATUS("status", "Show who owns the store, and the mirror's lag. Does not contact the source.", SWITCH),
+  STATUS(
+      "status",
+      "Show who owns the store, and the mirror's lag. Does not contact the source.",
+      SWITCH),
   FORCE("force", "Take over from a source that is permanently lost. Also lifts a freeze.", SWITCH),
   ASSUME_STOPPED(
       "assume-stopped",
@@ -79,9 +84,13 @@ enum CommandFlag {
       "With --force: take over while the source is being recopied, losing writes not yet "
           + "copied.",
       SWITCH),
-  FREEZE("freeze", "Stop the owner from accepting writes, so that its snapshot can be restored into a new "
-      + "etcd.", SWITCH),
-  FOLLOW(Flag.FOLLOW, "Make the frozen store follow this etcd, which then becomes the owner.", SWITCH),
+  FREEZE(
+      "freeze",
+      "Stop the owner from accepting writes, so that its snapshot can be restored into a new "
+          + "etcd.",
+      SWITCH),
+  FOLLOW(
+      Flag.FOLLOW, "Make the frozen store follow this etcd, which then becomes the owner.", SWITCH),
   ENDPOINTS(
       "endpoints <URL,...>",
       "URLs of the store's servers. At least one must respond. Default: "
@@ -89,17 +98,21 @@ enum CommandFlag {
       Of.CLIENTS),
   CACERT(
       "cacert <path>",
-      "CA certificates for verifying the running etcd or Rowan. Default: Java's trust "
-          + "store.",
+      "CA certificates for verifying the running etcd or Rowan. Default: Java's trust " + "store.",
       Of.CONNECTIONS),
-  CERT("cert <path>", "Client certificate for connecting to the running etcd or Rowan.", Of.CONNECTIONS),
+  CERT(
+      "cert <path>",
+      "Client certificate for connecting to the running etcd or Rowan.",
+      Of.CONNECTIONS),
   KEY("key <path>", "Private key of the client certificate.", Of.CONNECTIONS),
   USER("user <name:password>", "User for logging in to the running etcd or Rowan.", Of.CONNECTIONS),
   PASSWORD("password <text>", "Password, if --user doesn't include one.", Of.CLIENTS),
   ENDPOINT(
       Flag.ENDPOINT, "URL of the database, as for the server. Replaces --data-dir.", Of.DATABASES),
   DATA_DIR(
-      Flag.DATA_DIR, "Directory of the SQLite database. Stop any server that uses it first.", Of.DATABASES),
+      Flag.DATA_DIR,
+      "Directory of the SQLite database. Stop any server that uses it first.",
+      Of.DATABASES),
   NAME(Flag.NAME, "Name of the member. Default: default.", Of.TRANSFERS),
   INITIAL_CLUSTER(
       Flag.INITIAL_CLUSTER, "All members of the new quorum, as for the server.", RESTORE),

@@ -89,7 +89,9 @@ public final class CommandLine {
     return server;
   }
 
-  /** @param connection options to add to the database URL, unless it already contains them */
+  /**
+   * @param connection options to add to the database URL, unless it already contains them
+   */
   static Invocation server(Flags flags, Map<String, String> connection, boolean terminal)
       throws UsageException {
     if (flags.get(Flag.HELP).bool()) {

@@ -89,8 +89,9 @@ final class Help {
           "With --endpoint or --data-dir instead, Rowan reads a database without a server.\n");
     }
     if (flags.contains(CommandFlag.BACKUP_KEY_FILE)) {
-      text.append("\nThe server's environment variables for the archive's keys and S3 server also "
-          + "apply.\n");
+      text.append(
+          "\nThe server's environment variables for the archive's keys and S3 server also "
+              + "apply.\n");
     }
     return text.toString();
   }

@@ -120,7 +120,7 @@ final class KineOptions {
         throw new UsageException(
             variable
                 + " is a kine variable: run rowan kine. To ignore it, set --data-dir or "
-                    + "--endpoint");
+                + "--endpoint");
       }
     }
   }

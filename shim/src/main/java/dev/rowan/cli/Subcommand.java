@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
 enum Subcommand {
   HISTORY(
       "KEY", "Print the changes of a key.", InspectOptions.HISTORY_HELP, InspectOptions::history),
-  SHOW("KEY --at TIME", "Print a key as it was at a point in time.", InspectOptions.SHOW_HELP, InspectOptions::show),
+  SHOW(
+      "KEY --at TIME",
+      "Print a key as it was at a point in time.",
+      InspectOptions.SHOW_HELP,
+      InspectOptions::show),
   DELETED(
       "[PREFIX]",
       "List deleted keys, or print manifests to restore them.",

@@ -31,13 +31,15 @@ final class SwitchCommand {
           new CommandException("switch: " + e.getStatus().getDescription(), e);
       case UNIMPLEMENTED ->
           new CommandException(
-              server + " is an etcd server or an older version of Rowan. Specify the mirror in "
-                  + "--endpoints", e);
+              server
+                  + " is an etcd server or an older version of Rowan. Specify the mirror in "
+                  + "--endpoints",
+              e);
       default ->
           new CommandException(
               server.failed("switch", e).getMessage()
                   + ". Once the server responds, rowan switch --status shows who owns the "
-                      + "store",
+                  + "store",
               e);
     };
   }

@@ -141,7 +141,7 @@ final class TransferOptions {
           "--from: "
               + from.substring(0, from.indexOf("://"))
               + ":// is not an etcd URL. For a kine database, put kine: before its URL. For"
-                  + " a Rowan database, use rowan copy");
+              + " a Rowan database, use rowan copy");
     }
     return new Invocation.RestoreJob(
         new RestoreSource(
@@ -183,7 +183,8 @@ final class TransferOptions {
     }
     for (Flag flag : STORE) {
       if (given.flags().containsKey(flag.key())) {
-        throw url.error(" and " + flag.dashed() + " cannot be used together: both specify the source");
+        throw url.error(
+            " and " + flag.dashed() + " cannot be used together: both specify the source");
       }
     }
     ArchiveConfig from = ArchiveOptions.archive(url, given, env);

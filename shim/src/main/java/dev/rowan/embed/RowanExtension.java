@@ -1,5 +1,6 @@
 package dev.rowan.embed;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -41,7 +42,8 @@ public final class RowanExtension
    */
   private record Running(EmbeddedRowan rowan, Path folder, String scope) {}
 
-  /** Whether a test has stopped the server. Guarded by this object. */
+  /** Whether a test has stopped the server. */
+  @GuardedBy("this")
   private boolean stopped;
 
   /**

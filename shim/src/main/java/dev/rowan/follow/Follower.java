@@ -30,9 +30,10 @@ import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.proto.rowanpb.TakeoverGrpc;
+import dev.rowan.store.Replica;
 import dev.rowan.store.Store;
-import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.Scheduler;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -103,15 +104,15 @@ public final class Follower implements Upstream, AutoCloseable {
       Duration requestTimeout,
       Host host)
       throws StartException {
-    if (store.replica().rows().isEmpty()) {
+    if (new Replica(store).rows().isEmpty()) {
       throw new StartException(
           ("--follow needs an empty store, but %s has data of its own. Specify a new "
-              + "location, or remove --follow")
+                  + "location, or remove --follow")
               .formatted(endpoint));
     }
     Timing timing = Timing.of(host.clock(), requestTimeout);
     var source = new Source(config.urls(), config::connect, timing.answerMax());
-    Ownership ownership = store.replica().ownership();
+    Ownership ownership = store.ownership();
     try {
       if (FollowRows.follows(ownership)) {
         config.connect(source.urls(ownership).configured().getFirst()).close();
@@ -122,8 +123,9 @@ public final class Follower implements Upstream, AutoCloseable {
     log.atInfo()
         .addKeyValue("phase", ownership.getPhase())
         .addKeyValue("urls", source.urls(ownership).all())
-        .log("the ownership recorded in the store determines whether this server follows a "
-            + "source, and at which URLs");
+        .log(
+            "the ownership recorded in the store determines whether this server follows a "
+                + "source, and at which URLs");
     return new Follower(
         store, source, first, TempFile.existing(endpoint.spoolFolder()), timing, host);
   }
@@ -132,7 +134,7 @@ public final class Follower implements Upstream, AutoCloseable {
     this.source = source;
     copy = new LocalCopy(store, timing);
     lag = new Lag(copy::revision, timing.clock()::nanoTime);
-    rows = store.replica().rows();
+    rows = copy.mirrorStore.rows();
     var relayed = new RelayedWrites(timing.clock());
     var directWrites = new DirectWrites(copy, relayed, timing, folder);
     Loop polling = new Loop("revision", host, timing.retry());
@@ -160,7 +162,7 @@ public final class Follower implements Upstream, AutoCloseable {
         new Loop("check", host, timing.retry()),
         new CopyCheck(copy, source, timing, first.comparison())::step);
     register(host.metrics().register());
-    store.replica().follow(this);
+    copy.mirrorStore.follow(this);
   }
 
   private void register(Registrar register) {
@@ -195,11 +197,11 @@ public final class Follower implements Upstream, AutoCloseable {
 
   /** Starts the background threads. The store must already be running. */
   public void start() {
-    Deadlines deadlines = copy.store.threads().deadlines;
-    deadlines.add(copy::rejectLate);
-    deadlines.add(poller::rejectLate);
-    deadlines.add(relay::rejectLate);
-    copy.store.threads().every(timing.poll(), this::checkGates);
+    Scheduler scheduler = copy.store.scheduler();
+    scheduler.enforceDeadlines(copy::rejectLate);
+    scheduler.enforceDeadlines(poller::rejectLate);
+    scheduler.enforceDeadlines(relay::rejectLate);
+    scheduler.every(timing.poll(), this::checkGates);
     skipWatches();
     loops.forEach((loop, step) -> loop.start(copy.divergence.notedBy(step)));
   }
@@ -247,7 +249,7 @@ public final class Follower implements Upstream, AutoCloseable {
   private void skipWatches() {
     Ownership ownership = copy.ownership();
     if (FollowRows.isOvertaken(ownership)) {
-      copy.store.replica().skipWatchesTo(ownership.getOvertakenAt());
+      copy.mirrorStore.skipWatchesTo(ownership.getOvertakenAt());
     }
   }
 
@@ -288,7 +290,7 @@ public final class Follower implements Upstream, AutoCloseable {
   @Override
   public void published() {
     copy.published();
-    Map<ByteString, ByteString> now = copy.store.replica().rows();
+    Map<ByteString, ByteString> now = copy.mirrorStore.rows();
     if (!now.equals(rows)) {
       rows = now;
       skipWatches();

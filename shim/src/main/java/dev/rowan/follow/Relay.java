@@ -1,5 +1,6 @@
 package dev.rowan.follow;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.Message;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
@@ -42,7 +43,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,10 +93,8 @@ final class Relay implements AutoCloseable {
   private final Set<Call<?>> unanswered = ConcurrentHashMap.newKeySet();
   private final AtomicLong bytes = new AtomicLong();
 
-  /**
-   * The commands that are waiting for a source member or for a change of ownership. Guarded by
-   * this.
-   */
+  /** The commands that are waiting for a source member or for a change of ownership. */
+  @GuardedBy("this")
   private List<Call<?>> held = new ArrayList<>();
 
   private volatile boolean closed;
@@ -202,20 +200,18 @@ final class Relay implements AutoCloseable {
     }
     // The store limits its own queue and enforces its own timeouts, so the relay doesn't track this
     // command.
-    copy.store
-        .replica()
-        .submitHere(
-            command,
-            caller,
-            Replies.of(
-                response -> Replies.answer(reply, response),
-                failure -> {
-                  if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
-                    admit(command, caller, reply);
-                  } else {
-                    reply.onError(failure);
-                  }
-                }));
+    copy.mirrorStore.submitHere(
+        command,
+        caller,
+        Replies.of(
+            response -> Replies.answer(reply, response),
+            failure -> {
+              if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
+                admit(command, caller, reply);
+              } else {
+                reply.onError(failure);
+              }
+            }));
   }
 
   private <R> void admit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply) {
@@ -263,20 +259,18 @@ final class Relay implements AutoCloseable {
   }
 
   private <R> void applyHere(Call<R> call) {
-    copy.store
-        .replica()
-        .submitHere(
-            call.command,
-            call.caller,
-            Replies.of(
-                call::respond,
-                failure -> {
-                  if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
-                    route(call);
-                  } else {
-                    call.reject(failure);
-                  }
-                }));
+    copy.mirrorStore.submitHere(
+        call.command,
+        call.caller,
+        Replies.of(
+            call::respond,
+            failure -> {
+              if (Member.is(failure, EtcdError.OWNER_CHANGED)) {
+                route(call);
+              } else {
+                call.reject(failure);
+              }
+            }));
   }
 
   /** Holds a command until the ownership changes or the retry interval elapses. */
@@ -291,11 +285,7 @@ final class Relay implements AutoCloseable {
     } else if (first) {
       askSource.run();
       try {
-        var _ =
-            copy.store
-                .threads()
-                .timer
-                .schedule(this::release, timing.retry().toNanos(), TimeUnit.NANOSECONDS);
+        copy.store.scheduler().after(timing.retry(), this::release);
       } catch (RejectedExecutionException e) {
         close();
       }
@@ -418,7 +408,7 @@ final class Relay implements AutoCloseable {
       awaitCopy(call, response, under);
     } else if (isKept(revision, under, now)) {
       if (!copied) {
-        copy.store.replica().noteUncopied(revision);
+        copy.mirrorStore.noteUncopied(revision);
       }
       call.respond(withHeader(response, copy.store.identity().header(revision)));
     } else {
@@ -442,7 +432,8 @@ final class Relay implements AutoCloseable {
    * Copies the effects of a command that produce no watch event: lease grants, lease revocations
    * and compactions.
    */
-  private CompletableFuture<Void> copyRest(Command.OfClient<?> command, Object response, Ownership under) {
+  private CompletableFuture<Void> copyRest(
+      Command.OfClient<?> command, Object response, Ownership under) {
     if (FollowRows.isOvertaken(copy.ownership())) {
       // Committing a batch here would force the recopy to wait for it or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
@@ -453,7 +444,15 @@ final class Relay implements AutoCloseable {
     return switch (command) {
       case Command.LeaseRevoke(var lease) -> copy.copy(under, Map.of(), Set.of(lease.getID()), -1);
       case Command.Compact(var to) -> copy.copy(under, Map.of(), Set.of(), to.getRevision());
-      case Command.Put _, Command.DeleteRange _, Command.Txn _, Command.LeaseGrant _, Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _, Command.Alarm _ -> CompletableFuture.completedFuture(null);
+      case Command.Put _,
+          Command.DeleteRange _,
+          Command.Txn _,
+          Command.LeaseGrant _,
+          Command.LeaseKeepAlive _,
+          Command.LeaseTimeToLive _,
+          Command.LeaseLeases _,
+          Command.Alarm _ ->
+          CompletableFuture.completedFuture(null);
     };
   }
 

@@ -89,7 +89,9 @@ public final class Bootstrap {
       case JOIN -> bootstrap.join();
       case FORCE_NEW ->
           throw new StartException(
-              "--force-new-cluster: " + config.folder() + " contains no member log to continue from");
+              "--force-new-cluster: "
+                  + config.folder()
+                  + " contains no member log to continue from");
     };
   }
 
@@ -105,7 +107,7 @@ public final class Bootstrap {
     if (stored.getRemovedList().contains(raft.memberId())) {
       throw new StartException(
           ("--force-new-cluster: member %x was removed from the cluster, so it cannot "
-              + "continue as the only member")
+                  + "continue as the only member")
               .formatted(raft.memberId()));
     }
     boolean listed =
@@ -123,10 +125,10 @@ public final class Bootstrap {
         if (answer != null && answer.clusterId() == raft.clusterId()) {
           throw new StartException(
               ("--force-new-cluster: member %s (%x) of the cluster is still running at %s;"
-                  + " stop it if it is")
+                          + " stop it if it is")
                       .formatted(member.getName(), member.getId(), url)
                   + " to be abandoned, or omit the flag: it is meant for a single startup "
-                      + "after the other members are permanently lost");
+                  + "after the other members are permanently lost");
         }
       }
     }
@@ -137,10 +139,10 @@ public final class Bootstrap {
     if (answer != null && answer.clusterId() != config.newClusterId()) {
       throw new StartException(
           ("--initial-cluster-state=new: members of --initial-cluster are already running "
-              + "in cluster %x, but")
+                      + "in cluster %x, but")
                   .formatted(answer.clusterId())
               + (" these flags would create cluster %x; use --initial-cluster-state=existing"
-                  + " to join a running cluster")
+                      + " to join a running cluster")
                   .formatted(config.newClusterId()));
     }
     if (answer != null) {
@@ -153,7 +155,8 @@ public final class Bootstrap {
     if (config.others().isEmpty()) {
       throw new StartException(
           "--initial-cluster-state=existing: --initial-cluster lists no member other than"
-              + " " + config.name());
+              + " "
+              + config.name());
     }
     Answer answer = agreeing();
     dev.rowan.proto.rowanpb.Member self = find(answer, config.self());
@@ -253,7 +256,7 @@ public final class Bootstrap {
     if (answer.members().getRemovedList().contains(id)) {
       throw new StartException(
           ("member %x was removed from the cluster, and can only be added again as a new "
-              + "member")
+                  + "member")
               .formatted(id));
     }
   }

@@ -100,8 +100,8 @@ final class FirstStart {
       throw new StartException(
           file
               + " is a mirror of another store, and a quorum cannot be a mirror. Start it "
-                  + "with --follow and without --initial-cluster, run rowan switch, and grow it"
-                  + " into a quorum afterwards");
+              + "with --follow and without --initial-cluster, run rowan switch, and grow it"
+              + " into a quorum afterwards");
     }
     if (!found.seeded()) {
       return grow(folder, found.head());
@@ -109,9 +109,9 @@ final class FirstStart {
     if (found.head().clusterId() != config.newClusterId()) {
       throw new StartException(
           ("%s was restored for a member of cluster %016x, but these flags would create "
-              + "cluster %016x. Start it once with the --initial-cluster and "
-              + "--initial-cluster-token of the restore, or delete the data directory and "
-              + "restore again")
+                  + "cluster %016x. Start it once with the --initial-cluster and "
+                  + "--initial-cluster-token of the restore, or delete the data directory and "
+                  + "restore again")
               .formatted(file, found.head().clusterId(), config.newClusterId()));
     }
     return folder.give(config.beginner(), config.members());
@@ -144,22 +144,22 @@ final class FirstStart {
   private void checkMayIgnoreOthers(Head head) throws StartException, InterruptedException {
     String advice =
         (". To grow it into a quorum, list only %s in --initial-cluster, and add the "
-            + "others with etcdctl member add. To create or join a quorum without this data, "
-            + "use another data directory")
+                + "others with etcdctl member add. To create or join a quorum without this data, "
+                + "use another data directory")
             .formatted(config.name());
     boolean restored = SeededMember.isJustFilled(head) && head.revision() > 1;
     if (!restored && config.start() != Start.FORCE_NEW) {
       throw new StartException(
           file
               + " contains a single server's store, but --initial-cluster lists other "
-                  + "members"
+              + "members"
               + advice);
     }
     for (Member other : config.others()) {
       if (asking.askAny(other.addresses()) != null) {
         throw new StartException(
             ("%s contains a single server's store, but member %s is already running with a"
-                + " different store%s")
+                    + " different store%s")
                 .formatted(file, other.name(), advice));
       }
     }
@@ -181,14 +181,15 @@ final class FirstStart {
         LOG.atWarn()
             .addKeyValue("member", other.name())
             .addKeyValue("clusterId", Long.toHexString(answer.clusterId()))
-            .log("another member is running in a different cluster; restore it with the same "
-                + "flags as this member");
+            .log(
+                "another member is running in a different cluster; restore it with the same "
+                    + "flags as this member");
         continue;
       }
       if (config.start() == Start.FORCE_NEW) {
         throw new StartException(
             ("--force-new-cluster: member %s of the cluster is still running; stop it, or "
-                + "omit the flag")
+                    + "omit the flag")
                 .formatted(other.name()));
       }
       Bootstrap.checkNotStarted(answer, identity.memberId(), config.folder());

@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import com.google.common.base.Stopwatch;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftMember;
 import java.time.Duration;
@@ -61,9 +62,9 @@ final class LeadershipTransfer {
   }
 
   private void transfer(List<Long> targets) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + atMost.toNanos();
+    Stopwatch stopwatch = Stopwatch.createStarted();
     for (long target : targets) {
-      long left = deadlineNanos - System.nanoTime();
+      long left = atMost.minus(stopwatch.elapsed()).toNanos();
       if (left <= 0 || !raft.status().leader()) {
         return;
       }

@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import com.google.common.base.Stopwatch;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
@@ -41,7 +42,7 @@ final class MemberDiscovery implements Bootstrap.Asking {
   private final @Nullable PeerTls tls;
   private final CompletableFuture<Void> stopAsked;
   private final Set<PeerAddress> unasked = new HashSet<>();
-  private final long startNanos = System.nanoTime();
+  private final Stopwatch stopwatch = Stopwatch.createStarted();
 
   /**
    * Creates a client for querying the other members.
@@ -61,8 +62,9 @@ final class MemberDiscovery implements Bootstrap.Asking {
       if (unasked.add(address)) {
         LOG.atWarn()
             .addKeyValue("address", address.place())
-            .log("another member requires TLS; set --peer-cert-file and --peer-key-file to "
-                + "reach it");
+            .log(
+                "another member requires TLS; set --peer-cert-file and --peer-key-file to "
+                    + "reach it");
       }
       return null;
     }
@@ -85,7 +87,7 @@ final class MemberDiscovery implements Bootstrap.Asking {
 
   @Override
   public boolean again() throws StartException, InterruptedException {
-    if (System.nanoTime() - startNanos >= ANSWER_MAX.toNanos()) {
+    if (stopwatch.elapsed().compareTo(ANSWER_MAX) >= 0) {
       return false;
     }
     try {

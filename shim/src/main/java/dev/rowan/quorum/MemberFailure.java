@@ -27,15 +27,15 @@ public final class MemberFailure extends Exception {
     if (root instanceof OtherStoreException) {
       return root.getMessage()
           + (". A restart will not help. Keep the data directory %s, and save its store with"
-              + " rowan export.")
+                  + " rowan export.")
               .formatted(data)
           + " If the other members have the correct store, replace this member. Otherwise, "
-              + "stop them and start this member with --force-new-cluster";
+          + "stop them and start this member with --force-new-cluster";
     }
     String reason = root.getMessage();
     return "the member cannot go on with its data directory %s, where %d bytes are free: %s. Once the"
             .formatted(data, folder.toFile().getUsableSpace(), reason == null ? root : reason)
         + " cause is fixed, restart the member: it will fetch the missing data from the "
-            + "other members";
+        + "other members";
   }
 }

@@ -41,7 +41,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
           "\""
               + text
               + "\" must be http:// or https:// followed by only a host and a port, or "
-                  + "unix:// or unixs:// followed by a path");
+              + "unix:// or unixs:// followed by a path");
     }
     return url;
   }

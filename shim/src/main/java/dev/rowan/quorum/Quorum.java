@@ -22,6 +22,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStop;
 import dev.rowan.raft.member.RaftMembers;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
@@ -51,15 +52,16 @@ public final class Quorum {
   private final QuorumConfig config;
   private final RaftConfig raft;
   private final Membership membership;
-  private final LeaderTracker leaders = new LeaderTracker();
+  private final LeaderTracker leaders;
   private final PeerExchange exchange;
   private final CommandRelay relay;
   private final QuorumLog log;
 
-  private Quorum(QuorumConfig config, RaftConfig raft, Path file, MemberFolder folder)
+  private Quorum(QuorumConfig config, RaftConfig raft, Path file, MemberFolder folder, Clock clock)
       throws LogException, RaftException {
     this.config = config;
     this.raft = raft;
+    leaders = new LeaderTracker(clock);
     membership = new Membership(first(config, raft, folder));
     followAddresses(membership, raft);
     exchange = new PeerExchange(membership::toBytes);
@@ -87,7 +89,8 @@ public final class Quorum {
    * @throws LogException.Corrupt if the file is {@linkplain #damaged damaged} or belongs to another
    *     program
    */
-  public static Quorum open(QuorumConfig config, Path file, CompletableFuture<Void> stopAsked)
+  public static Quorum open(
+      QuorumConfig config, Path file, Clock clock, CompletableFuture<Void> stopAsked)
       throws StartException, LogException {
     PeerTls tls = config.openTls();
     Bootstrap.Asking asking = new MemberDiscovery(tls, stopAsked);
@@ -98,7 +101,7 @@ public final class Quorum {
       if (raft.start() == RaftConfig.Start.FORCE_NEW) {
         Bootstrap.checkLast(raft, lastMembers(file, raft), asking);
       }
-      Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()));
+      Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()), clock);
       boolean joined = false;
       try {
         storeFirstMembers(config, raft);
@@ -118,7 +121,7 @@ public final class Quorum {
               + ". The file and the directory "
               + config.folder()
               + " must belong to the same member. To start without their data, use another "
-                  + "data directory",
+              + "data directory",
           e);
     } catch (RaftException.AddressUnusable e) {
       firstStart.undo();
@@ -156,8 +159,8 @@ public final class Quorum {
   /** Returns the advice on how to replace a member whose data is damaged. */
   private static String replacement(QuorumConfig config) {
     return (". If the other members are healthy, remove this one from the cluster, delete its "
-        + "data directory %s, and add it again: it will fetch all data from them")
-            .formatted(config.folder().toAbsolutePath().getParent());
+            + "data directory %s, and add it again: it will fetch all data from them")
+        .formatted(config.folder().toAbsolutePath().getParent());
   }
 
   /**

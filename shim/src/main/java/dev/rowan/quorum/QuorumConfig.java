@@ -164,7 +164,7 @@ public record QuorumConfig(
       if (other.id() == known.memberId()) {
         throw new StartException(
             ("--data-dir: %s contains the data of member %s (%016x), not of %s (--name); "
-                + "each member")
+                        + "each member")
                     .formatted(folder.getParent(), other.name(), other.id(), name)
                 + " needs a directory of its own");
       }

@@ -5,7 +5,6 @@ import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
-import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -204,7 +203,8 @@ public final class QuorumLog implements SharedLog {
       case APPENDED -> {}
       // The batch may be included in the snapshot that this member has just received.
       case FORGOTTEN ->
-          throw new LogException.UnknownOutcome("appending: the outcome is no longer known", forgotten(batch));
+          throw new LogException.UnknownOutcome(
+              "appending: the outcome is no longer known", forgotten(batch));
       case REFUSED -> throw rejected(batch);
     }
   }
@@ -218,7 +218,8 @@ public final class QuorumLog implements SharedLog {
     return now.position() > batch.expectedPosition()
         ? conflict(batch, now)
         : new LogException.Unavailable(
-            "appending: another batch was interleaved with this one", new IllegalStateException("refused"));
+            "appending: another batch was interleaved with this one",
+            new IllegalStateException("refused"));
   }
 
   private static LogException.Conflict conflict(Batch batch, Head now) {
@@ -272,11 +273,6 @@ public final class QuorumLog implements SharedLog {
   @Override
   public Head load(LoadVisitor visitor) throws LogException {
     return reads.readOnce(log -> log.load(visitor));
-  }
-
-  @Override
-  public Filling fillAfter(Head base) {
-    throw new UnsupportedOperationException("the members of a quorum can only be bulk loaded before they start");
   }
 
   @Override
@@ -341,14 +337,6 @@ public final class QuorumLog implements SharedLog {
   @Override
   public @Nullable History history() {
     return file.log().history() == null ? null : new MemberHistory(file, machine::move);
-  }
-
-  /** Refuses to mark the store as a mirror, because a quorum always owns its store. */
-  @Override
-  public void markFollower(boolean follows) {
-    if (follows) {
-      throw new IllegalStateException("a quorum cannot be a mirror");
-    }
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.rowan.quorum;
 
+import com.google.common.base.Stopwatch;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.dialects.Batch;
@@ -52,10 +54,10 @@ final class QuorumMachine implements RaftStateMachine {
    */
   private volatile long ownToken;
 
-  /** Guarded by the lock. */
+  @GuardedBy("lock")
   private final BatchOutcomes outcomes;
 
-  /** Guarded by the lock. */
+  @GuardedBy("lock")
   private final RecentBatches recent = new RecentBatches();
 
   /** Written by the applier under the lock; other threads read it under the lock. */
@@ -72,10 +74,10 @@ final class QuorumMachine implements RaftStateMachine {
 
   private final BatchParts parts = new BatchParts();
 
-  /** Guarded by the lock. */
+  @GuardedBy("lock")
   private Head head;
 
-  /** Guarded by the lock. */
+  @GuardedBy("lock")
   private long installs;
 
   private volatile boolean installing;
@@ -126,7 +128,8 @@ final class QuorumMachine implements RaftStateMachine {
     try {
       long other = Note.parseFrom(MemberFile.noteOf(copy)).getBirth();
       if (birth != 0 && other != 0 && other != birth) {
-        throw new OtherStoreException("the other members created a different store with the same flags");
+        throw new OtherStoreException(
+            "the other members created a different store with the same flags");
       }
     } catch (LogException e) {
       throw new IOException(e.getMessage(), e);
@@ -172,9 +175,9 @@ final class QuorumMachine implements RaftStateMachine {
   @Override
   public void store() throws IOException {
     try {
-      long begun = System.nanoTime();
+      Stopwatch stopwatch = Stopwatch.createStarted();
       file.write();
-      commitObserver.accept(System.nanoTime() - begun);
+      commitObserver.accept(stopwatch.elapsed().toNanos());
     } catch (LogException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -340,8 +343,9 @@ final class QuorumMachine implements RaftStateMachine {
     } catch (LogException e) {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("could not flush the latest writes to this member's file; they are still in "
-              + "Raft's log");
+          .log(
+              "could not flush the latest writes to this member's file; they are still in "
+                  + "Raft's log");
     }
     file.close();
   }

@@ -54,8 +54,11 @@ final class QuorumMetrics implements RaftMeasures.Observer {
                 10)
             .register(registry);
     stateSyncSeconds =
-        histogram("etcd_snap_db_fsync_duration_seconds",
-            "Time taken to fsync a snapshot received from another member.", 1e-3, 14)
+        histogram(
+                "etcd_snap_db_fsync_duration_seconds",
+                "Time taken to fsync a snapshot received from another member.",
+                1e-3,
+                14)
             .register(registry);
   }
 
@@ -102,8 +105,11 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   }
 
   private void peers() {
-    ofPeers("etcd_network_peer_sent_bytes_total",
-        "Bytes sent to other members.", TO, OfPeer::bytesSent);
+    ofPeers(
+        "etcd_network_peer_sent_bytes_total",
+        "Bytes sent to other members.",
+        TO,
+        OfPeer::bytesSent);
     ofPeers(
         "etcd_network_peer_received_bytes_total",
         "Bytes received from other members.",
@@ -142,14 +148,17 @@ final class QuorumMetrics implements RaftMeasures.Observer {
 
   private void states() {
     stateOfPeers("send_success", "Snapshots sent successfully.", TO, OfPeer::statesSent);
-    stateOfPeers("send_failures",
-        "Snapshots that could not be sent completely.", TO, OfPeer::statesNotSent);
-    stateOfPeers("send_inflights_total",
-        "Snapshots currently being sent.", TO, OfPeer::statesUnderWay);
-    stateOfPeers("receive_success",
-        "Snapshots received successfully.", FROM, OfPeer::statesReceived);
-    stateOfPeers("receive_failures",
-        "Snapshots that could not be received.", FROM, OfPeer::statesNotReceived);
+    stateOfPeers(
+        "send_failures", "Snapshots that could not be sent completely.", TO, OfPeer::statesNotSent);
+    stateOfPeers(
+        "send_inflights_total", "Snapshots currently being sent.", TO, OfPeer::statesUnderWay);
+    stateOfPeers(
+        "receive_success", "Snapshots received successfully.", FROM, OfPeer::statesReceived);
+    stateOfPeers(
+        "receive_failures",
+        "Snapshots that could not be received.",
+        FROM,
+        OfPeer::statesNotReceived);
   }
 
   private static String hex(long id) {

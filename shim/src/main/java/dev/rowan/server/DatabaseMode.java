@@ -2,12 +2,15 @@ package dev.rowan.server;
 
 import dev.rowan.api.rpc.ClusterService;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.dialects.DatabaseLog;
+import dev.rowan.dialects.LogException;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Startup;
 import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Readers;
+import dev.rowan.store.model.FollowRows;
 import io.grpc.BindableService;
 import java.net.URI;
 import java.util.List;
@@ -28,8 +31,7 @@ final class DatabaseMode implements Mode {
 
   @Override
   public BindableService clusterService(Store store) {
-    Readers readers =
-        store.threads().readsOn(store.threads().readers, config.timing().requestTimeout());
+    Readers readers = store.scheduler().databaseReads(config.timing().requestTimeout());
     return new ClusterService(store, cluster, readers, config.addresses().peers());
   }
 
@@ -46,6 +48,20 @@ final class DatabaseMode implements Mode {
   Store open(Opening opening, Startup.@Nullable Copier copier) throws StartException {
     return opening
         .startup(null)
-        .run(store -> opening.read(store.open(config.isOn(Flag.UNSAFE_NO_FSYNC)), cluster), copier);
+        .run(location -> load(opening, location.open(config.isOn(Flag.UNSAFE_NO_FSYNC))), copier);
+  }
+
+  private Store load(Opening opening, DatabaseLog log) throws LogException {
+    Store store = opening.read(log, cluster);
+    try {
+      if (config.follow() == null && FollowRows.owns(store.ownership())) {
+        // An interrupted initial copy or switch may have left the log marked as a mirror.
+        log.markFollower(false);
+      }
+      return store;
+    } catch (LogException | RuntimeException e) {
+      store.close();
+      throw e;
+    }
   }
 }

@@ -40,7 +40,9 @@ final class FollowMode implements Mode {
           .metrics()
           .register()
           .gauge(
-              "The completed fraction of the initial copy.", first::done, "rowan_follow_copy_ratio");
+              "The completed fraction of the initial copy.",
+              first::done,
+              "rowan_follow_copy_ratio");
       Store store = database.open(opening, first::attempt);
       try {
         Duration timeout = config.timing().requestTimeout();

@@ -13,7 +13,6 @@ import dev.rowan.store.Cluster;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.model.FollowRows;
 import dev.rowan.support.Parts;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -35,14 +34,17 @@ record Opening(
     LostWrites lostWrites = store.lostWrites();
     if (lostWrites != null) {
       parts.add(
-          new LastServedWriter(store, lostWrites, config.endpoint(), Startup.recordFile(config)));
+          new LastServedWriter(
+              store, lostWrites, config.endpoint(), Startup.recordFile(config), host.clock()));
     }
     store.start();
     mode.start(parts);
     return store;
   }
 
-  /** @param member the quorum configuration, or null if the server isn't a member of a quorum */
+  /**
+   * @param member the quorum configuration, or null if the server isn't a member of a quorum
+   */
   Startup startup(@Nullable QuorumConfig member) {
     return new Startup(config, member, pages, stopAsked);
   }
@@ -63,21 +65,10 @@ record Opening(
                 opened.interrupt();
               }
             });
-    Store store;
     try {
-      store = Store.load(opened, config.store(), host, cluster);
+      return Store.load(opened, config.store(), host, cluster);
     } finally {
       loading.complete(null);
-    }
-    try {
-      if (config.follow() == null && FollowRows.owns(store.replica().ownership())) {
-        // An interrupted initial copy or switch may have left the log marked as a mirror.
-        opened.markFollower(false);
-      }
-      return store;
-    } catch (LogException | RuntimeException e) {
-      store.close();
-      throw e;
     }
   }
 }

@@ -28,7 +28,9 @@ final class QuorumMode implements Mode {
   private final Runnable removed;
   private @Nullable QuorumCluster cluster;
 
-  /** @param removed runs if this member is removed from the quorum */
+  /**
+   * @param removed runs if this member is removed from the quorum
+   */
   QuorumMode(
       ServerConfig config,
       QuorumConfig member,
@@ -55,7 +57,7 @@ final class QuorumMode implements Mode {
     opening.pages().reached(StartPages.Stage.MEMBERS);
     Quorum quorum;
     try {
-      quorum = Quorum.open(member, store.file(), opening.stopAsked());
+      quorum = Quorum.open(member, store.file(), opening.host().clock(), opening.stopAsked());
     } catch (LogException.Corrupt e) {
       throw Quorum.damaged(member, e);
     }
@@ -84,7 +86,7 @@ final class QuorumMode implements Mode {
         store::whenCurrent,
         members()::leaderless,
         config.timing().electionTimeout(),
-        store.threads().timer,
+        store.scheduler()::after,
         host.loop());
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.store;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.CommandQueue;
@@ -21,7 +22,7 @@ public interface Cluster {
    * Joins the cluster. This is called before the log is read, so that the other processes don't
    * prune rows that this store needs. This method blocks.
    */
-  void join(RevisionLog log) throws LogException;
+  void join(RevisionLog log, Clock clock) throws LogException;
 
   /**
    * Creates the role of this process, after the log has been read.

@@ -10,6 +10,7 @@ import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.proto.authpb.Role;
 import dev.rowan.store.commit.LogPoller;
 import dev.rowan.store.failover.Failover;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.model.Leadership;
@@ -78,10 +79,10 @@ public final class InstanceCluster implements Cluster {
   }
 
   @Override
-  public void join(RevisionLog log) throws LogException {
+  public void join(RevisionLog log, Clock clock) throws LogException {
     SharedLog shared = log instanceof SharedLog others ? others : null;
     memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + place : name);
-    instances = Instances.join(shared, memberId, name, clientUrls);
+    instances = Instances.join(shared, memberId, name, clientUrls, clock);
   }
 
   /**

@@ -1,9 +1,11 @@
 package dev.rowan.store;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.failover.Failover;
+import dev.rowan.store.host.Clock;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -46,6 +48,7 @@ final class Instances implements Failover.Peers {
   private final long id =
       ID_PREFIX << ID_RANDOM_BITS | new SecureRandom().nextLong(1L << ID_RANDOM_BITS);
   private final long memberId;
+  private final Clock clock;
   private final String name;
   private final Supplier<List<String>> clientUrls;
   private volatile List<InstanceRow> living;
@@ -53,14 +56,14 @@ final class Instances implements Failover.Peers {
   /** The sequence number of the last heartbeat that was started. Written under the lock. */
   private volatile long begun;
 
-  /** The sequence number of the last heartbeat that succeeded. Guarded by the lock. */
+  /** The sequence number of the last heartbeat that succeeded. */
+  @GuardedBy("lock")
   private long ended;
 
   /** The time at which an instance of an earlier version was last seen alive. */
-  private volatile long earlierVersionNanos =
-      System.nanoTime() - EARLIER_VERSION_REMEMBERED.toNanos();
+  private volatile long earlierVersionNanos;
 
-  private volatile long announcedNanos = System.nanoTime();
+  private volatile long announcedNanos;
 
   /**
    * Whether heartbeats have been failing for so long that the other instances consider this
@@ -68,14 +71,19 @@ final class Instances implements Failover.Peers {
    */
   private volatile boolean stalled;
 
-  /** Whether this instance has left. Guarded by the lock. */
+  /** Whether this instance has left. */
+  @GuardedBy("lock")
   private boolean left;
 
   private Instances(
       @Nullable SharedLog revisionLog,
       long memberId,
       String name,
-      Supplier<List<String>> clientUrls) {
+      Supplier<List<String>> clientUrls,
+      Clock clock) {
+    this.clock = clock;
+    announcedNanos = clock.nanoTime();
+    earlierVersionNanos = announcedNanos - EARLIER_VERSION_REMEMBERED.toNanos();
     this.revisionLog = revisionLog;
     this.memberId = memberId;
     this.name = name;
@@ -94,9 +102,10 @@ final class Instances implements Failover.Peers {
       @Nullable SharedLog revisionLog,
       long memberId,
       String name,
-      Supplier<List<String>> clientUrls)
+      Supplier<List<String>> clientUrls,
+      Clock clock)
       throws LogException {
-    var instances = new Instances(revisionLog, memberId, name, clientUrls);
+    var instances = new Instances(revisionLog, memberId, name, clientUrls, clock);
     List<InstanceRow> _ = instances.announce();
     return instances;
   }
@@ -119,7 +128,7 @@ final class Instances implements Failover.Peers {
         begun++;
         living = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
         ended = begun;
-        announcedNanos = System.nanoTime();
+        announcedNanos = clock.nanoTime();
         stalled = false;
         if (hasEarlierVersion()) {
           earlierVersionNanos = announcedNanos;
@@ -135,12 +144,14 @@ final class Instances implements Failover.Peers {
       List<InstanceRow> _ = announce();
       return true;
     } catch (LogException e) {
-      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot record this instance's heartbeat");
+      log.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot record this instance's heartbeat");
       // A full disk doesn't count as a stall, because clients must still be able to reach the
       // instance to read and to compact.
       if (!stalled
           && !(e instanceof LogException.Full)
-          && System.nanoTime() - announcedNanos >= SharedLog.INSTANCE_LIVES.toNanos()) {
+          && clock.nanoTime() - announcedNanos >= SharedLog.INSTANCE_LIVES.toNanos()) {
         stalled = true;
         log.atWarn()
             .addKeyValue("error", e.getMessage())
@@ -167,7 +178,7 @@ final class Instances implements Failover.Peers {
 
   @Override
   public boolean readNotices() {
-    return System.nanoTime() - earlierVersionNanos >= EARLIER_VERSION_REMEMBERED.toNanos();
+    return clock.nanoTime() - earlierVersionNanos >= EARLIER_VERSION_REMEMBERED.toNanos();
   }
 
   /**
@@ -209,7 +220,9 @@ final class Instances implements Failover.Peers {
         revisionLog.leave(self());
       }
     } catch (LogException e) {
-      log.atDebug().addKeyValue("error", e.getMessage()).log("cannot remove this instance from the list of live instances");
+      log.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot remove this instance from the list of live instances");
     }
   }
 }

@@ -2,12 +2,12 @@ package dev.rowan.store;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Replies;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RowId;
-import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -33,8 +33,14 @@ public final class Replica {
 
   private final StoreParts parts;
 
-  Replica(StoreParts parts) {
-    this.parts = parts;
+  private final DatabaseLog log;
+
+  /**
+   * @param store a store over a {@link DatabaseLog}; a quorum can't be a mirror
+   */
+  public Replica(Store store) {
+    parts = store.parts;
+    log = (DatabaseLog) parts.log;
   }
 
   /**
@@ -43,14 +49,6 @@ public final class Replica {
    */
   public void follow(Upstream upstream) {
     parts.upstream = upstream;
-  }
-
-  /**
-   * Returns the ownership as of the log position that this instance has read, which may be newer
-   * than the view.
-   */
-  public Ownership ownership() {
-    return parts.state.ownership().committed().ownership();
   }
 
   /**
@@ -67,7 +65,7 @@ public final class Replica {
    */
   public @Nullable LogRow onlyChange(long revision) throws LogException {
     List<@Nullable LogRow> rows =
-        parts.log.rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
+        log.rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
     return rows.getLast() == null ? rows.getFirst() : null;
   }
 
@@ -128,10 +126,11 @@ public final class Replica {
    */
   private Optional<LogException> tryToExtend(long revision, Extension extension) {
     Head base = parts.state.head();
-    if (base.revision() != revision || !FollowRows.isOvertaken(ownership())) {
+    if (base.revision() != revision
+        || !FollowRows.isOvertaken(parts.state.ownership().committed().ownership())) {
       return Optional.of(new LogException.Conflict("the mirror has changed in the meantime"));
     }
-    try (Filling filling = parts.log.fillAfter(base)) {
+    try (Filling filling = log.fillAfter(base)) {
       extension.write(filling);
       return Optional.empty();
     } catch (LogException e) {
@@ -143,7 +142,7 @@ public final class Replica {
   public void mark(boolean follower) throws LogException, InterruptedException {
     var _ =
         parts.sequencer.runUpkeep(() -> {
-          parts.log.markFollower(follower);
+          log.markFollower(follower);
           return follower;
         });
   }

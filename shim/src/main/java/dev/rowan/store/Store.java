@@ -10,7 +10,6 @@ import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogUpkeep;
-import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -42,15 +41,15 @@ import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.etcdserverpb.WatchRequest;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
+import dev.rowan.proto.rowanpb.Ownership;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.host.Host;
+import dev.rowan.store.host.Scheduler;
 import dev.rowan.store.host.Threads;
-import dev.rowan.store.model.Expiries;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.model.Origin;
-import dev.rowan.store.model.PruningHold;
 import dev.rowan.store.model.StoreView;
 import dev.rowan.store.request.AuthCommand;
 import dev.rowan.store.request.Caller;
@@ -89,9 +88,6 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class Store implements AutoCloseable {
-  /** The meta bucket that contains the {@link #backupNotes}. */
-  public static final String BACKUP_BUCKET = StoreState.BACKUP_BUCKET;
-
   final StoreParts parts;
   private final RequestChecks checks;
   private final Authenticator authenticator;
@@ -183,11 +179,11 @@ public final class Store implements AutoCloseable {
     Upstream upstream = parts.upstream;
     return upstream == null || parts.owns()
         ? null
-        : new UpstreamReads(reads, upstream, replica()::ownership);
+        : new UpstreamReads(reads, upstream, this::ownership);
   }
 
   public void put(PutRequest request, Credentials caller, StreamObserver<PutResponse> reply) {
-    if (!parts.quota.allows(request) && parts.owns()) {
+    if (!parts.quota.allows(request)) {
       parts.quota.reject(reply);
       return;
     }
@@ -210,7 +206,7 @@ public final class Store implements AutoCloseable {
   }
 
   public void txn(TxnRequest request, Credentials caller, StreamObserver<TxnResponse> reply) {
-    if (!parts.quota.allows(request) && parts.owns()) {
+    if (!parts.quota.allows(request)) {
       parts.quota.reject(reply);
       return;
     }
@@ -293,7 +289,7 @@ public final class Store implements AutoCloseable {
   /** Grants a lease. If the request has no id, the store chooses one. */
   public void leaseGrant(
       LeaseGrantRequest request, Credentials caller, StreamObserver<LeaseGrantResponse> reply) {
-    if (!parts.quota.allowsLease() && parts.owns()) {
+    if (!parts.quota.allowsLease()) {
       parts.quota.reject(reply);
       return;
     }
@@ -447,16 +443,6 @@ public final class Store implements AutoCloseable {
     return parts.failover == null ? null : new LostWrites(parts, parts.failover);
   }
 
-  /** Returns the operations that the store needs in order to mirror another store. */
-  public Replica replica() {
-    return new Replica(parts);
-  }
-
-  /** Returns the most recent revisions that were not caused by a client. */
-  public Expiries expiries() {
-    return parts.sequencer.expiries();
-  }
-
   /** Returns the response to etcd's Status call (M-1). */
   public StatusResponse status() {
     LogUpkeep.LogSize size = parts.size.measured();
@@ -542,22 +528,6 @@ public final class Store implements AutoCloseable {
         new QuotaMetrics(parts.quotaReport::state, shown));
   }
 
-  /**
-   * Prevents the changes after a revision from being pruned from the log, even if they are
-   * compacted.
-   *
-   * @param holder the name to log if the hold times out
-   * @return the hold, which has already been released if some of these rows may have been pruned
-   */
-  public PruningHold holdPruning(String holder, long revision, Duration atMost) {
-    return parts.pruner.hold(holder, revision, atMost);
-  }
-
-  /** Prevents pruning of the rows that the current {@link #view}, or any later view, can read. */
-  public PruningHold holdPruning(String holder, Duration atMost) {
-    return parts.pruner.hold(holder, atMost);
-  }
-
   /** Returns this instance's current view of the keys. */
   public StoreView view() {
     return parts.state.index().view();
@@ -576,11 +546,6 @@ public final class Store implements AutoCloseable {
    */
   public @Nullable Origin origin() {
     return parts.state.origin();
-  }
-
-  /** Returns the meta rows that the backup had stored at the time the log was read. */
-  public List<MetaRow> backupNotes() {
-    return parts.state.backupNotes();
   }
 
   /** Returns whether other instances or members also serve the store. */
@@ -610,14 +575,22 @@ public final class Store implements AutoCloseable {
     return parts.history;
   }
 
-  /** Returns the log, which may be read only on threads that are allowed to block. */
-  public RevisionLog log() {
-    return parts.log;
+  /** Returns the read-only access to the log that snapshots and backups need. */
+  public BackupAccess backup() {
+    return new BackupAccess(parts);
   }
 
-  /** Returns the threads for tasks that must stop when the store is closed. */
-  public Threads threads() {
-    return parts.threads;
+  /** Returns the scheduler for work that must stop when the store is closed. */
+  public Scheduler scheduler() {
+    return new Scheduler(parts.threads);
+  }
+
+  /**
+   * Returns whether this store or its source accepts writes, as far as this instance has read the
+   * log. The result may be more recent than the {@link #view}.
+   */
+  public Ownership ownership() {
+    return parts.state.ownership().committed().ownership();
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.rowan.store;
 
+import com.google.common.base.Stopwatch;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.History;
@@ -126,16 +127,16 @@ final class StoreParts {
 
   private static StoreState read(RevisionLog log, StoreConfig config, Host host)
       throws LogException {
-    long started = System.nanoTime();
+    Stopwatch stopwatch = Stopwatch.createStarted();
     var tokens =
         new SimpleTokens(config.simpleTokenTtl(), host.clock()::nanoTime, log instanceof SharedLog);
-    var values = new ValueCache(log, host.memory());
+    var values = new ValueCache(log, host.memory(), host.clock());
     StoreState state =
         StoreState.load(log, values, new AuthStore(tokens), host, config.leaseGrace());
     LOG.atInfo()
         .addKeyValue("revision", state.head().revision())
         .addKeyValue("compactRevision", state.head().compactRevision())
-        .addKeyValue("millis", (System.nanoTime() - started) / 1_000_000)
+        .addKeyValue("millis", stopwatch.elapsed().toMillis())
         .log("loaded the store from the log");
     return state;
   }
@@ -147,13 +148,13 @@ final class StoreParts {
     this.cluster = cluster;
     HistoryConfig kept = config.history();
     History pruned = kept == null ? null : log.keepHistory(kept.keys().excluded());
-    cluster.join(log);
+    cluster.join(log, host.clock());
     failover =
         log instanceof RewindableLog rewindable && cluster instanceof InstanceCluster instances
             ? instances.bind(rewindable, config, host)
             : null;
     state = read(log, config, host);
-    size = new StoreSize(log, config.quotaPolicy().fair() ? state::rowBytes : null);
+    size = new StoreSize(log, config.quotaPolicy().fair() ? state::rowBytes : null, host.clock());
     KeyIndex index = state.index();
     Duration timeout = config.requestTimeout();
     threads = new Threads(host, log.readers());
@@ -203,6 +204,7 @@ final class StoreParts {
         new Quota(
             config.quotaBytes(),
             !policy.fair(),
+            this::owns,
             size,
             state.alarms(),
             sequencer,
@@ -219,13 +221,22 @@ final class StoreParts {
             compactionHashes::hashedTo,
             kept == null ? null : kept.keys()::keeps);
     hashes =
-        new HashCalls(identity, index, log, compactionHashes, longTasks, threads.timer, timeout);
+        new HashCalls(
+            identity,
+            index,
+            log,
+            compactionHashes,
+            longTasks,
+            threads.timer,
+            timeout,
+            host.clock());
     defragmenter = new Defragmenter(log, sequencer, size, threads.defragmenting, host.metrics());
-    history = new HistoryStore(log, index, state.values(), config.history(), host.memory());
+    history =
+        new HistoryStore(log, index, state.values(), config.history(), host.memory(), host.clock());
     history.awaitBeforeReads(sequencer.repair()::await);
     history.markGaps(
         () -> FollowRows.gaps(state.ownership().committed().all().get(FollowRows.GAPS)));
-    resources = new Resources(index);
+    resources = new Resources(index, host.clock());
     state.publishTo(new Listener());
   }
 
@@ -275,10 +286,7 @@ final class StoreParts {
     register.info("etcd_server_version", "Version of etcd's API.", "server_version", Version.ETCD);
     String minor = Version.ETCD.substring(0, Version.ETCD.lastIndexOf('.'));
     register.info(
-        "etcd_cluster_version",
-        "Major and minor version of etcd's API.",
-        "cluster_version",
-        minor);
+        "etcd_cluster_version", "Major and minor version of etcd's API.", "cluster_version", minor);
   }
 
   /**
@@ -469,7 +477,8 @@ final class StoreParts {
     try {
       var _ = cluster.deregister(sequencer).get(ANSWER_MAX.toNanos() / 2, TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("cannot deregister this instance; the other instances will remove its registration", e);
+      LOG.debug(
+          "cannot deregister this instance; the other instances will remove its registration", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -483,8 +492,10 @@ final class StoreParts {
     try {
       threads.readers.submit(cluster::leave).get(ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
-      LOG.debug("cannot leave the cluster; the other instances will detect that this instance has "
-          + "stopped", e);
+      LOG.debug(
+          "cannot leave the cluster; the other instances will detect that this instance has "
+              + "stopped",
+          e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -122,7 +122,8 @@ class KineOptionsTest {
     "--data-dir=d, d/state.db",
     "--endpoint=postgres://h, postgres://h/kubernetes"
   })
-  void locationOfKineDataIsDerivedFromServerFlags(String flags, String place) throws UsageException {
+  void locationOfKineDataIsDerivedFromServerFlags(String flags, String place)
+      throws UsageException {
     assertThat(served(flags).kine().endpoint()).hasToString(place);
   }
 

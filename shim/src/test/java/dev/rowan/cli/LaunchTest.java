@@ -58,8 +58,8 @@ final class LaunchTest {
   @ParameterizedTest
   @CsvSource({"LANG, ''", "LANG, C", "LANG, xx_XX.UTF-8", "LC_TIME, xx_XX.UTF-8"})
   @EnabledOnOs(value = OS.LINUX, disabledReason = "on macOS, Java uses UTF-8 in every locale")
-  void launcherSelectsUtf8WhenLocaleIsCOrMissing(String variable, String locale, @TempDir Path folder)
-      throws IOException {
+  void launcherSelectsUtf8WhenLocaleIsCOrMissing(
+      String variable, String locale, @TempDir Path folder) throws IOException {
     Path java = script(folder.resolve("java"), "exec locale charmap 2>&1");
     ProcessBuilder launch =
         new ProcessBuilder(

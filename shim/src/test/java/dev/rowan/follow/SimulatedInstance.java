@@ -1,5 +1,6 @@
 package dev.rowan.follow;
 
+import dev.rowan.dialects.DatabaseLog;
 import com.google.common.base.Throwables;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Filling;
@@ -43,7 +44,7 @@ final class SimulatedInstance implements AutoCloseable {
     this.history = history;
     link = new FaultyLink(faults, this::crash, this::stall, history);
     Host host = Host.of(MemoryBudget.ofHeap(), this::failed).withClock(history.clock);
-    RevisionLog log = history.shared ? ChangedLog.shared(this::call) : ChangedLog.of(this::call);
+    DatabaseLog log = history.shared ? ChangedLog.shared(this::call) : ChangedLog.of(this::call);
     Store store = Served.load(log, host);
     var source =
         new Source(
@@ -79,7 +80,7 @@ final class SimulatedInstance implements AutoCloseable {
   }
 
   private @Nullable Object call(Method method, Object[] arguments) throws Throwable {
-    RevisionLog database = history.database;
+    DatabaseLog database = history.database;
     switch (method.getName()) {
       case "close", "interrupt" -> {
         return null;

@@ -211,7 +211,7 @@ final class SimulatedOperator {
   }
 
   private static boolean knows(SimulatedInstance instance, URI member) {
-    return instance.served.store.replica().ownership().getMembersList().stream()
+    return instance.served.store.ownership().getMembersList().stream()
         .anyMatch(each -> each.getClientUrlsList().contains(member.toString()));
   }
 

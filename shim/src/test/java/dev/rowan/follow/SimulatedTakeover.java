@@ -1,5 +1,6 @@
 package dev.rowan.follow;
 
+import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -94,7 +95,7 @@ final class SimulatedTakeover implements AutoCloseable {
   final SimulatedClock clock = new SimulatedClock();
   final Queue<AlarmRequest> lateAlarms = new ConcurrentLinkedQueue<>();
   final Path folder;
-  final RevisionLog database;
+  final DatabaseLog database;
   final boolean shared;
   final Timing timing;
 
@@ -393,7 +394,7 @@ final class SimulatedTakeover implements AutoCloseable {
             instances.stream()
                 .allMatch(each ->
                     each.served.store.view().revision() >= operator.compactRevision()
-                        && !each.served.store.replica().ownership().getIncomplete()));
+                        && !each.served.store.ownership().getIncomplete()));
   }
 
   void await(String what, Callable<Boolean> condition) {

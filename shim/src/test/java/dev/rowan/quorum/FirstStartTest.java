@@ -1,5 +1,6 @@
 package dev.rowan.quorum;
 
+import dev.rowan.dialects.DatabaseLog;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -140,7 +141,7 @@ class FirstStartTest {
   }
 
   private Head single(boolean served) throws Exception {
-    try (RevisionLog log = new Endpoint.Sqlite(file()).open(true)) {
+    try (DatabaseLog log = new Endpoint.Sqlite(file()).open(true)) {
       Head head;
       try (Filling filling = log.fill()) {
         head = filling.finish(5, -1, 0);

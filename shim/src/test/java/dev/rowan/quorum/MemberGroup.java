@@ -18,6 +18,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.member.RaftMembers;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -158,7 +159,7 @@ public final class MemberGroup implements AutoCloseable {
     Path home = Files.createDirectories(folder.resolve(Long.toHexString(id)));
     Membership membership =
         new Membership(start == RaftConfig.Start.JOIN ? List.of() : List.copyOf(first));
-    LeaderTracker leaders = new LeaderTracker();
+    LeaderTracker leaders = new LeaderTracker(Clock.SYSTEM);
     RaftMember raft =
         RaftMembers.open(
             config(id, home, start),

@@ -9,6 +9,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.server.LocalServer;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.store.StoreInternals;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -160,7 +161,7 @@ final class SimulatedMember implements AutoCloseable {
 
   @Nullable QuorumLog log() {
     LocalServer now = serving;
-    return now == null ? null : (QuorumLog) now.store().log();
+    return now == null ? null : (QuorumLog) StoreInternals.log(now.store());
   }
 
   boolean leads() {
@@ -179,7 +180,7 @@ final class SimulatedMember implements AutoCloseable {
     if (now == null) {
       return "%s %x%s".formatted(name, id, runs() ? " starts" : " is down: " + failure);
     }
-    RaftMember member = ((QuorumLog) now.store().log()).member();
+    RaftMember member = ((QuorumLog) StoreInternals.log(now.store())).member();
     return "%s %x %s %s %s"
         .formatted(name, id, member.status(), member.peers(), now.backupErrors());
   }

@@ -55,14 +55,14 @@ import org.jspecify.annotations.Nullable;
  * these guarantees:
  *
  * <ol>
- * <li>Every read sees every acknowledged write. Only a forced recovery may lose writes, and only
- *     those that the surviving member never exposed to a client.
- * <li>A lease expires, but never early.
- * <li>No member exits on its own, unless it was removed or its disk was full.
- * <li>A healthy majority accepts writes, even while another member's disk is stalled or full. The
- *     only exceptions are listed in docs/compatibility.md, and following their runbook loses no
- *     data.
- * <li>Every acknowledged write reaches the archive.
+ *   <li>Every read sees every acknowledged write. Only a forced recovery may lose writes, and only
+ *       those that the surviving member never exposed to a client.
+ *   <li>A lease expires, but never early.
+ *   <li>No member exits on its own, unless it was removed or its disk was full.
+ *   <li>A healthy majority accepts writes, even while another member's disk is stalled or full. The
+ *       only exceptions are listed in docs/compatibility.md, and following their runbook loses no
+ *       data.
+ *   <li>Every acknowledged write reaches the archive.
  * </ol>
  *
  * <p>The seed determines the steps. Threads and sockets are real, so two runs with the same seed

@@ -1,5 +1,6 @@
 package dev.rowan.server;
 
+import dev.rowan.store.StoreInternals;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -29,11 +30,11 @@ final class EndedBackupTest {
       members.other.access.leaderless = true;
 
       MissingBackup.watch(follower, true, SmallStore.host().metrics().register());
-      assertThat(ArchiveNotes.read(follower.log()).note().getUrl()).isEqualTo("file:///a");
+      assertThat(ArchiveNotes.read(StoreInternals.log(follower)).note().getUrl()).isEqualTo("file:///a");
       members.other.access.leaderless = false;
       members.lead(members.other);
 
-      await().until(() -> ArchiveNotes.read(follower.log()).note().getUrl().isEmpty());
+      await().until(() -> ArchiveNotes.read(StoreInternals.log(follower)).note().getUrl().isEmpty());
     }
   }
 }

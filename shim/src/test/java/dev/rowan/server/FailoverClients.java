@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Futures;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogRow;
@@ -52,11 +53,11 @@ final class FailoverClients {
   private final List<Future<?>> calls = new ArrayList<>();
   private int values;
 
-  // Guarded by this object.
   /**
    * The change that the servers reported for each revision. A revision that contains a put contains
    * no other change.
    */
+  @GuardedBy("this")
   private final Map<Long, String> meanings = new HashMap<>();
 
   private final Map<String, Long> revisions = new HashMap<>();

@@ -208,7 +208,8 @@ final class FairQuotaTest {
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(ints = {500, 1_000})
-  void loopRewritingManySmallObjectsIsRefusedButOtherWritesSucceed(int valueBytes) throws Exception {
+  void loopRewritingManySmallObjectsIsRefusedButOtherWritesSucceed(int valueBytes)
+      throws Exception {
     int quotaBytes = 2 << 20;
     String value = "x".repeat(valueBytes);
     int objects = (int) (0.64 * quotaBytes / (valueBytes + 100));
@@ -273,7 +274,7 @@ final class FairQuotaTest {
       for (int i = 0; server.store().bytesInUse() < 0.7 * QUOTA_BYTES; i++) {
         var _ = put(server, prefix + i, "").join();
       }
-      try (var _ = server.store().holdPruning("a slow disk", Duration.ofMinutes(5))) {
+      try (var _ = server.store().backup().holdPruning("a slow disk", Duration.ofMinutes(5))) {
         delete(server, prefix);
 
         // These renewals add up to 3 % of the quota, which is more than the remaining space.

@@ -58,8 +58,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void deletionStuckOnFinalizersSparesReserveAndResumesAfterTheirRemoval()
-      throws Exception {
+  void deletionStuckOnFinalizersSparesReserveAndResumesAfterTheirRemoval() throws Exception {
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(object(FINALIZER, 20), FILLED);
     List<String> terminating = new ArrayList<>();

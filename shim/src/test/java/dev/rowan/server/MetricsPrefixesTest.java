@@ -32,7 +32,8 @@ class MetricsPrefixesTest {
         "--metrics-key-prefixes=/acme/,/absent | /acme/ other",
         "--metrics-key-prefixes=*              | /registry/pods/ /acme/ globex/"
       })
-  void metricsExposeOnlyListedPrefixesWhenAuthIsEnabled(String flag, String named) throws Exception {
+  void metricsExposeOnlyListedPrefixesWhenAuthIsEnabled(String flag, String named)
+      throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, flag, "--bcrypt-cost=4");
         HttpClient client = HttpClient.newHttpClient()) {
       for (String key : List.of("/registry/pods/a/b", "/acme/a", "globex/a")) {

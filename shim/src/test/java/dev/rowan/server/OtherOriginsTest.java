@@ -74,7 +74,8 @@ class OtherOriginsTest {
 
   @ParameterizedTest
   @CsvSource({"--name=default, 403", "--cors=, 403", "--cors=*, 200"})
-  void enablingConsoleBlocksOtherOriginsUnlessCorsAllowsThem(String flag, int status) throws Exception {
+  void enablingConsoleBlocksOtherOriginsUnlessCorsAllowsThem(String flag, int status)
+      throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--enable-console", flag)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" " + status + " ");
       assertThat(send(server, "GET /metrics", OTHER + "\r\n").contains("allow-origin"))

@@ -5,6 +5,7 @@ import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
@@ -12,7 +13,6 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.LogUpkeep.LogSize;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * other instances' appends only when a request needs them, never by polling. A test controls the
  * size of the pages in which they are read, and when each page is returned.
  */
-final class PagedLog implements SharedLog {
-  private final RevisionLog log;
+final class PagedLog implements SharedLog, DatabaseLog {
+  private final DatabaseLog log;
 
   /** The maximum number of rows in a page. */
   volatile int pageRows = Integer.MAX_VALUE;
@@ -35,7 +35,7 @@ final class PagedLog implements SharedLog {
   /** If set, reading a page requires one permit from this semaphore. */
   volatile @Nullable Semaphore pages;
 
-  PagedLog(RevisionLog log) {
+  PagedLog(DatabaseLog log) {
     this.log = log;
   }
 

@@ -21,6 +21,7 @@ import dev.rowan.quorum.QuorumLog;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
+import dev.rowan.store.StoreInternals;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -136,7 +137,8 @@ class QuorumStoreTest {
     ServerConfig config = ((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config();
     QuorumConfig member = withShortLog(Objects.requireNonNull(config.quorum()));
     LocalStore opened = LocalStore.open(new QuorumMode(config, member, List::of, () -> {}), config);
-    return new Member((QuorumLog) opened.store().log(), opened.store(), opened.local());
+    return new Member(
+        (QuorumLog) StoreInternals.log(opened.store()), opened.store(), opened.local());
   }
 
   private String url(int id) {

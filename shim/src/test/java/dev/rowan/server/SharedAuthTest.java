@@ -1,5 +1,6 @@
 package dev.rowan.server;
 
+import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -67,7 +68,7 @@ class SharedAuthTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
   @TempDir Path folder;
-  private RevisionLog log;
+  private DatabaseLog log;
   private PagedLog othersLog;
   private Opened one;
   private Opened other;

@@ -113,7 +113,9 @@ final class SimulatedDatabase {
     final Primary identity;
     private final List<Tables> states;
 
-    /** @param branch the timeline's branch, or null to start a new branch */
+    /**
+     * @param branch the timeline's branch, or null to start a new branch
+     */
     private Server(List<Tables> states, String lineage, @Nullable String branch, boolean restored) {
       long number = servers.incrementAndGet();
       this.states = new ArrayList<>(states);

@@ -45,11 +45,11 @@ import org.jspecify.annotations.Nullable;
  * invariants are checked after each fault:
  *
  * <ol>
- * <li>No revision is used for two different changes, and the watch cache, all servers and the
- *     database agree.
- * <li>If every registered instance survives a promotion, no write is lost and no revision is
- *     skipped.
- * <li>A restore is never undone, and a former primary receives no writes.
+ *   <li>No revision is used for two different changes, and the watch cache, all servers and the
+ *       database agree.
+ *   <li>If every registered instance survives a promotion, no write is lost and no revision is
+ *       skipped.
+ *   <li>A restore is never undone, and a former primary receives no writes.
  * </ol>
  *
  * <p>The recovery's clock advances only when all servers are waiting for it, so the outcome doesn't

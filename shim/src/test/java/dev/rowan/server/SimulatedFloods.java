@@ -27,12 +27,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * deletes objects with finalizers. The invariants are:
  *
  * <ol>
- * <li>The store never exceeds its quota.
- * <li>None of the cluster's normal writes is refused, not even those of the largest owner.
- * <li>The flood is refused only when the store is near its quota, and the error names the flood's
- *     owner, even after a restart.
- * <li>Every step of the cleanup succeeds, after which the flood's owner can write again.
- * <li>The reported sizes match the actual keys and values.
+ *   <li>The store never exceeds its quota.
+ *   <li>None of the cluster's normal writes is refused, not even those of the largest owner.
+ *   <li>The flood is refused only when the store is near its quota, and the error names the flood's
+ *       owner, even after a restart.
+ *   <li>Every step of the cleanup succeeds, after which the flood's owner can write again.
+ *   <li>The reported sizes match the actual keys and values.
  * </ol>
  */
 final class SimulatedFloods implements AutoCloseable {

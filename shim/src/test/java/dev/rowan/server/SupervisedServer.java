@@ -10,6 +10,7 @@ import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.FailoverConfig;
@@ -40,7 +41,9 @@ final class SupervisedServer implements AutoCloseable {
 
   private record Running(LocalStore local, @Nullable LastServedWriter writer) {}
 
-  /** @param recovers false to run without any protection against lost writes, like version 0.1 */
+  /**
+   * @param recovers false to run without any protection against lost writes, like version 0.1
+   */
   SupervisedServer(
       SimulatedDatabase database,
       ServerConfig config,
@@ -105,7 +108,7 @@ final class SupervisedServer implements AutoCloseable {
         writer =
             record == null
                 ? null
-                : new LastServedWriter(store, lostWrites, config.endpoint(), record);
+                : new LastServedWriter(store, lostWrites, config.endpoint(), record, Clock.SYSTEM);
       }
     } catch (LogException e) {
       store.close();

@@ -80,7 +80,8 @@ class RequestChecksTest {
     "NONE, MOD, true",
     "ASCEND, MOD, false"
   })
-  void rangeStreamRejectsAnyOrderOtherThanAscendingKeys(SortOrder order, SortTarget target, boolean allowed) {
+  void rangeStreamRejectsAnyOrderOtherThanAscendingKeys(
+      SortOrder order, SortTarget target, boolean allowed) {
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(bytes("a"))

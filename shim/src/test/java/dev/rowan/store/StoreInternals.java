@@ -1,5 +1,6 @@
 package dev.rowan.store;
 
+import dev.rowan.dialects.RevisionLog;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.commit.Sequencer;
 
@@ -17,6 +18,10 @@ public final class StoreInternals {
 
   public static long quotaRefusals(Store store) {
     return store.parts.quotaReport.refused();
+  }
+
+  public static RevisionLog log(Store store) {
+    return store.parts.log;
   }
 
   public static StoreState state(Store store) {

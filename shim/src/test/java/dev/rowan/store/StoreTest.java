@@ -117,7 +117,7 @@ final class StoreTest {
   }
 
   private static boolean has(Store store, long revision) throws LogException {
-    return store.log().rows(new long[] {RowId.of(revision, 0)}).getFirst() != null;
+    return StoreInternals.log(store).rows(new long[] {RowId.of(revision, 0)}).getFirst() != null;
   }
 
   @Test
@@ -204,7 +204,7 @@ final class StoreTest {
                 () -> Runnable::run,
                 Assertions::fail));
     put(store, "a");
-    var timer = store.threads().timer;
+    var timer = store.parts.threads.timer;
     ThreadMXBean bean = ManagementFactory.getThreadMXBean();
     LongSupplier waits =
         () ->
@@ -266,7 +266,7 @@ final class StoreTest {
       put(store, "a");
     }
 
-    try (PruningHold hold = store.holdPruning("test", 3, Duration.ofHours(1))) {
+    try (PruningHold hold = store.backup().holdPruning("test", 3, Duration.ofHours(1))) {
       CompletableFuture<?> pruned = compact(store);
       await().until(() -> !has(store, 2));
       assertThat(has(store, 3)).isTrue();
@@ -287,7 +287,7 @@ final class StoreTest {
     put(store, "a");
     put(store, "a");
 
-    PruningHold hold = store.holdPruning("test", 1, Duration.ofMillis(200));
+    PruningHold hold = store.backup().holdPruning("test", 1, Duration.ofMillis(200));
     SmallStore.await(compact(store));
 
     assertThat(hold.isHeld()).isFalse();
@@ -301,7 +301,7 @@ final class StoreTest {
     put(store, "a");
     SmallStore.await(compact(store));
 
-    assertThat(store.holdPruning("test", 2, Duration.ofHours(1)).isHeld()).isFalse();
+    assertThat(store.backup().holdPruning("test", 2, Duration.ofHours(1)).isHeld()).isFalse();
   }
 
   @Test

@@ -90,9 +90,7 @@ public final class PemFiles {
       throw new CertificateException(file + " is not a PEM certificate file, or is damaged");
     }
     if (blocks.size() < PemBlock.begun(content, CERTIFICATES)) {
-      LOG.atWarn()
-          .addKeyValue("file", file)
-          .log("skipped a damaged or truncated certificate");
+      LOG.atWarn().addKeyValue("file", file).log("skipped a damaged or truncated certificate");
     }
     return List.copyOf(found);
   }

@@ -51,14 +51,19 @@ public final class PemKey {
       }
     }
     throw new InvalidKeyException(
-        "the key in " + file + " is not one of " + String.join(", ", ALGORITHMS) + ", or is damaged");
+        "the key in "
+            + file
+            + " is not one of "
+            + String.join(", ", ALGORITHMS)
+            + ", or is damaged");
   }
 
   private static byte[] pkcs8(List<PemBlock> blocks, Path file) throws InvalidKeyException {
     byte[] curve = {};
     for (PemBlock block : blocks) {
       if (block.label().startsWith("ENCRYPTED") || block.body().contains("ENCRYPTED")) {
-        throw new InvalidKeyException("the key in " + file + " has a password; store it unencrypted");
+        throw new InvalidKeyException(
+            "the key in " + file + " has a password; store it unencrypted");
       }
       try {
         if (block.label().endsWith("PRIVATE KEY")) {

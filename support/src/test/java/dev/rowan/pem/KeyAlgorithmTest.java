@@ -35,8 +35,7 @@ class KeyAlgorithmTest {
   /** openssl stores the public key after the private key, in both SEC1 and PKCS#8. */
   @ParameterizedTest
   @CsvSource({"P256,secp256r1", "P384,secp384r1", "P521,secp521r1"})
-  void ecPublicKeyIsExtractedFromPrivateKey(KeyAlgorithm algorithm, String curve)
-      throws Exception {
+  void ecPublicKeyIsExtractedFromPrivateKey(KeyAlgorithm algorithm, String curve) throws Exception {
     KeyPair pair = curve(curve);
     ECPrivateKey key = (ECPrivateKey) pair.getPrivate();
     var shown = SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded());

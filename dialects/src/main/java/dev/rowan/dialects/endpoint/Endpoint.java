@@ -1,5 +1,7 @@
 package dev.rowan.dialects.endpoint;
 
+import dev.rowan.dialects.failover.FailoverLog;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
@@ -108,14 +110,14 @@ public sealed interface Endpoint {
    * @param unsafeNoFsync whether commits skip the fsync to the local disk. Ignored for a database
    *     server
    */
-  RevisionLog open(boolean unsafeNoFsync) throws LogException;
+  DatabaseLog open(boolean unsafeNoFsync) throws LogException;
 
   /**
    * Opens an existing log for reading, without creating anything.
    *
    * @throws LogException.Unavailable if the database contains no Rowan store
    */
-  RevisionLog openExisting() throws LogException;
+  DatabaseLog openExisting() throws LogException;
 
   /**
    * Opens a log as {@link #openExisting} does, in order to read past revisions. The log {@linkplain
@@ -149,12 +151,12 @@ public sealed interface Endpoint {
 
   record Sqlite(Path file) implements Endpoint {
     @Override
-    public RevisionLog open(boolean unsafeNoFsync) throws LogException {
+    public DatabaseLog open(boolean unsafeNoFsync) throws LogException {
       return SqliteLog.open(file, !unsafeNoFsync);
     }
 
     @Override
-    public RevisionLog openExisting() throws LogException {
+    public DatabaseLog openExisting() throws LogException {
       return ExistingFile.open(file);
     }
 
@@ -247,18 +249,18 @@ public sealed interface Endpoint {
     }
 
     @Override
-    default SharedLog open(boolean unsafeNoFsync) throws LogException {
+    default FailoverLog open(boolean unsafeNoFsync) throws LogException {
       return store().openLog();
     }
 
     @Override
-    default SharedLog openExisting() throws LogException {
+    default FailoverLog openExisting() throws LogException {
       store().server().checkExists();
       return store().openLog();
     }
 
-    private SharedLog openLog() throws LogException {
-      SharedLog log = server().openLog();
+    private FailoverLog openLog() throws LogException {
+      FailoverLog log = server().openLog();
       for (String warning : warnings()) {
         LoggerFactory.getLogger(Endpoint.class)
             .atWarn()

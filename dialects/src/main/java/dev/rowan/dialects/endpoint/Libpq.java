@@ -134,7 +134,9 @@ final class Libpq {
     throw service.rejected(
         files.isEmpty()
             ? "needs a service file; set PGSERVICEFILE to its path"
-            : "is not a section of " + files + "; add the section, or set PGSERVICEFILE to another file");
+            : "is not a section of "
+                + files
+                + "; add the section, or set PGSERVICEFILE to another file");
   }
 
   /**

@@ -168,7 +168,8 @@ final class MysqlTlsOptions {
       return ALLOW;
     }
     if (authority && isOptional(result)) {
-      warnings.add(mode + " does not verify the server and allows unencrypted connections; use verify-full");
+      warnings.add(
+          mode + " does not verify the server and allows unencrypted connections; use verify-full");
     }
     return fallback && !isOptional(result) ? withFallback(result, authority) : result;
   }
@@ -179,7 +180,8 @@ final class MysqlTlsOptions {
    */
   private String withFallback(String result, boolean authority) {
     if (flagsMode != null || authority || result.equals("verify-ca")) {
-      warnings.add("the endpoint's allowFallbackToPlaintext has no effect: other settings require TLS");
+      warnings.add(
+          "the endpoint's allowFallbackToPlaintext has no effect: other settings require TLS");
       return result;
     }
     if (!result.equals(TRUST)) {

@@ -64,7 +64,10 @@ final class MysqlVariables {
       if (!RESERVED.matcher(name).matches()) {
         assignments.add(assignment);
       } else if (!assignment.matches("(?i)autocommit=(1|true|on)")) {
-        warnings.add("the endpoint's " + name + " has no effect: changing it would break Rowan's guarantees");
+        warnings.add(
+            "the endpoint's "
+                + name
+                + " has no effect: changing it would break Rowan's guarantees");
       }
     }
   }

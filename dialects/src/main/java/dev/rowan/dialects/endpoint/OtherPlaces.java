@@ -75,13 +75,13 @@ public final class OtherPlaces {
                 .endpoint()
                 .warning(
                     ("%s has no effect: the store is at %s, and Rowan found none at %s. Specify the"
-                        + " store's location in the endpoint")
+                            + " store's location in the endpoint")
                         .formatted(place.without(), place.endpoint(), named));
       } else if (other != null && !other.equals(store)) {
         String message =
             ("%s contains a store, but without %s the endpoint refers to a different store"
-                + " at %s. The first has %s, and the second has %s. Specify the intended host, "
-                + "port, database, user and search_path in the endpoint")
+                    + " at %s. The first has %s, and the second has %s. Specify the intended host, "
+                    + "port, database, user and search_path in the endpoint")
                 .formatted(
                     found, place.without(), place.endpoint(), size(found), size(place.endpoint()));
         throw new LogException.Unavailable(message, new SQLException(message));
@@ -113,7 +113,7 @@ public final class OtherPlaces {
       }
       warnings.add(
           ("a new store is being created because of %s. Rowan could not check for an "
-              + "existing store at %s")
+                  + "existing store at %s")
               .formatted(place.without(), place.endpoint()));
       return null;
     }

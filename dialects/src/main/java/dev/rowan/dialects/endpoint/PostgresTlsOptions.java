@@ -125,8 +125,7 @@ final class PostgresTlsOptions {
     }
     if (root != null && root.value().equals(PostgresTls.SYSTEM)) {
       if (mode != null && !mode.value().equals(VERIFY_FULL)) {
-        throw mode.rejected(
-            "is too weak for " + root + "=system; remove it, or use verify-full");
+        throw mode.rejected("is too weak for " + root + "=system; remove it, or use verify-full");
       }
       return atLeast(mode, VERIFY_FULL, ROOT);
     }

@@ -1,10 +1,10 @@
 package dev.rowan.dialects.failover;
 
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A log that, unlike a quorum's log, can lose acknowledged commits through a restore or a failover.
  * Only the appending thread calls these methods.
  */
-public interface RewindableLog extends RevisionLog {
+public interface RewindableLog extends DatabaseLog {
   /** The meta bucket for the rows that are used to detect lost commits. Snapshots omit it. */
   String BUCKET = "failover";
 

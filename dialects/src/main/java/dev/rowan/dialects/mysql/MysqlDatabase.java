@@ -1,5 +1,6 @@
 package dev.rowan.dialects.mysql;
 
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.SharedLog;
@@ -123,7 +124,7 @@ public final class MysqlDatabase extends ServerDatabase {
   }
 
   @Override
-  public SharedLog openLog() throws LogException {
+  public FailoverLog openLog() throws LogException {
     MysqlConnections connections = new MysqlConnections(this, open());
     MysqlLag lag = new MysqlLag();
     return new MysqlLog(this, connections, new MysqlReads(this, lag), lag);
@@ -191,8 +192,8 @@ public final class MysqlDatabase extends ServerDatabase {
         "the database "
             + name()
             + " does not exist and the user is not permitted to create it, or the user has "
-                + "no privileges on it. Create the database, or grant the user the CREATE "
-                + "privilege and the privileges on its tables",
+            + "no privileges on it. Create the database, or grant the user the CREATE "
+            + "privilege and the privileges on its tables",
         e);
   }
 

@@ -85,7 +85,7 @@ final class MysqlLag {
     if (nanos - movedNanos < STANDSTILL_MAX.toNanos() && nanos - sinceNanos < LAG_MAX.toNanos()) {
       String message =
           ("the server is at position %d, but the log had reached %d: the server may still"
-              + " be applying earlier writes")
+                  + " be applying earlier writes")
               .formatted(read, known);
       throw new LogException.Unavailable(message, new SQLException(message));
     }

@@ -55,7 +55,9 @@ final class MysqlPackets {
   private @Nullable Insert open;
   private String beforeInsert = "";
 
-  /** @param packetBytesMax the size of the largest packet that the server accepts */
+  /**
+   * @param packetBytesMax the size of the largest packet that the server accepts
+   */
   MysqlPackets(long packetBytesMax) {
     this.rowBytesMax = packetBytesMax - PACKET_BYTES;
   }

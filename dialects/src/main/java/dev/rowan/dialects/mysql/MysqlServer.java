@@ -75,7 +75,12 @@ record MysqlServer(String version, Map<String, String> variables) {
     String oldest = isMariaDb() ? "10.6" : isTidb() ? "5.7" : "8.0";
     if (isOlder(version, oldest)) {
       throw rejected(
-          where + " is version " + version + "; " + oldest + " or newer is needed (for MySQL, 8.0)");
+          where
+              + " is version "
+              + version
+              + "; "
+              + oldest
+              + " or newer is needed (for MySQL, 8.0)");
     }
     if (packetBytesMax() < PACKET_BYTES_MIN) {
       throw rejected(
@@ -104,8 +109,9 @@ record MysqlServer(String version, Map<String, String> variables) {
       LOG.atWarn()
           .addKeyValue("variable", variable)
           .addKeyValue("value", value)
-          .log("the server may lose acknowledged writes when it crashes; set this variable to "
-              + "1");
+          .log(
+              "the server may lose acknowledged writes when it crashes; set this variable to "
+                  + "1");
     }
   }
 

@@ -152,7 +152,8 @@ final class MysqlSource extends ServerSource {
         && BAD_VARIABLE.contains(cause.getErrorCode())) {
       return new SQLException(
           "the server rejects a session variable that the endpoint sets; correct or "
-              + "remove it: " + message);
+              + "remove it: "
+              + message);
     }
     if (message.contains("restrictedAuth")) {
       return new SQLException(

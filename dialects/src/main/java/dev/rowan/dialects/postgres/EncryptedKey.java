@@ -39,7 +39,7 @@ final class EncryptedKey {
     if (text.contains("DEK-Info:")) {
       throw new InvalidKeyException(
           ("the key in %s uses OpenSSL's legacy encryption, which Java does not support; "
-              + "convert it: openssl pkcs8 -topk8 -in %s")
+                  + "convert it: openssl pkcs8 -topk8 -in %s")
               .formatted(key, key));
     }
     Matcher block = PKCS8.matcher(text);

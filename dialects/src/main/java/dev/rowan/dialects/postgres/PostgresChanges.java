@@ -106,7 +106,9 @@ final class PostgresChanges {
     private final String sql;
     private final int resultsBefore;
 
-    /** @param before statements without parameters to run before the query */
+    /**
+     * @param before statements without parameters to run before the query
+     */
     Search(String... before) {
       sql = String.join("; ", before) + (before.length > 0 ? "; " : "") + FOLLOWING;
       resultsBefore = before.length;

@@ -1,5 +1,6 @@
 package dev.rowan.dialects.postgres;
 
+import dev.rowan.dialects.failover.FailoverLog;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
@@ -152,7 +153,7 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   @Override
-  public SharedLog openLog() throws LogException {
+  public FailoverLog openLog() throws LogException {
     HikariDataSource pool = open();
     warnOfReaders(pool);
     if (pooled && !properties.containsKey(POOLER)) {
@@ -255,7 +256,7 @@ public final class PostgresDatabase extends ServerDatabase {
             "the database "
                 + name()
                 + " does not exist, and the user is not permitted to create it. Create it, "
-                    + "or grant the user the CREATEDB privilege",
+                + "or grant the user the CREATEDB privilege",
             e);
       }
       switch (PostgresErrors.state(e)) {
@@ -315,8 +316,9 @@ public final class PostgresDatabase extends ServerDatabase {
         LOG.atWarn()
             .addKeyValue("variable", result.getString(1))
             .addKeyValue("value", result.getString(2))
-            .log("the server may lose acknowledged writes if it crashes; set this variable to "
-                + "on");
+            .log(
+                "the server may lose acknowledged writes if it crashes; set this variable to "
+                    + "on");
       }
     }
   }

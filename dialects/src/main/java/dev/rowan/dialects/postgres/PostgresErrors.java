@@ -49,7 +49,7 @@ final class PostgresErrors implements ServerErrors {
           new LogException.Unavailable(
               doing
                   + ": the server does not accept writes; it is a standby, or "
-                      + "default_transaction_read_only is set for the database or the user",
+                  + "default_transaction_read_only is set for the database or the user",
               e);
       // These codes mean that a table or column is missing, a row already exists, or a page or
       // index is corrupt.

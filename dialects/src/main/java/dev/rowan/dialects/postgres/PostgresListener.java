@@ -181,7 +181,9 @@ final class PostgresListener implements AutoCloseable {
       served = true;
       return made;
     } catch (SQLException e) {
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("cannot listen for notifications; polling the log instead");
+      LOG.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot listen for notifications; polling the log instead");
       close(made);
       return null;
     }

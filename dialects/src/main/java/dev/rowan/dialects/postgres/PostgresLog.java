@@ -151,7 +151,9 @@ final class PostgresLog extends ServerLog {
       Changes page = reads.page(found, known, rowsMax);
       return page == null ? changesSince(known, rowsMax) : confirmed(known, page);
     } catch (LogException e) {
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("cannot read the changes after the known head");
+      LOG.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("cannot read the changes after the known head");
       turn.end();
       return null;
     }

@@ -144,7 +144,7 @@ final class PostgresLogin {
     String message = String.valueOf(e.getMessage());
     if (message.contains("does not support SSL")) {
       return ("sslmode=%s (from the endpoint, kine's flags or PGSSLMODE) requires TLS: enable it "
-          + "on the server")
+              + "on the server")
           .formatted(PGProperty.SSL_MODE.getOrDefault(properties));
     }
     if (message.contains("requireAuth")) {

@@ -63,7 +63,9 @@ final class PostgresNotifier {
     } catch (LogException | IllegalStateException e) {
       // The database is unavailable or the log is closed. This is harmless because the other
       // instances also poll the log.
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("could not notify the other instances");
+      LOG.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("could not notify the other instances");
     }
   }
 }

@@ -133,8 +133,8 @@ final class PostgresSchema {
         if (others != null) {
           throw new SQLException(
               ("this user's search_path resolves to the schema %1$s, which has no store, "
-                  + "but %2$s has one. Name the right schema in the endpoint, with "
-                  + "currentSchema=NAME. currentSchema=%1$s creates an empty store")
+                      + "but %2$s has one. Name the right schema in the endpoint, with "
+                      + "currentSchema=NAME. currentSchema=%1$s creates an empty store")
                   .formatted(name, others));
         }
       }

@@ -118,7 +118,9 @@ final class PostgresSource extends ServerSource {
       if (e.getServerErrorMessage() == null) {
         throw e;
       }
-      LOG.atDebug().addKeyValue("error", e.getMessage()).log("the server does not support a setting");
+      LOG.atDebug()
+          .addKeyValue("error", e.getMessage())
+          .log("the server does not support a setting");
     }
   }
 }

@@ -157,7 +157,8 @@ public final class PostgresTls extends WrappedFactory {
         }
       }
       if (lists.isEmpty()) {
-        throw new IOException(folder + " contains no revocation list; run: openssl rehash " + folder);
+        throw new IOException(
+            folder + " contains no revocation list; run: openssl rehash " + folder);
       }
     }
     return lists;

@@ -52,7 +52,8 @@ final class PostgresTurn {
       connection.setAutoCommit(false);
       return take.find(connection, schema, known, rowsMax);
     } catch (SQLException e) {
-      return without(new LogException.Unavailable("acquiring the write lock: " + e.getMessage(), e));
+      return without(
+          new LogException.Unavailable("acquiring the write lock: " + e.getMessage(), e));
     } catch (LogException e) {
       return without(e);
     }
@@ -80,7 +81,9 @@ final class PostgresTurn {
         connection.setAutoCommit(true);
       } catch (SQLException e) {
         // The server has already terminated the session or soon will, which releases the lock.
-        LOG.atDebug().addKeyValue("error", e.getMessage()).log("the session that held the write lock was already closed");
+        LOG.atDebug()
+            .addKeyValue("error", e.getMessage())
+            .log("the session that held the write lock was already closed");
       }
     }
   }

@@ -47,7 +47,9 @@ public final class AddressedSocket extends Socket {
 
   private volatile boolean timedOut;
 
-  /** @param address a numeric IP address */
+  /**
+   * @param address a numeric IP address
+   */
   public AddressedSocket(String address, String group) {
     this.address = address;
     this.group = group;

@@ -75,9 +75,7 @@ public final class AppendTime {
       doublings++;
       LOG.atWarn()
           .addKeyValue("deletions", deletions(batch))
-          .log(
-              "a large deletion timed out in the database; retrying with twice the "
-                  + "timeout");
+          .log("a large deletion timed out in the database; retrying with twice the " + "timeout");
     }
   }
 }

@@ -160,7 +160,9 @@ public final class Hosts implements AutoCloseable {
 
   private record Watch(Login login, Runnable changed) {}
 
-  /** @param hosts the hosts in order of preference, which breaks ties between equivalent servers */
+  /**
+   * @param hosts the hosts in order of preference, which breaks ties between equivalent servers
+   */
   public Hosts(List<String> hosts, Dialect dialect) {
     this.hosts = List.copyOf(hosts);
     this.dialect = dialect;
@@ -432,7 +434,9 @@ public final class Hosts implements AutoCloseable {
       nextChoice = new CompletableFuture<>();
       replaced.complete(null);
       if (address != null) {
-        LOG.atInfo().addKeyValue("host", address).log("switched to another database host that accepts writes");
+        LOG.atInfo()
+            .addKeyValue("host", address)
+            .log("switched to another database host that accepts writes");
       }
       left.add(before);
       Watch watching = watch;

@@ -293,13 +293,13 @@ final class Ownership {
     String ways =
         migration == Schema.HISTORY
             ? ("Start without --history-retention. To create a new history, stop all "
-                + "instances, rename the other application's tables, drop whichever of Rowan's "
-                + "tables history, history_value, history_state and moment remain, and run: "
-                + "UPDATE %s SET schema_version = 1; DELETE FROM %s WHERE version = '2'")
-                    .formatted(database.sql().table(STORE), database.sql().table(Schema.RECORD))
+                    + "instances, rename the other application's tables, drop whichever of Rowan's "
+                    + "tables history, history_value, history_state and moment remain, and run: "
+                    + "UPDATE %s SET schema_version = 1; DELETE FROM %s WHERE version = '2'")
+                .formatted(database.sql().table(STORE), database.sql().table(Schema.RECORD))
             : "Give Rowan " + database.placeOfItsOwn() + ", and restore a snapshot there";
     return ("%s: %s. The existing store needs a table of that name; Rowan has changed nothing. If"
-        + " you altered one of Rowan's tables, undo the change. %s")
+            + " you altered one of Rowan's tables, undo the change. %s")
         .formatted(database.name(), String.join("; ", strangers), ways);
   }
 

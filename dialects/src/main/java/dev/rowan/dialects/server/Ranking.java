@@ -111,7 +111,7 @@ final class Ranking {
     if (candidates.isEmpty()) {
       throw new Undecided(
           ("%s contains a different store from the one that this instance serves. To serve"
-              + " that store, restart Rowan")
+                  + " that store, restart Rowan")
               .formatted(writable));
     }
     return own;
@@ -168,8 +168,8 @@ final class Ranking {
     if (same.size() == 1 && !behind.isEmpty()) {
       throw new Undecided(
           ("%s is missing commits that another member of its cluster had. Let it rejoin "
-              + "the cluster. If the other members are permanently lost, stop Rowan and run "
-              + "rowan bump")
+                  + "the cluster. If the other members are permanently lost, stop Rowan and run "
+                  + "rowan bump")
               .formatted(same.getFirst()));
     }
     if (behind.size() == same.size()) {
@@ -216,7 +216,7 @@ final class Ranking {
   private static Undecided unordered(String servers) {
     return new Undecided(
         ("several hosts accept writes, and nothing shows which has the current data: %s. Keep one"
-            + " host writable, and stop the others or make them read-only")
+                + " host writable, and stop the others or make them read-only")
             .formatted(servers));
   }
 }

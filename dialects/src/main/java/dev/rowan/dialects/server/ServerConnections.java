@@ -2,6 +2,7 @@ package dev.rowan.dialects.server;
 
 import static java.util.Objects.requireNonNullElse;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.LogException;
 import java.net.SocketTimeoutException;
@@ -60,10 +61,13 @@ public abstract class ServerConnections implements AutoCloseable {
    */
   private final Semaphore longCallsLeft;
 
-  /** The size that the pool would have without a connection limit. Guarded by this object. */
+  /** The size that the pool would have without a connection limit. */
+  @GuardedBy("this")
   private int wanted = Pool.CONNECTIONS;
 
-  /** @param renewal reopens any connections to the server that are outside the pool */
+  /**
+   * @param renewal reopens any connections to the server that are outside the pool
+   */
   protected ServerConnections(ServerDatabase database, HikariDataSource pool, Runnable renewal) {
     this.database = database;
     this.pool = pool;
@@ -244,7 +248,8 @@ public abstract class ServerConnections implements AutoCloseable {
       if (!longCallsLeft.tryAcquire(ServerDatabase.SLOW_ANSWER_MAX.toSeconds(), TimeUnit.SECONDS)) {
         throw translate(
             new SQLTransientException(
-                "all connections are in use by other long-running operations; raise " + ServerDatabase.CONNECTIONS_MAX),
+                "all connections are in use by other long-running operations; raise "
+                    + ServerDatabase.CONNECTIONS_MAX),
             doing);
       }
     } catch (InterruptedException e) {

@@ -1,5 +1,6 @@
 package dev.rowan.dialects.server;
 
+import dev.rowan.dialects.failover.FailoverLog;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
@@ -191,7 +192,7 @@ public abstract class ServerDatabase {
    * @throws LogException.Corrupt if the tables belong to another application or to a newer release
    *     of Rowan
    */
-  public abstract SharedLog openLog() throws LogException;
+  public abstract FailoverLog openLog() throws LogException;
 
   /** Creates the database and tables if they are missing, and opens the pool. */
   protected final HikariDataSource open() throws LogException {
@@ -248,8 +249,8 @@ public abstract class ServerDatabase {
       if (attempt > MIGRATION_ATTEMPTS) {
         throw new LogException.Corrupt(
             ("%s: the table %s records migration %d, but the table store doesn't. Restore "
-                + "all of Rowan's tables from the same backup, or drop them all to start with "
-                + "an empty store")
+                    + "all of Rowan's tables from the same backup, or drop them all to start with "
+                    + "an empty store")
                 .formatted(name, Schema.RECORD, version + 1),
             null);
       }
@@ -378,7 +379,8 @@ public abstract class ServerDatabase {
       findTables(connection);
       if (Ownership.version(this, connection) == 0) {
         throw new LogException.Unavailable(
-            name + " does not contain a Rowan store", new SQLException("the table store does not exist"));
+            name + " does not contain a Rowan store",
+            new SQLException("the table store does not exist"));
       }
     } catch (SQLException e) {
       throw errors.translate(e, "connecting to " + name);

@@ -2,6 +2,7 @@ package dev.rowan.dialects.server;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
@@ -74,7 +75,8 @@ public abstract class ServerLog implements FailoverLog {
   private final LazyWrites historyWrites;
   private final AppendTime appendTime = new AppendTime();
 
-  /** Null until the history is first used. Guarded by this log. */
+  /** Null until the history is first used. */
+  @GuardedBy("this")
   private @Nullable ServerHistory history;
 
   /** Null until the log is first bound to a server. */

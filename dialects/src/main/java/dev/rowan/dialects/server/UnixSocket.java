@@ -37,7 +37,9 @@ public final class UnixSocket extends Socket {
     }
   }
 
-  /** @param peer the user that the server process must run as, or null to accept any user */
+  /**
+   * @param peer the user that the server process must run as, or null to accept any user
+   */
   public UnixSocket(String path, @Nullable String peer) throws IOException {
     super(new OverChannel(path, peer));
   }

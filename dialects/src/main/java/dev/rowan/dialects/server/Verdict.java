@@ -39,7 +39,8 @@ public record Verdict(
       throw new LogException.Rewound("the database went backwards: " + positions);
     }
     if (token == null && newestPosition > expected) {
-      throw new LogException.Pruned(positions + ": that position is too old and is no longer retained");
+      throw new LogException.Pruned(
+          positions + ": that position is too old and is no longer retained");
     }
     if (expects(batch)) {
       throw new LogException.Corrupt(

@@ -162,13 +162,14 @@ final class DatabaseFile implements AutoCloseable {
   void checkInPlace() throws LogException.Unavailable {
     try {
       if (!Objects.equals(served, key(path))) {
-        throw new FileSystemException(path.toString(), null, "the name now refers to a different file");
+        throw new FileSystemException(
+            path.toString(), null, "the name now refers to a different file");
       }
     } catch (IOException e) {
       throw new LogException.Unavailable(
           path
               + " was deleted or replaced while Rowan was serving it. Move the original "
-                  + "file back, or stop Rowan and restore a backup into a new data directory: "
+              + "file back, or stop Rowan and restore a backup into a new data directory: "
               + e,
           e);
     }

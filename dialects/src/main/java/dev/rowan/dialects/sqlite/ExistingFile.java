@@ -28,8 +28,8 @@ public final class ExistingFile {
       throw new LogException.Unavailable(
           file
               + " belongs to a quorum member, and may be missing changes that are in the "
-                  + "member's log. Put the member's raft directory next to it, or name an "
-                  + "earlier point in time with --at",
+              + "member's log. Put the member's raft directory next to it, or name an "
+              + "earlier point in time with --at",
           new IllegalStateException("the file is marked as a quorum member's"));
     }
     return log;

@@ -97,7 +97,8 @@ final class FileLock implements AutoCloseable {
   private static LogException held(Path database, String holder) {
     IllegalStateException cause = new IllegalStateException("the file is locked");
     return new LogException.Unavailable(
-        database + " is in use by " + holder + ". A SQLite file can be served by only one process", cause);
+        database + " is in use by " + holder + ". A SQLite file can be served by only one process",
+        cause);
   }
 
   @Override

@@ -56,7 +56,8 @@ final class FileOwner {
     boolean journal = checkNeighbour(database, "-journal", JOURNAL);
     if (Files.exists(database, LinkOption.NOFOLLOW_LINKS) && !Files.isRegularFile(database)) {
       throw new LogException.Corrupt(
-          database + " is not a regular file; it was left unchanged. Specify a different file", null);
+          database + " is not a regular file; it was left unchanged. Specify a different file",
+          null);
     }
     byte[] header = Files.exists(database) ? beginning(database) : new byte[0];
     // A power failure may have interrupted the file's creation. Rolling back the journal empties
@@ -74,7 +75,7 @@ final class FileOwner {
       throw new LogException.Corrupt(
           database
               + " is not a SQLite database, or its header is damaged. Restore a backup, or "
-                  + "specify a different file",
+              + "specify a different file",
           null);
     }
     int application = ByteBuffer.wrap(header).getInt(APPLICATION_ID_OFFSET);
@@ -126,7 +127,7 @@ final class FileOwner {
     if (!taken.isEmpty()) {
       throw new LogException.Corrupt(
           ("%s: %s. The history needs these names, and Rowan has changed nothing. Rename "
-              + "the conflicting objects, or start without --history-retention")
+                  + "the conflicting objects, or start without --history-retention")
               .formatted(database, String.join("; ", taken)),
           null);
     }
@@ -150,7 +151,7 @@ final class FileOwner {
     }
     throw new LogException.Corrupt(
         ("%s is not Rowan's, but the store %s needs that name; it was left unchanged. Move it"
-            + " away, or specify a different file for the store")
+                + " away, or specify a different file for the store")
             .formatted(file, database.getFileName()),
         null);
   }

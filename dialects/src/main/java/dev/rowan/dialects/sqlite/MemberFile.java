@@ -1,5 +1,6 @@
 package dev.rowan.dialects.sqlite;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Filling;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The revision log of one quorum member. Batches are already durable in the Raft log, so commits
  * don't wait for this file:
+ *
  * <pre>
  * append   buffers the batch in memory, with a note that records this member's progress
  * write    writes all buffered batches to the file in one transaction; call it before reading rows
@@ -38,16 +40,17 @@ public final class MemberFile implements AutoCloseable {
   private final long clusterId;
   private volatile SqliteLog log;
 
-  /**
-   * The batches that were appended but not yet written to the file, in order. This list is also the
-   * lock for the next two fields.
-   */
+  /** The batches that were appended but not yet written to the file, in order. */
+  @GuardedBy("itself")
   private final List<Batch> unwritten = new ArrayList<>();
 
   /** The note to store with the last unwritten batch. */
+  @GuardedBy("unwritten")
   private ByteString unwrittenNote = ByteString.EMPTY;
 
-  /** The head of the log, including the unwritten batches. */
+  /**
+   * The head of the log, including the unwritten batches. Changes together with {@link #unwritten}.
+   */
   private volatile Head head;
 
   /**
@@ -95,7 +98,7 @@ public final class MemberFile implements AutoCloseable {
       log.close();
       throw new LogException.Conflict(
           ("%s belongs to cluster %016x, but this member belongs to cluster %016x; the "
-              + "file was not modified")
+                  + "file was not modified")
               .formatted(path, found, clusterId));
     }
     return log;

@@ -19,6 +19,7 @@ import java.util.List;
  * <p>Pruning deletes rows that are scattered among retained rows, which leaves pages half empty. In
  * the first phase, each step deletes some rows from the log and reinserts them, which packs them
  * into full pages:
+ *
  * <pre>
  * pages before   [1 . . 4] [. . 7 .] [. 10 . 12]
  * after a step   [1 4 7 10] [12 . . .]             and a free page

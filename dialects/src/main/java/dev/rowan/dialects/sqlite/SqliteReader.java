@@ -136,7 +136,8 @@ final class SqliteReader implements AutoCloseable {
 
   private static Head head(ResultSet result) throws SQLException, LogException {
     if (!result.next()) {
-      throw new LogException.Corrupt("the file is damaged: its head row is missing. Restore a backup", null);
+      throw new LogException.Corrupt(
+          "the file is damaged: its head row is missing. Restore a backup", null);
     }
     return new Head(
         result.getLong("position"),

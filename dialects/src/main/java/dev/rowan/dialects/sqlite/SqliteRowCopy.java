@@ -103,8 +103,8 @@ final class SqliteRowCopy {
   }
 
   /**
-   * Encodes the retained rows among the first {@code count} as JSON, such as
-   * <code>{"8388608":4}</code>.
+   * Encodes the retained rows among the first {@code count} as JSON, such as <code>{"8388608":4}
+   * </code>.
    */
   private static String json(long[] ids, long[] ends, int count) {
     StringBuilder json = new StringBuilder("{");

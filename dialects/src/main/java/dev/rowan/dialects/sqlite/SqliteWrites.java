@@ -81,7 +81,7 @@ final class SqliteWrites implements AutoCloseable {
               + " could not be synced: "
               + failure.getMessage()
               + ". Check the disk and start Rowan again: the write-ahead log contains the "
-                  + "missing data",
+              + "missing data",
           failure);
     }
     SqliteWriter open = writer;

@@ -44,7 +44,8 @@ final class LibpqTest {
         "postgres://h:2/db?port=3|PGPORT=1|h:3/db",
         "postgres:///db|PGHOSTADDR=192.0.2.1|192.0.2.1/db",
       })
-  void variablesSupplyHostPortAndDatabaseMissingFromUrl(String url, String variables, String place) {
+  void variablesSupplyHostPortAndDatabaseMissingFromUrl(
+      String url, String variables, String place) {
     assertThat(parse(url, variables)).hasToString("postgres://" + place);
   }
 
@@ -72,7 +73,8 @@ final class LibpqTest {
         "postgres://h/d|PGSSLNEGOTIATION=direct|sslmode|require",
         "postgres://h/d|PGGSSENCMODE=require|gssEncMode|require",
       })
-  void urlTakesPrecedenceOverVariables(String url, String variables, String property, String value) {
+  void urlTakesPrecedenceOverVariables(
+      String url, String variables, String property, String value) {
     assertThat(parse(url, variables).properties().get(property)).isEqualTo(value);
   }
 

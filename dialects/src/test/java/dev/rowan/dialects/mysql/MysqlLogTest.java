@@ -303,13 +303,17 @@ final class MysqlLogTest extends ServerLogContract {
   /** Both MySQL and MariaDB generate a self-signed certificate by default. */
   @Test
   void connectionIsEncryptedIfServerSupportsTls() throws Exception {
-    assertThat(log.head().revision()).isEqualTo(1);
-
-    try (Connection connection = Server.connect("");
-        ResultSet result =
-            connection.createStatement().executeQuery("SHOW SESSION STATUS LIKE 'Ssl_cipher'")) {
-      assertThat(result.next()).isTrue();
-      assertThat(result.getString(2)).isNotEmpty();
+    String user = "rowan_encrypted";
+    Map<String, String> login = new HashMap<>(Server.login());
+    login.putAll(Map.of("user", user, "password", "secret"));
+    Server.execute("", "CREATE USER " + user + " IDENTIFIED BY 'secret' REQUIRE SSL");
+    try {
+      Server.execute("", "GRANT ALL ON " + database + ".* TO " + user);
+      try (SharedLog encrypted = Server.open(Server.host(), database, login)) {
+        assertThat(encrypted.head().revision()).isEqualTo(1);
+      }
+    } finally {
+      Server.execute("", "DROP USER " + user);
     }
   }
 

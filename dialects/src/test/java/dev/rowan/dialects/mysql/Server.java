@@ -1,5 +1,6 @@
 package dev.rowan.dialects.mysql;
 
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
@@ -74,11 +75,11 @@ final class Server {
     return name;
   }
 
-  static SharedLog open(String database) throws LogException {
+  static FailoverLog open(String database) throws LogException {
     return open(host(), database, login());
   }
 
-  static SharedLog open(String hosts, String database, Map<String, String> login)
+  static FailoverLog open(String hosts, String database, Map<String, String> login)
       throws LogException {
     return new MysqlDatabase(hosts, database, login).openLog();
   }

@@ -107,7 +107,8 @@ final class PostgresEndpointTest {
 
   @ParameterizedTest
   @CsvSource({"UTF-8, '', ''", "UTF-8, \uFEFF, ' '", "UTF-16LE, \uFEFF, ''"})
-  void passfileToleratesByteOrderMarkUtf16AndTrailingSpace(Charset encoding, String mark, String space) throws Exception {
+  void passfileToleratesByteOrderMarkUtf16AndTrailingSpace(
+      Charset encoding, String mark, String space) throws Exception {
     String line = "localhost:%d:other:%s:s3\\:cr\\\\t".formatted(Server.port(), USER);
     Path file = folder.resolve("data");
     Files.write(file, (mark + line + space + "\r\n*:*:*:another:p").getBytes(encoding));

@@ -155,8 +155,8 @@ final class PostgresLogTest extends ServerLogContract {
    */
   @ParameterizedTest
   @CsvSource({"300, 10, 1000, 300", "300, 10, 102, 105", "300, 10, 3, 5", "20, 1048576, 1000, 15"})
-  void acquiringWriteLockReturnsFirstPageOfWholeRevisions(int count, int valueBytes, int rowsMax, int first)
-      throws Exception {
+  void acquiringWriteLockReturnsFirstPageOfWholeRevisions(
+      int count, int valueBytes, int rowsMax, int first) throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
       List<LogRow> written = new ArrayList<>();

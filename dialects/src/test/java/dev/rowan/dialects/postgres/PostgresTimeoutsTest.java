@@ -1,5 +1,6 @@
 package dev.rowan.dialects.postgres;
 
+import dev.rowan.dialects.failover.FailoverLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Suite.Databases
 final class PostgresTimeoutsTest {
   private final String database = Server.newDatabase();
-  private SharedLog log;
+  private FailoverLog log;
 
   @BeforeEach
   void open() throws LogException {
@@ -88,7 +89,7 @@ final class PostgresTimeoutsTest {
    * Opens a log with the given pooler option. Behind a pooler Rowan can't use session settings,
    * because they would leak to other clients.
    */
-  private SharedLog open(String pooler) throws LogException {
+  private FailoverLog open(String pooler) throws LogException {
     Map<String, String> properties = new HashMap<>(Server.login());
     properties.put("pooler", pooler);
     return Server.open(Server.host(), database, properties);
@@ -97,7 +98,7 @@ final class PostgresTimeoutsTest {
   @ParameterizedTest
   @ValueSource(strings = {"false", "true"})
   void loadingTheLogIsExemptFromServerTimeouts(String pooler) throws Exception {
-    try (SharedLog loading = open(pooler)) {
+    try (FailoverLog loading = open(pooler)) {
       outlastsTimeouts("log", () -> Loaded.from(loading));
     }
   }
@@ -106,7 +107,7 @@ final class PostgresTimeoutsTest {
   @ValueSource(strings = {"false", "true"})
   void bulkLoadIsExemptFromServerTimeouts(String pooler) throws Exception {
     Batches rows = new Batches(log.head());
-    try (SharedLog empty = open(pooler)) {
+    try (FailoverLog empty = open(pooler)) {
       outlastsTimeouts(
           "log",
           () -> {
@@ -150,7 +151,7 @@ final class PostgresTimeoutsTest {
         batches.next(IntStream.range(0, 50).mapToObj(i -> batches.delete("key" + i)).toList());
     Map<String, String> properties = new HashMap<>(Server.login());
     properties.put("socketTimeout", "1");
-    try (SharedLog impatient = Server.open(Server.host(), database, properties)) {
+    try (FailoverLog impatient = Server.open(Server.host(), database, properties)) {
       assertThatThrownBy(() -> impatient.append(batch)).isInstanceOf(LogException.class);
       await()
           .ignoreExceptionsInstanceOf(LogException.class)
@@ -164,7 +165,7 @@ final class PostgresTimeoutsTest {
     Batches batches = new Batches(log.head());
     assertThat(log.awaitAppend(Duration.ofMillis(100))).isEqualTo(SharedLog.NO_NOTIFICATION);
     limit("idle_session_timeout");
-    try (SharedLog other = Server.open(database)) {
+    try (FailoverLog other = Server.open(database)) {
       assertThat(other.awaitAppend(Duration.ofSeconds(1))).isEqualTo(SharedLog.NO_NOTIFICATION);
 
       log.append(batches.next(batches.put("a", "1")));
@@ -179,7 +180,7 @@ final class PostgresTimeoutsTest {
     Batches batches = new Batches(log.head());
     Batch batch = batches.next(batches.put("a", "1"));
     limit("lock_timeout");
-    try (SharedLog limited = Server.open(database);
+    try (FailoverLog limited = Server.open(database);
         Connection holder = Server.connect(database)) {
       holder.setAutoCommit(false);
       assertThat(limited.takeTurn(limited.head(), 100)).isNotNull();

@@ -119,7 +119,8 @@ final class PostgresTlsTest {
     "HOME=@home, TLSv1.3/CN=client",
     "HOME=@home PGSSLCERTMODE=disable, TLSv1.3",
   })
-  void environmentVariablesConfigureTlsSession(String variables, String session) throws SQLException {
+  void environmentVariablesConfigureTlsSession(String variables, String session)
+      throws SQLException {
     assertThat(session("localhost", variables)).isEqualTo(session);
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.dialects.postgres;
 
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.harness.PostgresServer;
@@ -51,11 +52,11 @@ final class Server {
     return Map.of("user", "postgres", "password", "postgres");
   }
 
-  static SharedLog open(String database) throws LogException {
+  static FailoverLog open(String database) throws LogException {
     return open(host(), database, login());
   }
 
-  static SharedLog open(String hosts, String database, Map<String, String> login)
+  static FailoverLog open(String hosts, String database, Map<String, String> login)
       throws LogException {
     return new PostgresDatabase(hosts, database, login).openLog();
   }

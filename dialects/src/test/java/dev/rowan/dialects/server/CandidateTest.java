@@ -49,7 +49,8 @@ class CandidateTest {
     "two replicas promoted at once,     2 my b 1 a 0,   3 my c 1 a 0,  UNKNOWN, UNKNOWN",
     "two servers that have both served, 2 my b 2 b 0,   3 my c 2 c 0,  UNKNOWN, UNKNOWN"
   })
-  void serversAreOrderedByEpochTimelineAndHeartbeat(String description, String one, String other, Order order, Order reverse) {
+  void serversAreOrderedByEpochTimelineAndHeartbeat(
+      String description, String one, String other, Order order, Order reverse) {
     assertThat(server(one).compareTo(server(other))).isEqualTo(order);
     assertThat(server(other).compareTo(server(one))).isEqualTo(reverse);
   }

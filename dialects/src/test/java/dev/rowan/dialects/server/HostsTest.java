@@ -144,7 +144,8 @@ final class HostsTest {
         assertThat(hosts.get(chosen)).isEqualTo(RESTORED);
       }
       assertThatThrownBy(() -> election.connect(address -> loginAt(ABANDONED, address, asked)))
-          .hasMessageContaining("contains a different store from the one that this instance serves");
+          .hasMessageContaining(
+              "contains a different store from the one that this instance serves");
     }
   }
 

@@ -44,13 +44,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The contract for a log on a database server, to which several instances append. */
-public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
+public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     implements FillingContract, ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
 
   protected final String database;
 
-  /** @param database this test's database, which must either not exist or contain an empty store */
+  /**
+   * @param database this test's database, which must either not exist or contain an empty store
+   */
   protected ServerLogContract(String database) {
     this.database = database;
   }
@@ -79,7 +81,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   }
 
   @Override
-  public final SharedLog open() throws LogException {
+  public final FailoverLog open() throws LogException {
     return database(database).openLog();
   }
 
@@ -88,7 +90,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     String fresh = newDatabase();
     Callable<Long> start =
         () -> {
-          try (SharedLog opened = database(fresh).openLog()) {
+          try (FailoverLog opened = database(fresh).openLog()) {
             return opened.head().clusterId();
           }
         };
@@ -111,8 +113,8 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   /** Appends concurrently from two new instances, and verifies the resulting log. */
   protected final void raceInstances() throws Exception {
     int each = 300;
-    try (SharedLog one = open();
-        SharedLog other = open();
+    try (FailoverLog one = open();
+        FailoverLog other = open();
         ExecutorService threads = Executors.newFixedThreadPool(2)) {
       Callable<Integer> mine = () -> race(one, "a", each);
       Callable<Integer> theirs = () -> race(other, "b", each);
@@ -254,15 +256,17 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     execute("", "CREATE DATABASE " + shared);
     execute(shared, "CREATE TABLE theirs (x int); INSERT INTO theirs VALUES (1)");
 
-    try (SharedLog opened = database(shared).openLog()) {
+    try (FailoverLog opened = database(shared).openLog()) {
       assertThat(opened.head().revision()).isEqualTo(1);
     }
+    // This fails if the table was dropped or altered.
+    execute(shared, "UPDATE theirs SET x = 2");
   }
 
   @Test
   void bulkLoadIsRejectedIfAnInstanceAppendsFirst() throws Exception {
     LogRow row = batches.put("a", "1");
-    try (SharedLog other = open();
+    try (FailoverLog other = open();
         Filling filling = log.fill()) {
       filling.add(List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0)), List.of());
       other.append(batches.next(row));
@@ -278,7 +282,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
   void bulkLoadIsRejectedIfAnotherLoadedTheSameRowsFirst() throws Exception {
     LogRow row = batches.put("a", "1");
     List<LogRow> rows = List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0));
-    try (SharedLog other = open();
+    try (FailoverLog other = open();
         Filling late = log.fill()) {
       try (Filling first = other.fill()) {
         first.add(rows, List.of());
@@ -349,7 +353,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     InstanceRow self = new InstanceRow(2, 2, "b", List.of());
     log.announce(new InstanceRow(1, 1, "a", List.of()));
     execute(database, "UPDATE instance SET seen = seen + INTERVAL '1' HOUR");
-    try (SharedLog other = open()) {
+    try (FailoverLog other = open()) {
       assertThat(other.announce(self)).containsExactly(self);
     }
   }
@@ -362,7 +366,9 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     assertThat(log.announce(self)).containsExactly(self);
     assertThat(log.announce(self)).containsExactly(self);
     log.leave(self);
-    assertThat(log.announce(self)).containsExactly(self);
+    InstanceRow other = new InstanceRow(2, 2, "b", List.of());
+    assertThat(log.announce(other)).containsExactly(other);
+    assertThat(log.announce(self)).containsExactlyInAnyOrder(other, self);
   }
 
   @Test
@@ -375,7 +381,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
     log.append(batches.next(batches.put("b", "2")));
     CommitLog.Changes read = log.changesSince(first, 100);
 
-    try (var standby = (FailoverLog) database(newDatabase()).openLog()) {
+    try (var standby = database(newDatabase()).openLog()) {
       Primary primary = standby.inspect().primary();
       long clusterId = standby.head().clusterId();
       var span = new Span(first, read.heads(), read.rows(), read.meta());
@@ -393,7 +399,7 @@ public abstract class ServerLogContract extends RevisionLogContract<SharedLog>
 
   @Test
   void logBoundToAnotherServerRejectsReadsAndAppends() throws LogException {
-    var bound = (FailoverLog) log;
+    var bound = log;
     Primary primary = bound.inspect().primary();
     Head fresh = log.head();
     Batch batch = batches.next(batches.put("a", "1"));

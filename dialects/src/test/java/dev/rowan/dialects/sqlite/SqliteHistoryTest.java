@@ -60,7 +60,8 @@ final class SqliteHistoryTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void copyFromAnotherMemberReplacesFileWithOrWithoutHistory(boolean keeps, boolean othersKeep) throws Exception {
+  void copyFromAnotherMemberReplacesFileWithOrWithoutHistory(boolean keeps, boolean othersKeep)
+      throws Exception {
     Path copy = folder.resolve("copy.db");
     try (MemberFile other = MemberFile.open(folder.resolve("other.db"), CLUSTER);
         MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.FillingContract;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.Loaded;
@@ -33,11 +34,11 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class SqliteLogTest extends RevisionLogContract<RevisionLog> implements FillingContract {
+final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements FillingContract {
   @TempDir Path folder;
 
   @Override
-  public RevisionLog open() throws LogException {
+  public DatabaseLog open() throws LogException {
     return SqliteLog.open(file(), true);
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.harness;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -44,7 +45,8 @@ public final class TcpProxy implements AutoCloseable {
   /** The bandwidth towards the member in bytes per second, or 0 for no limit. */
   private volatile long rate;
 
-  /** The time at which all data in transit to the member will have arrived. Guarded by this. */
+  /** The time at which all data in transit to the member will have arrived. */
+  @GuardedBy("this")
   private long freeNanos = System.nanoTime();
 
   public TcpProxy(InetSocketAddress target) throws IOException {

@@ -24,7 +24,8 @@ final class DatabaseTlsIT {
 
   @ParameterizedTest
   @EnumSource
-  void clientCertificateIsPresentedAndServerCertificateIsVerified(TlsDatabase.Product product) throws IOException {
+  void clientCertificateIsPresentedAndServerCertificateIsVerified(TlsDatabase.Product product)
+      throws IOException {
     try (TlsDatabase database = TlsDatabase.start(product, folder)) {
       String verified = database.endpoint() + "?sslmode=verify-full&sslrootcert=";
       String shown = "&sslcert=" + database.certificate() + "&sslkey=" + database.key();

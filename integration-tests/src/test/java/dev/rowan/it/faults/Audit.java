@@ -18,13 +18,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replays the store's log one part at a time, and checks it against the outcomes that the writers
  * observed:
+ *
  * <ul>
- * <li>an acknowledged write appears in full at its revision, and nowhere else;
- * <li>a write with an unknown outcome appears either once and in full, or not at all;
- * <li>a rejected write does not appear;
- * <li>every revision is one of these writes, and the write's condition was true at that revision;
- * <li>each event's previous value, create revision and version are consistent with the preceding
- *     events.
+ *   <li>an acknowledged write appears in full at its revision, and nowhere else;
+ *   <li>a write with an unknown outcome appears either once and in full, or not at all;
+ *   <li>a rejected write does not appear;
+ *   <li>every revision is one of these writes, and the write's condition was true at that revision;
+ *   <li>each event's previous value, create revision and version are consistent with the preceding
+ *       events.
  * </ul>
  *
  * <p>Not thread-safe.

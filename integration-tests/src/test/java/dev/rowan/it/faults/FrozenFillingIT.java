@@ -1,5 +1,6 @@
 package dev.rowan.it.faults;
 
+import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -38,8 +39,8 @@ final class FrozenFillingIT {
             : MariaDbServer.shared().newDatabase();
     Embedded.over(url).close();
     Endpoint endpoint = Endpoint.parse(url, Server.newFolder("frozen"));
-    try (RevisionLog one = endpoint.open(true);
-        RevisionLog other = endpoint.open(true);
+    try (DatabaseLog one = endpoint.open(true);
+        DatabaseLog other = endpoint.open(true);
         Filling frozen = one.fillAfter(one.head())) {
       frozen.add(ROWS, List.of());
 

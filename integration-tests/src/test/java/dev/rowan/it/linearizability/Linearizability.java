@@ -21,16 +21,18 @@ import java.util.stream.Collectors;
  * revision 7 is placed at that revision. A read, or a write that changed nothing, whose response
  * has revision 7 lies between the writes at revisions 7 and 8. The responses therefore allow only
  * one order, which the checker verifies:
+ *
  * <ol>
- * <li>The log contains the events that a watcher of all keys received. For each write, the {@link
- *     Model} must produce the same events and the same response from the preceding state.
- * <li>For every other operation, the model must produce the same response at that revision.
- * <li>No operation is placed before an operation that had already finished when it started. A
- *     position counts as seen once a client has received a response or an event for it. A
- *     serializable read may lag further, but not behind the earlier responses of its own instance.
- * <li>Each unclaimed revision must match a write with an unknown outcome that started before any
- *     client saw the revision ({@link Claims}). Each such write matches at most one revision.
- *     Unmatched writes are considered not to have happened.
+ *   <li>The log contains the events that a watcher of all keys received. For each write, the {@link
+ *       Model} must produce the same events and the same response from the preceding state.
+ *   <li>For every other operation, the model must produce the same response at that revision.
+ *   <li>No operation is placed before an operation that had already finished when it started. A
+ *       position counts as seen once a client has received a response or an event for it. A
+ *       serializable read may lag further, but not behind the earlier responses of its own
+ *       instance.
+ *   <li>Each unclaimed revision must match a write with an unknown outcome that started before any
+ *       client saw the revision ({@link Claims}). Each such write matches at most one revision.
+ *       Unmatched writes are considered not to have happened.
  * </ol>
  *
  * <pre>

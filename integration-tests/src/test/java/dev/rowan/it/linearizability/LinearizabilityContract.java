@@ -19,10 +19,11 @@ import org.junit.jupiter.api.TestFactory;
 /**
  * Runs concurrent clients with random requests while injecting random faults, and checks the
  * recorded history. Each run starts with an empty store.
+ *
  * <ul>
- * <li>{@code -Drowan.linearizability.seconds} sets the total duration.
- * <li>{@code -Drowan.seed} repeats the random choices, but not their timing.
- * <li>{@code -Drowan.linearizability.compact=true} adds compactions.
+ *   <li>{@code -Drowan.linearizability.seconds} sets the total duration.
+ *   <li>{@code -Drowan.seed} repeats the random choices, but not their timing.
+ *   <li>{@code -Drowan.linearizability.compact=true} adds compactions.
  * </ul>
  */
 abstract class LinearizabilityContract {

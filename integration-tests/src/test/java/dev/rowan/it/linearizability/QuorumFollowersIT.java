@@ -120,7 +120,8 @@ final class QuorumFollowersIT {
   }
 
   @Test
-  void newMemberCopiesLeadersStoreWhileWritesContinue() throws InterruptedException, ExecutionException {
+  void newMemberCopiesLeadersStoreWhileWritesContinue()
+      throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
       int slot = quorum.follower();
 

@@ -275,7 +275,8 @@ final class ImageIT {
         .contains("/" + name + " belongs to user 0: start Rowan as that user");
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxrwxrwx"));
     assertThat(rejection(data))
-        .contains("/" + name + " has the data of an etcd. To import it, run: rowan import --from /");
+        .contains(
+            "/" + name + " has the data of an etcd. To import it, run: rowan import --from /");
   }
 
   private static String rejection(Path data) throws IOException {

@@ -54,7 +54,8 @@ class ExtremeValuesIT {
 
       assertThat(lines)
           .hasSize(41)
-          .contains("# Left out, because its YAML is larger than 8 MiB: example.com/v1 Widget huge");
+          .contains(
+              "# Left out, because its YAML is larger than 8 MiB: example.com/v1 Widget huge");
       assertThat(huge.log().lines().map(line -> line.substring(0, Math.min(line.length(), 90))))
           .contains(
               "# Rowan shows this object as it is stored, because its YAML is larger than 8 MiB.");

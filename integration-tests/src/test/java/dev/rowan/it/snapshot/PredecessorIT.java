@@ -131,7 +131,10 @@ final class PredecessorIT {
     joining.add("--initial-cluster-state=existing");
     String rejection = fails(joining.toArray(String[]::new));
     assertThat(rejection)
-        .contains("lists no member other than node1. " + data + " has the data of an etcd. To import it, run:")
+        .contains(
+            "lists no member other than node1. "
+                + data
+                + " has the data of an etcd. To import it, run:")
         .contains(String.join(" ", command(fails(flags))));
     assertThat(run(command(rejection))).contains("restored into ");
 

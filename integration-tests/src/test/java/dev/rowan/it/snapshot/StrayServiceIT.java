@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Backup
 final class StrayServiceIT {
   @Test
-  void storeInKineDatabaseIsFoundIfLibpqServiceIsUnreachable(@TempDir Path folder) throws Exception {
+  void storeInKineDatabaseIsFoundIfLibpqServiceIsUnreachable(@TempDir Path folder)
+      throws Exception {
     Path services = Files.writeString(folder.resolve("services"), "[s]\nhost=" + folder);
     try (PostgresServer postgres = PostgresServer.start()) {
       String endpoint = "postgres://postgres@:" + postgres.port();

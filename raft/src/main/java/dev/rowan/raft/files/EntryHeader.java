@@ -33,7 +33,8 @@ public record EntryHeader(long session, long sequence, long term) {
   /** Reads the header from the start of a buffer, and advances the buffer past it. */
   public static EntryHeader take(ByteBuffer bytes) {
     if (bytes.remaining() < BYTES || bytes.get() != VERSION) {
-      throw new IllegalStateException("the log contains an entry written by a different version of Rowan");
+      throw new IllegalStateException(
+          "the log contains an entry written by a different version of Rowan");
     }
     return new EntryHeader(bytes.getLong(), bytes.getLong(), bytes.getLong());
   }

@@ -58,7 +58,7 @@ public final class IdentityFile {
               + ": cannot read the cluster id and member id: "
               + e
               + ". If the directory belongs to another program, specify a different data "
-                  + "directory");
+              + "directory");
     }
   }
 
@@ -161,7 +161,7 @@ public final class IdentityFile {
     if (!cluster.equals(known.getProperty(CLUSTER)) || !member.equals(known.getProperty(MEMBER))) {
       throw new RaftException.WrongFolder(
           ("%s: the directory belongs to member %s of cluster %s, not to member %s of "
-              + "cluster %s")
+                  + "cluster %s")
               .formatted(
                   config.folder(),
                   known.getProperty(MEMBER),

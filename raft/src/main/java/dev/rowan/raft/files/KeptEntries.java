@@ -1,5 +1,6 @@
 package dev.rowan.raft.files;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.PeerProgress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -30,7 +31,8 @@ final class KeptEntries {
 
   private final LongSupplier nanoTime;
 
-  /** The snapshots in progress, keyed by the receiving member's id. Guarded by this object. */
+  /** The snapshots in progress, keyed by the receiving member's id. */
+  @GuardedBy("this")
   private final Map<Long, Copy> copies = new HashMap<>();
 
   /**

@@ -65,7 +65,7 @@ public record LogFiles(Path folder) {
         throw new RaftException.DamagedLog(
             file.path(),
             ("entries starting at %d are missing before this file, and the state machine "
-                + "is at entry %d")
+                    + "is at entry %d")
                 .formatted(next, applied.index()));
       }
     }

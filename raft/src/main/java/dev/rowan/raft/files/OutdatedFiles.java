@@ -54,7 +54,7 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
       throw new RaftException.DamagedLog(
           folder,
           ("the newest log file is missing or outdated: entry %d was applied, but is not "
-              + "in the log")
+                  + "in the log")
               .formatted(applied.index()));
     }
   }

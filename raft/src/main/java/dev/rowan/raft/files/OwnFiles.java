@@ -52,8 +52,8 @@ public final class OwnFiles {
       if (!harmless) {
         throw new RaftException.WrongFolder(
             ("%s may belong to another program: it contains %s, but the file %s is "
-                + "missing. It was left unchanged. Move it away, or specify another data "
-                + "directory")
+                    + "missing. It was left unchanged. Move it away, or specify another data "
+                    + "directory")
                 .formatted(folder, file.getFileName(), folder.resolve("member")));
       }
     }

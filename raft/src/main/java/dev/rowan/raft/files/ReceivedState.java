@@ -75,8 +75,9 @@ public record ReceivedState(Path file, LogPosition position) {
       LOG.atWarn()
           .addKeyValue("file", file)
           .addKeyValue("error", e.toString())
-          .log("the file of a received snapshot could not be deleted; it will be deleted at "
-              + "the next startup");
+          .log(
+              "the file of a received snapshot could not be deleted; it will be deleted at "
+                  + "the next startup");
     }
   }
 

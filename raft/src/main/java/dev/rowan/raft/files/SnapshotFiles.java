@@ -182,8 +182,9 @@ public final class SnapshotFiles implements AutoCloseable {
     } catch (IOException e) {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("failed to create a copy of this member's store for another member that needs "
-              + "one");
+          .log(
+              "failed to create a copy of this member's store for another member that needs "
+                  + "one");
       throw new CompletionException(e);
     } finally {
       if (!written) {

@@ -57,7 +57,8 @@ public final class StoppedLog {
   private void read(SegmentFile file, boolean newest) throws RaftException, IOException {
     if (file.first() > next) {
       throw new RaftException.DamagedLog(
-          file.path(), "the entries starting at index %d are missing before this file".formatted(next));
+          file.path(),
+          "the entries starting at index %d are missing before this file".formatted(next));
     }
     SegmentFile.Content content = file.read((bytes, end) -> entry(LogEntryProto.parseFrom(bytes)));
     if (file.open() && content.damage() == SegmentFile.Damage.TORN) {

@@ -1,5 +1,6 @@
 package dev.rowan.raft.files;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.function.Consumer;
@@ -19,7 +20,7 @@ public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
   private final RaftStorage storage;
   private final Consumer<Throwable> failed;
 
-  /** Guarded by this. */
+  @GuardedBy("this")
   private RaftStorageMetadata stored;
 
   /**

@@ -58,7 +58,8 @@ final class Admission {
     }
     if (recovery < links.recovery()) {
       throw new PeerError(
-          PeerError.Code.REFUSED, "this member has left the caller's cluster through --force-new-cluster");
+          PeerError.Code.REFUSED,
+          "this member has left the caller's cluster through --force-new-cluster");
     }
   }
 

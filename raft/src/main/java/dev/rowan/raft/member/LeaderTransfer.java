@@ -35,7 +35,8 @@ final class LeaderTransfer {
   /** See {@link RaftMember#transferLeadership}. */
   CompletableFuture<Void> to(long peerId) {
     if (!leadership.members().voter(peerId)) {
-      return CompletableFuture.failedFuture(new RaftException.ChangeRejected("the target is not a voting member"));
+      return CompletableFuture.failedFuture(
+          new RaftException.ChangeRejected("the target is not a voting member"));
     }
     if (!leadership.leads()) {
       return CompletableFuture.failedFuture(
@@ -82,7 +83,8 @@ final class LeaderTransfer {
     } else if (leader == 0 && System.nanoTime() - deadlineNanos < 0) {
       later(() -> end(peerId, moved, deadlineNanos));
     } else {
-      moved.completeExceptionally(new RaftException.UnknownOutcome("the target has not become the leader yet"));
+      moved.completeExceptionally(
+          new RaftException.UnknownOutcome("the target has not become the leader yet"));
     }
   }
 

@@ -33,7 +33,7 @@ final class MemberCalls implements AutoCloseable {
     if (peerId == memberId || request.size() > limits.entryBytesMax()) {
       throw new IllegalArgumentException(
           ("invalid call of %d bytes to member %016x: the limit is %d bytes, and a member "
-              + "can't call itself")
+                  + "can't call itself")
               .formatted(request.size(), peerId, limits.entryBytesMax()));
     }
     if (closed) {

@@ -227,7 +227,8 @@ final class MemberChanges {
     if (next.majority(id -> !behind.contains(id))) {
       ready.complete(null);
     } else if (System.nanoTime() - deadlineNanos >= 0) {
-      ready.completeExceptionally(rejected("too few members would be up to date with the log after the change"));
+      ready.completeExceptionally(
+          rejected("too few members would be up to date with the log after the change"));
     } else {
       Runnable again = () -> awaitMajority(next, committed, deadlineNanos, ready);
       var _ = threads.raft().schedule(again, RETRY_MILLIS, TimeUnit.MILLISECONDS);

@@ -91,7 +91,8 @@ final class MemberService implements PeerService {
               .thenApply(reply -> Payload.ofBytes(reply.asReadOnlyByteBuffer()));
       case Frame.DISCOVER -> CompletableFuture.completedFuture(describe());
       default ->
-          throw new PeerError(PeerError.Code.FAILED, "this version of Rowan doesn't support the call");
+          throw new PeerError(
+              PeerError.Code.FAILED, "this version of Rowan doesn't support the call");
     };
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.raft.member;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.RaftConfig;
@@ -52,10 +53,11 @@ final class Proposals implements AutoCloseable {
    */
   private final Deque<Proposal> waiting = new ConcurrentLinkedDeque<>();
 
-  /** Appended proposals whose outcome isn't known yet, in log order. Guarded by itself. */
+  /** Appended proposals whose outcome isn't known yet, in log order. */
+  @GuardedBy("itself")
   private final Deque<Appended> appended = new ArrayDeque<>();
 
-  /** Guarded by this object, which is locked while an entry is appended. */
+  @GuardedBy("this")
   private long sequence;
 
   private volatile boolean closed;
@@ -84,7 +86,8 @@ final class Proposals implements AutoCloseable {
   CompletableFuture<LogPosition> propose(ByteString entry) {
     if (entry.size() > limits.entryBytesMax()) {
       throw new IllegalArgumentException(
-          "a proposal of %d bytes exceeds the limit of %d".formatted(entry.size(), limits.entryBytesMax()));
+          "a proposal of %d bytes exceeds the limit of %d"
+              .formatted(entry.size(), limits.entryBytesMax()));
     }
     if (closed || !leadership.leads()) {
       return CompletableFuture.failedFuture(notAppended());

@@ -175,7 +175,9 @@ final class RaftNode implements RaftMember, Ratis.Events {
       } else if (removal.leftLog()) {
         removed();
       } else {
-        failed(new IllegalStateException("Ratis closed the member; see the preceding log lines for the reason"));
+        failed(
+            new IllegalStateException(
+                "Ratis closed the member; see the preceding log lines for the reason"));
       }
     } catch (RuntimeException | Error e) {
       failed(e);

@@ -100,7 +100,7 @@ final class ReadIndex implements AutoCloseable {
                 failed.accept(
                     new OtherStoreException(
                         ("the leader has committed only up to entry %d, but this member "
-                            + "has applied entry %d")
+                                + "has applied entry %d")
                             .formatted(known, own)));
                 index.completeExceptionally(new RaftException.Stopped());
               } else if (thrown == null) {

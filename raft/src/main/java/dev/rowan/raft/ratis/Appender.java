@@ -1,5 +1,6 @@
 package dev.rowan.raft.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.files.Peers;
 import java.io.IOException;
@@ -66,22 +67,33 @@ final class Appender extends LogAppenderBase {
   private volatile boolean started;
   private volatile long contactNanos = System.nanoTime();
 
-  /** Guards the fields below. Only the appender's thread blocks on this lock. */
+  /** Only the appender's thread blocks on this lock. */
   private final ReentrantLock lock = new ReentrantLock();
 
   /** Whether an append with entries, or a snapshot offer, is in flight. */
+  @GuardedBy("lock")
   private boolean entriesUnderWay;
 
   /**
    * Set when a call fails, and cleared by the next response. Only heartbeats are sent while it is
    * set.
    */
+  @GuardedBy("lock")
   private boolean unreachable;
 
+  @GuardedBy("lock")
   private boolean heartbeatUnderWay;
+
+  @GuardedBy("lock")
   private long heartbeatDueNanos = System.nanoTime();
+
+  @GuardedBy("lock")
   private long silentUntilNanos = System.nanoTime();
+
+  @GuardedBy("lock")
   private long commitSent = RaftLog.INVALID_LOG_INDEX;
+
+  @GuardedBy("lock")
   private long warnedIndex = RaftLog.INVALID_LOG_INDEX;
 
   Appender(

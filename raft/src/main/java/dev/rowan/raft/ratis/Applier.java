@@ -1,5 +1,6 @@
 package dev.rowan.raft.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.files.EntryHeader;
@@ -39,13 +40,14 @@ final class Applier implements AutoCloseable {
   private volatile LogPosition persisted;
   private volatile boolean stopped;
 
-  /**
-   * The size of the entries applied since the last persist, and since the last store. Guarded by
-   * this object.
-   */
+  /** The size of the entries applied since the last persist, and since the last store. */
+  @GuardedBy("this")
   private long unpersistedBytes;
 
+  @GuardedBy("this")
   private long unstoredBytes;
+
+  @GuardedBy("this")
   private boolean storeScheduled;
 
   private interface Step {

@@ -1,5 +1,6 @@
 package dev.rowan.raft.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.time.Duration;
 import java.util.function.Consumer;
 
@@ -26,10 +27,12 @@ final class ElectionTimeout {
   private final Duration election;
   private final Consumer<Duration> setMax;
 
-  /** Guarded by this object. */
+  @GuardedBy("this")
   private boolean lengthened;
 
-  /** @param setMax sets the upper bound of the timeout in Ratis */
+  /**
+   * @param setMax sets the upper bound of the timeout in Ratis
+   */
   ElectionTimeout(Duration election, Consumer<Duration> setMax) {
     this.election = election;
     this.setMax = setMax;

@@ -106,7 +106,8 @@ public final class Intake {
       case null -> Appended.YES;
       case LeaderNotReadyException _, LeaderSteppingDownException _ -> Appended.NOT_LEADING;
       default -> {
-        LOG.info("this member will not append any more entries in this term: {}", rejection.toString());
+        LOG.info(
+            "this member will not append any more entries in this term: {}", rejection.toString());
         yield Appended.UNKNOWN;
       }
     };

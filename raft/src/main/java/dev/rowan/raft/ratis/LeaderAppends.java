@@ -175,7 +175,7 @@ final class LeaderAppends {
       OtherStoreException other =
           new OtherStoreException(
               ("the leader's log is missing entry %d of term %d, which this member has "
-                  + "applied")
+                      + "applied")
                   .formatted(own.index(), own.term()));
       failed.accept(other);
       throw other;

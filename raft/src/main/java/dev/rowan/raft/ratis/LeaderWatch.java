@@ -97,8 +97,9 @@ final class LeaderWatch {
     long now = System.nanoTime();
     if (slowFlushes.check(flushed, othersAhead, now)) {
       slowUntilNanos = now + STALLED_ELECTIONS * election.toNanos();
-      LOG.warn("this leader's disk is much slower than those of the other members, so another "
-          + "member should become the leader");
+      LOG.warn(
+          "this leader's disk is much slower than those of the other members, so another "
+              + "member should become the leader");
       return true;
     }
     if (diskStalls && othersAhead) {
@@ -106,8 +107,9 @@ final class LeaderWatch {
       return true;
     }
     if (isProposerStuck(applyingStalls || proposerStalls.getAsBoolean(), members, answering)) {
-      LOG.warn("this leader is not committing anything although requests are waiting, so another "
-          + "member should become the leader");
+      LOG.warn(
+          "this leader is not committing anything although requests are waiting, so another "
+              + "member should become the leader");
       return true;
     }
     return answering.size() < others.size()

@@ -1,5 +1,6 @@
 package dev.rowan.raft.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftConfig;
@@ -78,7 +79,7 @@ public final class Ratis implements AutoCloseable {
 
   private final AtomicInteger queued = new AtomicInteger();
 
-  /** Guarded by this object. */
+  @GuardedBy("this")
   private @Nullable Thread closing;
 
   /** Receives Ratis' events. Implementations must not block. */
@@ -372,7 +373,8 @@ public final class Ratis implements AutoCloseable {
     applier.close();
     try {
       if (!beginClosing().join(CLOSE_MAX)) {
-        LOG.warn("timed out closing Raft's log; its directory stays locked until the process exits");
+        LOG.warn(
+            "timed out closing Raft's log; its directory stays locked until the process exits");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

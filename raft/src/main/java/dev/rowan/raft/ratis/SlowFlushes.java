@@ -25,7 +25,9 @@ final class SlowFlushes {
   private boolean counted;
   private int slow;
 
-  /** @param limit how long the other members may be ahead before a flush is considered slow */
+  /**
+   * @param limit how long the other members may be ahead before a flush is considered slow
+   */
   SlowFlushes(Duration limit) {
     limitNanos = limit.toNanos();
   }

@@ -1,5 +1,6 @@
 package dev.rowan.raft.ratis;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.files.LogFiles;
@@ -72,7 +73,8 @@ public final class Votes {
   /** The time at which the next warning is due. Used by the Raft thread. */
   private long warnNanos;
 
-  /** The latest term in which this member's vote for itself is durable. Guarded by this object. */
+  /** The latest term in which this member's vote for itself is durable. */
+  @GuardedBy("this")
   private long syncedTerm = -1;
 
   Votes(
@@ -175,7 +177,8 @@ public final class Votes {
 
   private void noteDelay(long voter, Duration delay) {
     if (timeout.allowFor(delay)) {
-      refusals.put(voter, "its vote arrives too late: check the disks, or raise --election-timeout");
+      refusals.put(
+          voter, "its vote arrives too late: check the disks, or raise --election-timeout");
     }
   }
 

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * Manages the connections to one other member. Thread-safe and non-blocking.
  *
  * <ul>
- * <li>If an address fails, the next one is dialled immediately, until all have been tried.
- * <li>If the addresses change, a working connection stays in use until a new address responds,
- *     because the member may not move until it restarts.
- * <li>If the member can't be dialled but has a connection to this member, it is asked to call back.
- *     The connection that it then opens is used like a dialled one.
+ *   <li>If an address fails, the next one is dialled immediately, until all have been tried.
+ *   <li>If the addresses change, a working connection stays in use until a new address responds,
+ *       because the member may not move until it restarts.
+ *   <li>If the member can't be dialled but has a connection to this member, it is asked to call
+ *       back. The connection that it then opens is used like a dialled one.
  * </ul>
  */
 final class PeerRoute {

@@ -98,7 +98,8 @@ class RaftFolderTest {
     assertThatThrownBy(
             () -> RaftMembers.open(other, new Ledger(folder.resolve("x")), NOBODY, new Asked(1)))
         .isInstanceOf(RaftException.WrongFolder.class)
-        .hasMessageContaining("the directory belongs to member 0000000000000001 of cluster 00000000000000c1");
+        .hasMessageContaining(
+            "the directory belongs to member 0000000000000001 of cluster 00000000000000c1");
   }
 
   @Test

@@ -30,8 +30,8 @@ final class RolesTest {
   /** An empty role means that the member is absent from that configuration. */
   @ParameterizedTest
   @CsvSource({"LEARNER, LEARNER", "LEARNER, VOTER", "VOTER,", ", LEARNER"})
-  void memberRestartedDuringMembershipChangeStillVotes(Peer.@Nullable Role before, Peer.@Nullable Role after)
-      throws Exception {
+  void memberRestartedDuringMembershipChangeStillVotes(
+      Peer.@Nullable Role before, Peer.@Nullable Role after) throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections();
         PlayedMember other = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
       var _ = other.append(1, -1, changing(cluster, before, after));

@@ -74,7 +74,8 @@ public final class JwtKey implements StoreConfig.SignedTokens {
     try {
       token.sign(signer);
     } catch (JOSEException e) {
-      throw new IllegalStateException("cannot sign with the key, although it was tested at startup", e);
+      throw new IllegalStateException(
+          "cannot sign with the key, although it was tested at startup", e);
     }
     return token.serialize();
   }

@@ -5,9 +5,8 @@ import dev.rowan.store.request.LinearizableRead;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -21,14 +20,14 @@ import org.slf4j.LoggerFactory;
  *
  * @param leaderless how long this member has been without a leader; zero while it has one
  * @param election the election timeout
- * @param timer a scheduler whose thread never blocks
+ * @param timer runs a task after a delay, on a thread that never blocks
  * @param home supplies the executor on which to run a call made by the current thread
  */
 public record SurvivorGate(
     Consumer<LinearizableRead> gate,
     Supplier<Duration> leaderless,
     Duration election,
-    ScheduledExecutorService timer,
+    BiConsumer<Duration, Runnable> timer,
     Supplier<Executor> home) {
   private static final Logger LOG = LoggerFactory.getLogger(SurvivorGate.class);
 
@@ -72,7 +71,7 @@ public record SurvivorGate(
         if (leaderless.get().compareTo(patience) >= 0) {
           runAlone();
         } else if (!decided.get()) {
-          var _ = timer.schedule(this::checkLeader, PERIOD.toNanos(), TimeUnit.NANOSECONDS);
+          timer.accept(PERIOD, this::checkLeader);
         }
       } catch (RejectedExecutionException e) {
         LOG.debug("the server is shutting down and will terminate the call", e);
@@ -81,8 +80,9 @@ public record SurvivorGate(
 
     private void runAlone() {
       if (decided.compareAndSet(false, true)) {
-        LOG.warn("there is no leader, so a maintenance call is using this member's local copy of "
-            + "the store");
+        LOG.warn(
+            "there is no leader, so a maintenance call is using this member's local copy of "
+                + "the store");
         executor.execute(read::run);
       }
     }

@@ -32,7 +32,8 @@ final class Json {
     try {
       return PRINTER.print(message);
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("only an Any can fail to convert to JSON, and etcd's API does not use Any", e);
+      throw new IllegalStateException(
+          "only an Any can fail to convert to JSON, and etcd's API does not use Any", e);
     }
   }
 
@@ -57,7 +58,8 @@ final class Json {
     } catch (CharacterCodingException e) {
       throw JsonObjects.malformed("the request's body is not UTF-8");
     } catch (InvalidProtocolBufferException e) {
-      throw JsonObjects.malformed("the request body does not match the expected message type: " + e.getMessage());
+      throw JsonObjects.malformed(
+          "the request body does not match the expected message type: " + e.getMessage());
     } catch (IOException | RuntimeException e) {
       throw JsonObjects.malformed("the request's body is not JSON: " + e.getMessage());
     }

@@ -39,7 +39,8 @@ record MetricsPage(PrometheusRegistry registry, Executor threads) implements Pag
       return scrape();
     } catch (RuntimeException | Error e) {
       log.atError().setCause(e).log("the metrics could not be read");
-      return Answer.error(HttpResponseStatus.INTERNAL_SERVER_ERROR, "see the server log for details");
+      return Answer.error(
+          HttpResponseStatus.INTERNAL_SERVER_ERROR, "see the server log for details");
     }
   }
 

@@ -103,7 +103,8 @@ final class StreamExchange extends GatewayExchange {
     if (incomplete == null && objects.inObject()) {
       incomplete =
           failAfter(
-              gateway.messageTimeMax(), "timed out waiting for the rest of a message in the request body");
+              gateway.messageTimeMax(),
+              "timed out waiting for the rest of a message in the request body");
     }
   }
 

@@ -84,9 +84,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   private void onHashing(StreamObserver<?> reply, Runnable task) {
     try {
       store
-          .threads()
-          .hashing
-          .execute(() -> {
+          .scheduler()
+          .hashPassword(() -> {
             try {
               task.run();
             } catch (EtcdException rejection) {

@@ -70,8 +70,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     this.backups = backups;
     this.store = store;
     this.authenticator = store.authenticator();
-    this.readers =
-        store.threads().readsOn(store.threads().history, requestTimeout.multipliedBy(PATIENCE));
+    this.readers = store.scheduler().historyReads(requestTimeout.multipliedBy(PATIENCE));
     this.history = store.history();
   }
 

@@ -124,7 +124,8 @@ public final class Archive implements AutoCloseable {
       return;
     }
     if (!isStored(name, content)) {
-      throw new BucketException(url + " returned different content from what was written to " + name, null);
+      throw new BucketException(
+          url + " returned different content from what was written to " + name, null);
     }
   }
 
@@ -250,7 +251,7 @@ public final class Archive implements AutoCloseable {
     if (ready.getVersion() > VERSION) {
       String newer =
           ("generation %s in %s has format %d, written by a newer Rowan; this version "
-              + "supports formats up to %d")
+                  + "supports formats up to %d")
               .formatted(name, url, ready.getVersion(), VERSION);
       return new Generation(name, true, null, new ArchiveException(newer));
     }
@@ -555,7 +556,8 @@ public final class Archive implements AutoCloseable {
         return read == 0 && length > 0 ? -1 : read;
       } catch (IOException | RuntimeException e) {
         failed = true;
-        throw new IOException(Objects.requireNonNullElse(e.getMessage(), "unexpected end of data"), e);
+        throw new IOException(
+            Objects.requireNonNullElse(e.getMessage(), "unexpected end of data"), e);
       }
     }
 

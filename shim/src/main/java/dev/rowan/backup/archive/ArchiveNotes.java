@@ -8,7 +8,7 @@ import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.proto.rowanpb.LastWrite;
-import dev.rowan.store.Store;
+import dev.rowan.store.BackupAccess;
 import java.util.List;
 import java.util.Objects;
 
@@ -23,7 +23,7 @@ import java.util.Objects;
  */
 public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleFor) {
 
-  private static final String BUCKET = Store.BACKUP_BUCKET;
+  private static final String BUCKET = BackupAccess.BUCKET;
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
   private static final ByteString POINT = ByteString.copyFromUtf8("restored-point");
   private static final ByteString CLAIM = ByteString.copyFromUtf8("restored-claim");
@@ -32,6 +32,11 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
   /** Reads the notes of a store. */
   public static ArchiveNotes read(RevisionLog log) throws LogException {
     return of(MetaRows.read(log).all(), log.head().clusterId());
+  }
+
+  /** Reads the current records from the database of a running store. */
+  public static ArchiveNotes read(BackupAccess log) throws LogException {
+    return of(log.metaRows().all(), log.head().clusterId());
   }
 
   /** Finds the notes among a store's meta rows. */

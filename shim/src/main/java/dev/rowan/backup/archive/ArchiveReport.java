@@ -124,7 +124,8 @@ public final class ArchiveReport {
     } catch (IOException e) {
       throw ArchiveRestore.failure(e);
     } catch (LogException e) {
-      throw new IllegalStateException("unexpected log failure: verification does not write to a log", e);
+      throw new IllegalStateException(
+          "unexpected log failure: verification does not write to a log", e);
     }
   }
 

@@ -97,7 +97,8 @@ public final class ArchivedSnapshot implements AutoCloseable {
     ByteString sha256 =
         archive.read(snapshot, content -> copy(ByteStreams.limit(content, ready.getBytes()), out));
     if (!sha256.equals(ready.getSha256())) {
-      throw new ArchiveException(snapshot.name() + " is damaged: its SHA-256 checksum does not match");
+      throw new ArchiveException(
+          snapshot.name() + " is damaged: its SHA-256 checksum does not match");
     }
   }
 

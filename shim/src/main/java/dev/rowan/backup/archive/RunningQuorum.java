@@ -38,8 +38,8 @@ final class RunningQuorum {
       if (now != null && !now.equals(first)) {
         throw new ArchiveException(
             ("a quorum with these members and this token is already running and has "
-                + "continued writing to %s. Restore this member with the same --at as the other"
-                + " members, whose restores printed the time")
+                    + "continued writing to %s. Restore this member with the same --at as the other"
+                    + " members, whose restores printed the time")
                 .formatted(archive));
       }
     }

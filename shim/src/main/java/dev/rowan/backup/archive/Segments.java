@@ -1,5 +1,6 @@
 package dev.rowan.backup.archive;
 
+import dev.rowan.store.BackupAccess;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
@@ -51,7 +52,7 @@ public final class Segments {
    * @param encoded a stream from {@link Archive#encode}, which this method closes
    */
   public static Written write(
-      RevisionLog log, Head before, CommitLog.Changes first, OutputStream encoded)
+      BackupAccess log, Head before, CommitLog.Changes first, OutputStream encoded)
       throws IOException, LogException {
     CommitLog.Changes page = first;
     try (encoded) {

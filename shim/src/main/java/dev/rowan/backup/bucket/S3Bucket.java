@@ -202,8 +202,9 @@ final class S3Bucket implements Bucket {
     if (error.contains("PKIX")) {
       advice = ". Specify the server's CA with --backup-s3-ca-file";
     } else if (error.contains("UnknownHost") && !config.pathStyle()) {
-      advice = ". If the server does not have a host name for each bucket, set "
-          + "--backup-s3-path-style";
+      advice =
+          ". If the server does not have a host name for each bucket, set "
+              + "--backup-s3-path-style";
     }
     String server = config.endpoint() == null ? "S3" : config.endpoint().toString();
     return "a request to " + server + " failed (" + what + "): " + error + advice;
@@ -344,7 +345,7 @@ final class S3Bucket implements Bucket {
     if (page.name() == null || !(alias || page.name().equals(bucket))) {
       throw new BucketException(
           ("the server's response is not a listing of the bucket %s. Check "
-              + "--backup-s3-endpoint%s")
+                  + "--backup-s3-endpoint%s")
               .formatted(bucket, config.pathStyle() ? "" : ", and set --backup-s3-path-style"),
           null);
     }

@@ -1,5 +1,6 @@
 package dev.rowan.backup.continuous;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchivedSnapshot;
@@ -83,10 +84,12 @@ final class Archiver {
   /** The latest generation that is ready. Set by {@link #maintainGenerations}. */
   private volatile @Nullable GenerationWriter newest;
 
-  /** The generation to which the last segment was written. Guarded by this object. */
+  /** The generation to which the last segment was written. */
+  @GuardedBy("this")
   private @Nullable GenerationWriter writing;
 
-  /** The number of consecutive checks that could not read the bucket. Guarded by this object. */
+  /** The number of consecutive checks that could not read the bucket. */
+  @GuardedBy("this")
   private int failedChecks;
 
   /** The number of this process's latest claim. Only accessed by maintainGenerations. */
@@ -394,7 +397,8 @@ final class Archiver {
     try {
       if (offer.writer() == Liveness.Verdict.SILENT) {
         throw new IOException(
-            archive + " does not accept writes, so it is impossible to tell whether its last writer"
+            archive
+                + " does not accept writes, so it is impossible to tell whether its last writer"
                 + " is still running");
       }
       begin(offer);
@@ -415,7 +419,7 @@ final class Archiver {
     // The files of an interrupted snapshot are deleted first, so that a crash loop leaves at most
     // one unfinished snapshot behind.
     var _ = tried(BackupTask.RETENTION, () -> new Expiry(archive, claimed).deleteUnfinished());
-    PruningHold hold = store.holdPruning("backup", shared.holdMax());
+    PruningHold hold = store.backup().holdPruning("backup", shared.holdMax());
     long began = clocks.millis();
     Duration pause = retryPause(shared.config());
     try (var taken =

@@ -1,5 +1,6 @@
 package dev.rowan.backup.continuous;
 
+import com.google.common.base.Stopwatch;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.backup.archive.Archive;
@@ -52,7 +53,8 @@ public final class Backups implements AutoCloseable {
 
   private Backups(Store store, WriterRole role, BackupConfig config, Host host) {
     archive = config.archive().open();
-    archiver = new Archiver(store, archive, config, Clocks.SYSTEM, role, segmentWanted::release);
+    archiver =
+        new Archiver(store, archive, config, Clocks.of(host.clock()), role, segmentWanted::release);
     this.config = config;
     pulses = host.named("rowan-pulses", () -> run(this::beat, host));
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
@@ -73,16 +75,17 @@ public final class Backups implements AutoCloseable {
   public static Backups start(
       Store store, Endpoint endpoint, boolean forced, BackupConfig config, Host host) {
     if (config.archive().keys().current().isEmpty()) {
-      log.warn("the backup contains all values, and Rowan does not encrypt it: set "
-          + "--backup-key-file");
+      log.warn(
+          "the backup contains all values, and Rowan does not encrypt it: set "
+              + "--backup-key-file");
     }
     Backups backups = new Backups(store, WriterRole.of(store, endpoint, forced), config, host);
     backups.status().register(host.metrics().register(), config);
-    store.threads().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
+    store.scheduler().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
     backups.segments.start();
     backups.upkeep.start();
     backups.pulses.start();
-    if (store.lostWrites() != null && !store.backupNotes().isEmpty()) {
+    if (store.lostWrites() != null && !store.backup().notes().isEmpty()) {
       backups
           .archiver
           .examined()
@@ -163,7 +166,7 @@ public final class Backups implements AutoCloseable {
    */
   @Override
   public void close() {
-    long end = System.nanoTime() + STOP_MAX.toNanos();
+    Stopwatch stopwatch = Stopwatch.createStarted();
     archiver.beginStop();
     upkeepEnds = true;
     upkeepWanted.release();
@@ -173,7 +176,7 @@ public final class Backups implements AutoCloseable {
     }
     segmentsEnd = true;
     segmentWanted.release();
-    Uninterruptibles.joinUninterruptibly(segments, Duration.ofNanos(end - System.nanoTime()));
+    Uninterruptibles.joinUninterruptibly(segments, STOP_MAX.minus(stopwatch.elapsed()));
     if (!saved) {
       log.warn("stopped without waiting for the backup, which lacks the last changes");
     }

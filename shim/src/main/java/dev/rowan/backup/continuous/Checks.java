@@ -42,7 +42,9 @@ final class Checks {
   private @Nullable Pulse pulse;
   private long pulseMillis;
 
-  /** @param pause the delay before the first retry of the permission check */
+  /**
+   * @param pause the delay before the first retry of the permission check
+   */
   Checks(GenerationWriter.Shared shared, Duration pause) {
     this.shared = shared;
     this.archive = shared.archive();
@@ -74,7 +76,7 @@ final class Checks {
    */
   private boolean isNewArchive() throws LogException {
     Store store = shared.store();
-    ArchiveNote note = ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();
+    ArchiveNote note = ArchiveNotes.of(store.backup().notes(), store.head().clusterId()).note();
     return !shared.config().restoreIfEmpty() && !note.getUrl().equals(archive.toString());
   }
 

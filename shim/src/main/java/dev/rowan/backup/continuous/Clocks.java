@@ -1,5 +1,6 @@
 package dev.rowan.backup.continuous;
 
+import dev.rowan.store.host.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -14,8 +15,11 @@ import java.util.function.LongSupplier;
  */
 record Clocks(InstantSource wall, LongSupplier monotonic) {
 
-  static final Clocks SYSTEM =
-      new Clocks(InstantSource.system(), () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+  static Clocks of(Clock clock) {
+    return new Clocks(
+        () -> Instant.ofEpochMilli(clock.millis()),
+        () -> TimeUnit.NANOSECONDS.toMillis(clock.nanoTime()));
+  }
 
   Instant now() {
     return wall.instant();

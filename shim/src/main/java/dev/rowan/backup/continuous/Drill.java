@@ -74,7 +74,7 @@ final class Drill {
     this.head = end.head();
     this.view = view;
     this.live = new Digest();
-    this.liveMeta = MetaRows.read(store.log());
+    this.liveMeta = store.backup().metaRows();
   }
 
   /**
@@ -86,14 +86,14 @@ final class Drill {
   static @Nullable Drill prepare(Store store, Archive archive, GenerationWriter.Archived end)
       throws IOException, LogException {
     BlockingStore.awaitCurrent(store);
-    try (PruningHold hold = store.holdPruning("drill", HOLD_MAX)) {
+    try (PruningHold hold = store.backup().holdPruning("drill", HOLD_MAX)) {
       StoreView view = store.view();
       if (view.compactRevision() > end.head().revision()) {
         return null;
       }
       Drill drill = new Drill(store, archive, end, view);
       drill.readChanges();
-      store.log().scanUnpruned(drill.live);
+      store.backup().scan(drill.live);
       // The pruning hold doesn't stop other instances from pruning a shared log.
       boolean whole = !store.isShared() || drill.live.compactRevision == view.compactRevision();
       return whole && hold.isHeld() ? drill : null;
@@ -107,9 +107,9 @@ final class Drill {
   }
 
   private void readChanges() throws LogException {
-    CommitLog.Changes page = store.log().changesSince(head, Segments.PAGE_ROWS);
+    CommitLog.Changes page = store.backup().changesSince(head, Segments.PAGE_ROWS);
     while (page.more()) {
-      page = store.log().changesSince(page.head(), Segments.PAGE_ROWS);
+      page = store.backup().changesSince(page.head(), Segments.PAGE_ROWS);
     }
     changed.addAll(page.meta());
   }

@@ -43,7 +43,9 @@ final class DrillRunner {
    */
   private @Nullable GenerationWriter ended;
 
-  /** @param progress a callback that can abort a drill by throwing an exception */
+  /**
+   * @param progress a callback that can abort a drill by throwing an exception
+   */
   DrillRunner(GenerationWriter.Shared shared, Progress progress) {
     this.shared = shared;
     this.archive = shared.archive();

@@ -12,6 +12,7 @@ import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Pulse;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.RevisionSkip;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,10 +39,10 @@ public final class EmptyStoreRestore {
   private final Liveness liveness;
   private final Due look;
   private final BooleanSupplier stopAsked;
-  private long loggedNanos = System.nanoTime() - LOG_INTERVAL.toNanos();
+  private long loggedMillis;
 
   public EmptyStoreRestore(BackupConfig config, BooleanSupplier stopAsked) {
-    this(config, config.archive()::open, Clocks.SYSTEM, stopAsked);
+    this(config, config.archive()::open, Clocks.of(Clock.SYSTEM), stopAsked);
   }
 
   EmptyStoreRestore(
@@ -50,6 +51,7 @@ public final class EmptyStoreRestore {
     this.from = config.archive();
     this.opening = opening;
     this.clocks = clocks;
+    this.loggedMillis = clocks.millis() - LOG_INTERVAL.toMillis();
     this.liveness = new Liveness(config, clocks);
     this.look = new Due(clocks);
     this.stopAsked = stopAsked;
@@ -171,7 +173,7 @@ public final class EmptyStoreRestore {
       throw new ArchiveException(
           archive
               + " once contained a backup, which is now missing. To start with an empty "
-                  + "store, delete the rest of the archive");
+              + "store, delete the rest of the archive");
     }
   }
 
@@ -180,7 +182,7 @@ public final class EmptyStoreRestore {
         .addKeyValue("archive", from)
         .addKeyValue("state", chain)
         .log("the store is empty; restoring it from its archive");
-    loggedNanos = System.nanoTime();
+    loggedMillis = clocks.millis();
     return RevisionSkip.amount(Duration.between(chain.last().time(), clocks.now()));
   }
 
@@ -194,9 +196,9 @@ public final class EmptyStoreRestore {
   }
 
   private boolean isLogDue() {
-    long now = System.nanoTime();
-    boolean due = now - loggedNanos >= LOG_INTERVAL.toNanos();
-    loggedNanos = due ? now : loggedNanos;
+    long now = clocks.millis();
+    boolean due = now - loggedMillis >= LOG_INTERVAL.toMillis();
+    loggedMillis = due ? now : loggedMillis;
     return due;
   }
 }

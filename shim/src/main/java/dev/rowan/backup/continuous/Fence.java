@@ -74,7 +74,7 @@ final class Fence {
    */
   Offer examine() throws IOException, LogException {
     ArchiveEnd end = ArchiveEnd.read(archive);
-    ArchiveNotes notes = ArchiveNotes.read(store.log());
+    ArchiveNotes notes = ArchiveNotes.read(store.backup());
     Claim claim = archive.claimIfReadable(end.claimed());
     boolean own = claim == null ? heartbeat.isHolding() && end.claimed() <= number : isOwn(claim);
     if (!own) {
@@ -134,7 +134,7 @@ final class Fence {
         && archive.bucket().list("").stream().noneMatch(entry -> entry.name().equals("claims/"))) {
       throw new ArchiveException(
           ("%s is empty, and its disk at %s is missing: mount it. To start a new archive "
-              + "instead, create a directory named claims in the archive")
+                  + "instead, create a directory named claims in the archive")
               .formatted(archive, note.getMountPoint()));
     }
   }

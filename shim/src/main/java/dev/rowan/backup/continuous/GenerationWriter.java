@@ -11,8 +11,8 @@ import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.Ready;
+import dev.rowan.store.BackupAccess;
 import dev.rowan.store.Store;
 import dev.rowan.store.model.PruningHold;
 import java.io.IOException;
@@ -85,7 +85,7 @@ final class GenerationWriter {
      */
     boolean hasOnlyExpired(Ready ready, long revision) {
       return ArchiveEnd.inheritsFromAnotherStore(ready)
-          && store.expiries().cover(ready.getInheritedRevision(), revision);
+          && store.backup().expiries().cover(ready.getInheritedRevision(), revision);
     }
 
     Duration holdMax() {
@@ -159,7 +159,7 @@ final class GenerationWriter {
   }
 
   private void spool() throws IOException, LogException {
-    RevisionLog log = shared.store.log();
+    BackupAccess log = shared.store.backup();
     Archived before = archived;
     long began = shared.clocks.millis();
     CommitLog.Changes first = log.changesSince(before.head, Segments.PAGE_ROWS);
@@ -202,7 +202,7 @@ final class GenerationWriter {
     if (hold.isHeld()) {
       hold.advance(head.revision());
     } else {
-      hold = shared.store.holdPruning("backup", head.revision(), shared.holdMax());
+      hold = shared.store.backup().holdPruning("backup", head.revision(), shared.holdMax());
       hold.yieldTo(shared.writeSoon);
     }
   }

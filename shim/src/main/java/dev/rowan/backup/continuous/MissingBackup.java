@@ -5,6 +5,7 @@ import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.PacedJob;
 import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.metrics.Registrar;
@@ -47,9 +48,9 @@ public final class MissingBackup {
   private ArchiveNote note() {
 
     try {
-      return store.backupNotes().isEmpty()
+      return store.backup().notes().isEmpty()
           ? ArchiveNote.getDefaultInstance()
-          : ArchiveNotes.of(store.backupNotes(), store.head().clusterId()).note();
+          : ArchiveNotes.of(store.backup().notes(), store.head().clusterId()).note();
     } catch (LogException e) {
       log.warn("the store's record of its archive is damaged", e);
       return ArchiveNote.getDefaultInstance();
@@ -63,7 +64,7 @@ public final class MissingBackup {
   private void end() {
     if (!forget()) {
       PacedJob.Step retry = () -> store.leadership().leads() && forget() ? null : RETRY_AFTER;
-      new PacedJob(retry, store.threads().readers, store.threads().timer).start();
+      store.scheduler().repeat(retry);
     }
   }
 
@@ -73,7 +74,7 @@ public final class MissingBackup {
    */
   private boolean forget() {
     try {
-      ArchiveNote note = ArchiveNotes.read(store.log()).note();
+      ArchiveNote note = ArchiveNotes.read(store.backup()).note();
       if (!note.getUrl().isEmpty()) {
         BlockingStore.run(
             store, new Command.PutMeta(ArchiveNotes.row(note.toBuilder().clearUrl().build())));
@@ -82,8 +83,9 @@ public final class MissingBackup {
     } catch (LogException | IOException e) {
       log.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("could not clear the store's record of its archive; this server will retry once"
-              + " it is the leader");
+          .log(
+              "could not clear the store's record of its archive; this server will retry once"
+                  + " it is the leader");
       return false;
     }
   }
@@ -94,14 +96,14 @@ public final class MissingBackup {
 
       return;
     }
-    var status = new BackupStatus(Clocks.SYSTEM, () -> false);
+    var status = new BackupStatus(Clocks.of(Clock.SYSTEM), () -> false);
     status.registerTasks(register);
     var failure =
         new ArchiveException(
             ("this store was archived to %s, but this server has no --backup-url. Set that flag, or"
-                + " set --backup-url=off to discontinue the backup")
+                    + " set --backup-url=off to discontinue the backup")
                 .formatted(url));
     status.failed(BackupTask.WRITER, failure);
-    store.threads().every(Archiver.FENCE_PERIOD, () -> status.failed(BackupTask.WRITER, failure));
+    store.scheduler().every(Archiver.FENCE_PERIOD, () -> status.failed(BackupTask.WRITER, failure));
   }
 }

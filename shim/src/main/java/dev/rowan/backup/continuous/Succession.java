@@ -11,11 +11,11 @@ import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.proto.rowanpb.Claim;
 import dev.rowan.proto.rowanpb.LastWrite;
 import dev.rowan.proto.rowanpb.Ready;
+import dev.rowan.store.BackupAccess;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.model.KnownState;
@@ -48,7 +48,7 @@ final class Succession {
       ". Restore the archive into an empty store, or give this store another --backup-url";
 
   private final Store store;
-  private final RevisionLog log;
+  private final BackupAccess log;
   private final Archive archive;
   private final long writer;
   private final boolean shared;
@@ -68,7 +68,7 @@ final class Succession {
     this.shared = role.shared();
     this.forced = role.forced();
     this.store = store;
-    this.log = store.log();
+    this.log = store.backup();
     this.archive = archive;
     this.writer = writer;
     this.opened = store.head();
@@ -81,7 +81,7 @@ final class Succession {
    */
   void begin() throws IOException, LogException {
     if (!begun && !shared) {
-      ArchiveNote known = ArchiveNotes.of(store.backupNotes(), opened.clusterId()).note();
+      ArchiveNote known = ArchiveNotes.of(store.backup().notes(), opened.clusterId()).note();
       ArchiveNote.Builder note = known.toBuilder();
       for (ArchiveNote.Writer.Builder each : note.getWritersBuilderList()) {
         if (each.getThroughRevision() == 0) {
@@ -91,7 +91,7 @@ final class Succession {
       save(known, note.build());
     }
     if (!begun && forced) {
-      ArchiveNote known = ArchiveNotes.of(store.backupNotes(), opened.clusterId()).note();
+      ArchiveNote known = ArchiveNotes.of(store.backup().notes(), opened.clusterId()).note();
       save(known, known.toBuilder().setForced(true).build());
     }
     begun = true;
@@ -189,8 +189,7 @@ final class Succession {
     LastWrite last = end.lastWrite();
     return last != null
         && find(notes.note(), last) != null
-        && !store
-            .expiries()
+        && !log.expiries()
             .cover(Math.max(last.getRevision(), opened.revision()), store.head().revision());
   }
 
@@ -310,7 +309,7 @@ final class Succession {
 
   private boolean hasOrPruned(Deque<LogRow> rows) throws LogException {
     for (LogRow archived : rows) {
-      LogRow own = log.rows(new long[] {archived.id()}).getFirst();
+      LogRow own = log.row(archived.id());
       if (own != null && !own.equals(archived)) {
         return false;
       }

@@ -34,8 +34,8 @@ final class Checksum {
       throw new CommandException(
           name
               + " does not end with a checksum: it was truncated, or copied from a data "
-                  + "directory; use --skip-hash-check to restore such a copy. If the file is "
-                  + "compressed, unpack it first");
+              + "directory; use --skip-hash-check to restore such a copy. If the file is "
+              + "compressed, unpack it first");
     }
     if (!skip) {
       verify(file.position(0), content, name);

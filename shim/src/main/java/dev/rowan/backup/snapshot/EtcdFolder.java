@@ -55,31 +55,30 @@ public final class EtcdFolder {
   static Path store(Path folder, @Nullable Path walDir) throws IOException, CommandException {
     Path store = folder.resolve(STORE);
     if (!isAt(folder)) {
-      throw new CommandException(
-          folder + " is not an etcd data directory: it has no " + STORE);
+      throw new CommandException(folder + " is not an etcd data directory: it has no " + STORE);
     }
     if (isLocked(store)) {
       throw new CommandException(
           folder
               + " is in use: stop etcd, or import from its URL, such as --from "
-                  + "http://127.0.0.1:2379");
+              + "http://127.0.0.1:2379");
     }
     Path log = walDir == null ? folder.resolve(LOG) : walDir;
     if (!EtcdLog.isAt(log)) {
       throw new CommandException(
           log
               + " contains no etcd write-ahead log, without which the latest changes may be"
-                  + " missing: pass the directory that etcd used for --wal-dir, as in --wal-dir"
-                  + " DIR");
+              + " missing: pass the directory that etcd used for --wal-dir, as in --wal-dir"
+              + " DIR");
     }
     if (EtcdLog.lastChange(log) > applied(store)) {
       throw new CommandException(
           folder
               + " is missing the latest changes, which etcd had no time to write: start "
-                  + "that etcd server again, stop it with SIGTERM, and retry. This does not "
-                  + "work for a member whose cluster has lost its quorum, or for etcd 3.4: in "
-                  + "those cases, start all members without their clients, and restore a "
-                  + "snapshot of the cluster instead. Another member's directory may be older");
+              + "that etcd server again, stop it with SIGTERM, and retry. This does not "
+              + "work for a member whose cluster has lost its quorum, or for etcd 3.4: in "
+              + "those cases, start all members without their clients, and restore a "
+              + "snapshot of the cluster instead. Another member's directory may be older");
     }
     return store;
   }

@@ -254,8 +254,13 @@ public final class Restore {
       case LogException.UnknownOutcome _ ->
           e.getMessage()
               + ". It is unknown whether the restore completed: retry it, and it will be "
-                  + "refused if it did";
-      case LogException.Unavailable _, LogException.Rejected _, LogException.Full _, LogException.Pruned _, LogException.Corrupt _ -> String.valueOf(e.getMessage());
+              + "refused if it did";
+      case LogException.Unavailable _,
+          LogException.Rejected _,
+          LogException.Full _,
+          LogException.Pruned _,
+          LogException.Corrupt _ ->
+          String.valueOf(e.getMessage());
     };
   }
 }

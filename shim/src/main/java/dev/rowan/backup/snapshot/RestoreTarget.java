@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -77,8 +78,8 @@ public final class RestoreTarget implements AutoCloseable {
       throw new CommandException(
           member.folder()
               + " belongs to a member that has already run or been restored: delete its "
-                  + "data directory, or specify another. If the directory belongs to another "
-                  + "program, specify another data directory");
+              + "data directory, or specify another. If the directory belongs to another "
+              + "program, specify another data directory");
     }
   }
 
@@ -89,7 +90,7 @@ public final class RestoreTarget implements AutoCloseable {
 
   private static RestoreTarget open(Endpoint endpoint, @Nullable ImportHash hashing)
       throws LogException {
-    RevisionLog log = endpoint.open(false);
+    DatabaseLog log = endpoint.open(false);
     try {
       return new RestoreTarget(endpoint.toString(), log.fill(), log, hashing);
     } catch (LogException e) {
@@ -196,7 +197,7 @@ public final class RestoreTarget implements AutoCloseable {
               + ", instead of "
               + given
               + ". Either another process changed it concurrently, or it is damaged: delete"
-                  + " the store, and start again");
+              + " the store, and start again");
     }
   }
 

@@ -77,7 +77,10 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     }
     if (place.revision() > RowId.REVISION_MAX) {
       throw new DamagedException(
-          "it has revision " + place.revision() + "; the highest revision that Rowan supports is " + RowId.REVISION_MAX);
+          "it has revision "
+              + place.revision()
+              + "; the highest revision that Rowan supports is "
+              + RowId.REVISION_MAX);
     }
     if (place.sub() > RowId.SUB_MAX) {
       throw new DamagedException(
@@ -95,7 +98,7 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
           "it has no revision "
               + (newestRevision + 1)
               + ", although it has later ones: Rowan does not support gaps between "
-                  + "revisions");
+              + "revisions");
     }
     newestRevision = Math.max(newestRevision, revision);
   }

@@ -28,7 +28,8 @@ record RevisionKey(long revision, long sub, boolean deletion) {
     boolean deletion = key.size() == BYTES + 1 && key.byteAt(BYTES) == DELETION;
     boolean whole = key.size() == BYTES || deletion;
     if (!whole || key.byteAt(Long.BYTES) != BETWEEN) {
-      throw new DamagedException("it is damaged: the key bucket contains a key that is not a revision");
+      throw new DamagedException(
+          "it is damaged: the key bucket contains a key that is not a revision");
     }
     // Slice the buffer so that offsets are relative to the start of the key.
     ByteBuffer bytes = key.asReadOnlyByteBuffer().slice();

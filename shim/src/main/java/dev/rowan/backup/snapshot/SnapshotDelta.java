@@ -133,7 +133,7 @@ public final class SnapshotDelta {
       if (!differing.isEmpty()) {
         throw new Diverged(
             ("%d keys have different changes in the source and in the mirror up to "
-                + "revision %d")
+                    + "revision %d")
                 .formatted(differing.size(), copy.revision()));
       }
       List<ByteString> deleted = new ArrayList<>();

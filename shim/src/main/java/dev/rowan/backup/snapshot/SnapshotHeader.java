@@ -24,7 +24,8 @@ record SnapshotHeader(long compactRevision) {
    */
   static SnapshotHeader read(BoltReader file) throws IOException, CommandException {
     if (!file.has(EtcdBuckets.KEY) || !file.has(EtcdBuckets.META)) {
-      throw new CommandException("it is not an etcd store: the key bucket or the meta bucket is missing");
+      throw new CommandException(
+          "it is not an etcd store: the key bucket or the meta bucket is missing");
     }
     Reading reading = new Reading();
     file.forEach(EtcdBuckets.META, reading);
@@ -55,7 +56,7 @@ record SnapshotHeader(long compactRevision) {
             "it has storage version "
                 + version
                 + ", which may contain data that this version of Rowan does not support; "
-                    + "versions up to "
+                + "versions up to "
                 + Version.ETCD_STORAGE
                 + " can be restored");
       }

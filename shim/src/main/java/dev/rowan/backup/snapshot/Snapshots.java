@@ -19,7 +19,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -44,7 +43,6 @@ public final class Snapshots {
 
   private final Store store;
   private final Path folder;
-  private final ExecutorService threads;
 
   /**
    * Creates the sender.
@@ -54,7 +52,6 @@ public final class Snapshots {
   public Snapshots(Store store, Path folder) {
     this.store = store;
     this.folder = folder;
-    this.threads = store.threads().snapshots;
   }
 
   /** Streams a snapshot of the store to a client (M-6). */
@@ -62,7 +59,7 @@ public final class Snapshots {
     SnapshotCall call =
         new SnapshotCall((ServerCallStreamObserver<SnapshotResponse>) reply, System::nanoTime);
     try {
-      threads.execute(() -> serve(call));
+      store.scheduler().sendSnapshot(() -> serve(call));
     } catch (RejectedExecutionException e) {
       call.fail(EtcdError.TOO_MANY_REQUESTS.exception());
     }
@@ -83,7 +80,7 @@ public final class Snapshots {
   }
 
   private void fail(SnapshotCall call, Exception e) {
-    if (threads.isShutdown()) {
+    if (store.scheduler().isClosed()) {
       call.fail(EtcdError.STOPPED.exception());
       return;
     }
@@ -99,9 +96,9 @@ public final class Snapshots {
    */
   public static void write(Store store, TempFile temp, Consumer<Head> began)
       throws LogException, IOException {
-    try (PruningHold hold = store.holdPruning("snapshot", HOLD_MAX)) {
+    try (PruningHold hold = store.backup().holdPruning("snapshot", HOLD_MAX)) {
       SnapshotFile snapshot = new SnapshotFile(temp, store.view(), store.identity());
-      store.log().scanUnpruned(new ObservedScan(snapshot, began, _ -> {}));
+      store.backup().scan(new ObservedScan(snapshot, began, _ -> {}));
       if (!hold.isHeld()) {
         throw new LogException.Unavailable(
             "reading the store took more than an hour", new TimeoutException());

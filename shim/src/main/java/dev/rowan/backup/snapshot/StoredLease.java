@@ -46,7 +46,8 @@ record StoredLease(long leaseId, long ttlSeconds) {
           case TTL -> ttlSeconds = in.readInt64();
           default -> {
             if (!in.skipField(tag)) {
-              throw new InvalidProtocolBufferException("an end-group tag has no matching start-group tag");
+              throw new InvalidProtocolBufferException(
+                  "an end-group tag has no matching start-group tag");
             }
           }
         }

@@ -41,7 +41,9 @@ public final class EtcdRestore {
       RestoredEtcd restored, Endpoint.Sqlite store, @Nullable QuorumConfig member)
       throws StartException {
     Path file = store.file();
-    LOG.atInfo().addKeyValue("etcd", restored.folder()).log("importing a restored etcd data directory");
+    LOG.atInfo()
+        .addKeyValue("etcd", restored.folder())
+        .log("importing a restored etcd data directory");
     try {
       RestoreReport report =
           member == null

@@ -147,7 +147,9 @@ public final class KineImport {
       throws LogException, CommandException {
     if (revisionOf(kine) != revision) {
       throw new CommandException(
-          "a kine server is still writing to " + kine + ": stop every kine server that uses it, and start Rowan again");
+          "a kine server is still writing to "
+              + kine
+              + ": stop every kine server that uses it, and start Rowan again");
     }
   }
 

@@ -137,7 +137,12 @@ public final class LiveImport {
       } catch (TimeoutException e) {
         if (silentSeconds >= PART_SECONDS || failed.getAsBoolean()) {
           throw new CommandException(
-              "downloading a snapshot from " + etcd + ": received no data for " + silentSeconds + " s", e);
+              "downloading a snapshot from "
+                  + etcd
+                  + ": received no data for "
+                  + silentSeconds
+                  + " s",
+              e);
         }
       }
     }
@@ -152,7 +157,7 @@ public final class LiveImport {
       throw new CommandException(
           etcd
               + " does not support snapshots. If it is a kine server, specify its database:"
-                  + " --from kine:ENDPOINT. Otherwise specify the keys to import: --prefix",
+              + " --from kine:ENDPOINT. Otherwise specify the keys to import: --prefix",
           e);
     }
     if (e.getStatus().getCode() == Status.Code.PERMISSION_DENIED) {
@@ -179,10 +184,11 @@ public final class LiveImport {
     if (theirs.getHash() != ours.hash()) {
       throw new CommandException(
           ("%s has a different HashKV at revision %d (%08x) than its source (%08x): delete"
-              + " the imported store")
+                  + " the imported store")
               .formatted(report.target(), ours.revision(), ours.hash(), theirs.getHash()));
     }
-    return Imported.EQUAL_HASH + "%d matches the source: %08x".formatted(ours.revision(), ours.hash());
+    return Imported.EQUAL_HASH
+        + "%d matches the source: %08x".formatted(ours.revision(), ours.hash());
   }
 
   private static String notCompared(String why) {

@@ -91,8 +91,7 @@ record HeldRollout(String newest) {
                   patch.toString()));
     } else {
       entry.addChanges(
-          "It updates pods only when they are deleted, so its older pods are restored "
-              + "too.");
+          "It updates pods only when they are deleted, so its older pods are restored " + "too.");
     }
   }
 }

@@ -73,8 +73,7 @@ final class ManifestPrinter {
     ManagedFields managers = object.managers();
     if (!owners.update(tree, object.namespace())) {
       entry.addChanges(
-          "Its owner doesn't exist yet. Once it does, a second run adds the owner "
-              + "reference.");
+          "Its owner doesn't exist yet. Once it does, a second run adds the owner " + "reference.");
     }
     if (object.is("", "PersistentVolumeClaim")) {
       volumes.bind(tree, entry);
@@ -87,7 +86,7 @@ final class ManifestPrinter {
     if (!appliers.isEmpty()) {
       entry.addChanges(
           ("Its fields were managed by %s, whose next apply will conflict until you "
-              + "restore the field managers with --output ownership.")
+                  + "restore the field managers with --output ownership.")
               .formatted(String.join(" and ", appliers)));
     }
   }

@@ -22,7 +22,8 @@ public record Omission(Fate fate, String reason) {
   static final Omission PAST_RUN =
       new Omission(Fate.GENERATED, "it is a finished run of a CronJob");
   static final Omission REPLACED =
-      new Omission(Fate.LEFT_OUT, "it has been recreated with different content (rowan history shows both)");
+      new Omission(
+          Fate.LEFT_OUT, "it has been recreated with different content (rowan history shows both)");
   static final Omission REQUEST =
       new Omission(Fate.LEFT_OUT, "it is a request, which would run again");
   static final Omission FINISHED =

@@ -61,7 +61,8 @@ public final class Termination {
         && !finalizers.toString().equals(PROTECTED)) {
       words.addAll(
           List.of("patch", name, "--type=merge", "-p", "{\"metadata\":{\"finalizers\":null}}"));
-      addBlocker(name + " is waiting for the finalizers " + Metadata.cut(finalizers.toString()), words);
+      addBlocker(
+          name + " is waiting for the finalizers " + Metadata.cut(finalizers.toString()), words);
     } else if (kind.equals("Pod")) {
       words.addAll(List.of("delete", name, "--force", "--grace-period=0"));
       addBlocker(name + " is waiting for its node", words);

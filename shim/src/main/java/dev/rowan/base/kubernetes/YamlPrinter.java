@@ -53,7 +53,9 @@ final class YamlPrinter {
     return String.join("", printer.parts);
   }
 
-  /** @param inLine whether the first key continues the current line */
+  /**
+   * @param inLine whether the first key continues the current line
+   */
   private void mapping(JsonObject object, int indent, boolean inLine) {
     boolean first = inLine;
     // kubectl's order isn't transitive for all keys, which can make List.sort throw. A TreeMap

@@ -54,9 +54,9 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     return source.changes(one.build()).getGapsList().stream()
         .map(gap ->
             ("the history has a gap between revisions %d and %d, because the source "
-                + "compacted them before they were copied. In this gap, the history contains "
-                + "only the last change of each key, and lists all deletions at the start of "
-                + "the gap")
+                    + "compacted them before they were copied. In this gap, the history contains "
+                    + "only the last change of each key, and lists all deletions at the start of "
+                    + "the gap")
                 .formatted(gap.getAfterRevision(), gap.getUntilRevision()))
         .toList();
   }

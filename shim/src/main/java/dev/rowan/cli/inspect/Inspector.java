@@ -99,11 +99,12 @@ public final class Inspector {
       DeletedNamespace deleted, Inspection asked, Consumer<String> notes) {
     String name = "namespace " + VisibleText.of(asked.names().namespace());
     if (asked.question() instanceof Inspection.Question.Deleted) {
-      notes.accept("the deletion of %s started after revision %d".formatted(name, deleted.before()));
+      notes.accept(
+          "the deletion of %s started after revision %d".formatted(name, deleted.before()));
     } else if (deleted.current()) {
       notes.accept(
           ("the deletion of %s had already started by then. --at %d shows it just before "
-              + "the deletion")
+                  + "the deletion")
               .formatted(name, deleted.before()));
     }
   }
@@ -118,7 +119,7 @@ public final class Inspector {
     }
     notes.accept(
         ("namespace %s is still terminating. Until it has been removed, Kubernetes refuses"
-            + " new objects in it, and the manifests omit the objects that still exist")
+                + " new objects in it, and the manifests omit the objects that still exist")
             .formatted(VisibleText.of(asked.names().namespace())));
     Termination termination = new Termination();
     var left =

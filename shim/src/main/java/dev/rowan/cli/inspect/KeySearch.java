@@ -188,7 +188,7 @@ final class KeySearch {
     }
     if (names.isRelative() && paths.isEmpty()) {
       return ("Rowan doesn't know a Kubernetes resource \"%s\" either: use a name that kubectl "
-          + "get accepts, or a full key")
+              + "get accepts, or a full key")
           .formatted(names.resource());
     }
     if (prefixes.isEmpty() && !names.namespace().isEmpty()) {

@@ -49,7 +49,7 @@ public final class CopyCheck {
 
   public Duration step() throws InterruptedException {
     Ownership ownership = copy.ownership();
-    Map<ByteString, ByteString> rows = copy.store.replica().rows();
+    Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
     List<CopyGap> gaps = FollowRows.gaps(rows.get(FollowRows.GAPS));
     boolean copied = ownership.getTakeovers() == 0 || !gaps.isEmpty();
     if (!FollowRows.follows(ownership)

@@ -57,7 +57,7 @@ public final class Divergence {
   }
 
   private @Nullable ByteString reason() {
-    return copy.store.replica().rows().get(id());
+    return copy.mirrorStore.rows().get(id());
   }
 
   private ByteString id() {

@@ -264,7 +264,7 @@ public final class EventCopier implements AutoCloseable {
       // The timeout grows with the batch, because a command that times out is still applied and
       // retrying it would only fill the queue.
       Duration atMost = timing.requestMax().multipliedBy(1 + unstored.size() / EVENTS_PER_TIMEOUT);
-      return Calls.await(copy.store.replica().submit(command, atMost));
+      return Calls.await(copy.mirrorStore.submit(command, atMost));
     } catch (EtcdException e) {
       return switch (e.error()) {
         case OWNER_CHANGED -> Set.of();

@@ -1,5 +1,6 @@
 package dev.rowan.follow.copy;
 
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.CommandException.Unverified;
 import dev.rowan.backup.snapshot.TempFile;
@@ -144,7 +145,7 @@ public final class FirstCopy implements AutoCloseable {
 
   private void copy(Member member, StatusResponse status, Endpoint target)
       throws CommandException, LogException {
-    try (RevisionLog empty = target.open(false)) {
+    try (DatabaseLog empty = target.open(false)) {
       if (!empty.head().isFresh()) {
         return;
       }
@@ -156,7 +157,9 @@ public final class FirstCopy implements AutoCloseable {
             SourceChecks.longerTransactions(member, store.limits()))
         .filter(Objects::nonNull)
         .forEach(problem ->
-            log.atWarn().addKeyValue("problem", problem).log("the source has higher request limits than Rowan"));
+            log.atWarn()
+                .addKeyValue("problem", problem)
+                .log("the source has higher request limits than Rowan"));
     ResponseHeader header = status.getHeader();
     Ownership ownership =
         Ownership.newBuilder()
@@ -188,7 +191,9 @@ public final class FirstCopy implements AutoCloseable {
       if (!isOvertaken(target, e)) {
         throw e;
       }
-      log.atInfo().addKeyValue("error", e.getMessage()).log("another instance has already copied the source");
+      log.atInfo()
+          .addKeyValue("error", e.getMessage())
+          .log("another instance has already copied the source");
     } finally {
       copying.complete(null);
     }
@@ -219,7 +224,9 @@ public final class FirstCopy implements AutoCloseable {
     }
     done = all <= 0 ? 0 : Math.min(1, (double) part / all);
     if (logged.passes()) {
-      log.atInfo().addKeyValue("percent", (int) (100 * done)).log("the initial copy is in progress");
+      log.atInfo()
+          .addKeyValue("percent", (int) (100 * done))
+          .log("the initial copy is in progress");
     }
   }
 

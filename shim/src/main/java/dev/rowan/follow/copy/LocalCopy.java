@@ -1,5 +1,6 @@
 package dev.rowan.follow.copy;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
@@ -33,10 +34,10 @@ import org.jspecify.annotations.Nullable;
 public final class LocalCopy {
   public final Store store;
   public final Divergence divergence = new Divergence(this);
-  private final Replica replica;
+  public final Replica mirrorStore;
   private final Timing timing;
 
-  /** Guarded by itself. */
+  @GuardedBy("itself")
   private final PriorityQueue<Waiter> waiters =
       new PriorityQueue<>(Comparator.comparingLong(Waiter::revision));
 
@@ -45,7 +46,7 @@ public final class LocalCopy {
 
   public LocalCopy(Store store, Timing timing) {
     this.store = store;
-    this.replica = store.replica();
+    this.mirrorStore = new Replica(store);
     this.timing = timing;
   }
 
@@ -53,7 +54,7 @@ public final class LocalCopy {
    * Returns the ownership as known to this instance. Another instance may have changed it since.
    */
   public Ownership ownership() {
-    return replica.ownership();
+    return store.ownership();
   }
 
   /**
@@ -208,7 +209,7 @@ public final class LocalCopy {
    */
   public void mark(boolean follower) throws InterruptedException {
     try {
-      replica.mark(follower);
+      mirrorStore.mark(follower);
     } catch (LogException e) {
       throw Status.UNAVAILABLE.withDescription(e.getMessage()).asRuntimeException();
     }

@@ -178,7 +178,7 @@ public final class Recopy {
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
           ("the source is %d revisions ahead of the mirror, but its Raft log has had only "
-              + "%d entries")
+                  + "%d entries")
               .formatted(missed, status.getRaftIndex()));
     }
     long bytes = status.getDbSize();
@@ -231,7 +231,7 @@ public final class Recopy {
       SnapshotDelta delta = SnapshotDelta.between(view, snapshot.channel(), name);
       List<MetaRow> notes = List.of(gapsWith(delta), CopyCheck.UNVERIFIED);
       try {
-        copy.store.replica().extend(view.revision(), filling -> delta.write(filling, notes));
+        copy.mirrorStore.extend(view.revision(), filling -> delta.write(filling, notes));
       } catch (LogException.Conflict e) {
         if (attempt == WRITES_MAX) {
           throw e;
@@ -250,7 +250,7 @@ public final class Recopy {
 
   private MetaRow gapsWith(SnapshotDelta delta) {
     List<CopyGap> gaps =
-        new ArrayList<>(FollowRows.gaps(copy.store.replica().rows().get(FollowRows.GAPS)));
+        new ArrayList<>(FollowRows.gaps(copy.mirrorStore.rows().get(FollowRows.GAPS)));
     gaps.add(
         CopyGap.newBuilder()
             .setAfterRevision(delta.afterRevision())

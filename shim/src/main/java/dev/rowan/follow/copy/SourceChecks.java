@@ -78,7 +78,7 @@ public final class SourceChecks {
     if (quotaBytes >= 0 && status.getDbSizeInUse() > quotaBytes) {
       throw new CommandException(
           ("%s contains %d bytes, but Rowan's quota is %d. Raise Rowan's "
-              + "--quota-backend-bytes, or compact the source")
+                  + "--quota-backend-bytes, or compact the source")
               .formatted(member, status.getDbSizeInUse(), quotaBytes));
     }
     return status;
@@ -88,9 +88,9 @@ public final class SourceChecks {
     return new CommandException(
         member
             + " has authentication on, and a relayed write would lose its user identity. "
-                + "Run etcdctl auth disable there, and run etcdctl auth enable on Rowan after "
-                + "the switch; users and roles are copied. Or stop the clients and use rowan "
-                + "import");
+            + "Run etcdctl auth disable there, and run etcdctl auth enable on Rowan after "
+            + "the switch; users and roles are copied. Or stop the clients and use rowan "
+            + "import");
   }
 
   static boolean authenticates(Member member) {
@@ -116,7 +116,7 @@ public final class SourceChecks {
     } catch (IOException e) {
       throw new CommandException(
           ("no space for the initial copy: %s. The source's snapshot has %d bytes. Enlarge"
-              + " the volume, or compact and defragment the source")
+                  + " the volume, or compact and defragment the source")
               .formatted(e.getMessage(), status.getDbSize()),
           e);
     }
@@ -157,7 +157,7 @@ public final class SourceChecks {
         throw new CommandException(
             member
                 + " is the former source, which this store has fenced. Restore Rowan's "
-                    + "snapshot into a new etcd cluster, and specify that cluster");
+                + "snapshot into a new etcd cluster, and specify that cluster");
       }
       boolean ownFence =
           own.getPhase() == Ownership.Phase.SWITCHING && alarm.getMemberID() == own.getFence();

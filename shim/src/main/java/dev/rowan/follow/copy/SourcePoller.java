@@ -258,15 +258,17 @@ public final class SourcePoller {
     try {
       // Nested transactions can change a key twice, so revisions with more than one row are left
       // for the watch to compare.
-      change = copy.store.replica().onlyChange(revision);
+      change = copy.mirrorStore.onlyChange(revision);
     } catch (LogException e) {
-      log.atDebug().setCause(e).log("could not read the latest change; only the watch will compare it with the source");
+      log.atDebug()
+          .setCause(e)
+          .log("could not read the latest change; only the watch will compare it with the source");
       return;
     }
     if (change != null && !member.had(change)) {
       throw SourceLost.diverged(
           ("the source's events are inconsistent with the mirror: %s has different "
-              + "contents at revision %d")
+                  + "contents at revision %d")
               .formatted(member, revision));
     }
   }

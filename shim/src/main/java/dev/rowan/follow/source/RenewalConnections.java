@@ -1,5 +1,6 @@
 package dev.rowan.follow.source;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.backup.transfer.LiveEtcd;
 import io.grpc.Status;
 import java.util.LinkedHashMap;
@@ -38,7 +39,8 @@ final class RenewalConnections implements AutoCloseable {
   private final Supplier<LiveEtcd> connect;
   private final LiveEtcd fallback;
 
-  /** The number of open streams on each connection. Guarded by this. */
+  /** The number of open streams on each connection. */
+  @GuardedBy("this")
   private final Map<LiveEtcd, Integer> streams = new LinkedHashMap<>();
 
   private final Set<LiveEtcd> probed = ConcurrentHashMap.newKeySet();
@@ -78,7 +80,9 @@ final class RenewalConnections implements AutoCloseable {
 
   private synchronized LiveEtcd reserveStream() {
     if (closed) {
-      throw Status.UNAVAILABLE.withDescription("the member is no longer in use").asRuntimeException();
+      throw Status.UNAVAILABLE
+          .withDescription("the member is no longer in use")
+          .asRuntimeException();
     }
     LiveEtcd connection =
         streams.entrySet().stream()
@@ -87,7 +91,9 @@ final class RenewalConnections implements AutoCloseable {
             .findFirst()
             .orElse(null);
     if (connection == null && !opensMore) {
-      throw Status.UNAVAILABLE.withDescription("the member is no longer in use").asRuntimeException();
+      throw Status.UNAVAILABLE
+          .withDescription("the member is no longer in use")
+          .asRuntimeException();
     }
     if (connection == null && keepFailing() && fallback.isConnected()) {
       return fallback;

@@ -1,6 +1,7 @@
 package dev.rowan.follow.source;
 
 import com.google.common.util.concurrent.MoreExecutors;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.backup.transfer.LiveEtcd;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
@@ -45,7 +46,7 @@ final class Renewals {
 
   final RenewalConnections connections;
 
-  /** Guarded by this. */
+  @GuardedBy("this")
   private final Map<Context, Map<Integer, RenewalStream>> lasting = new HashMap<>();
 
   private volatile boolean keepsOpen;
@@ -140,9 +141,13 @@ final class Renewals {
     private final Runnable release;
     private final StreamObserver<LeaseKeepAliveRequest> requests;
 
-    // Guarded by this.
+    @GuardedBy("this")
     private final Queue<StreamObserver<LeaseKeepAliveResponse>> waiting = new ArrayDeque<>();
+
+    @GuardedBy("this")
     private boolean retired;
+
+    @GuardedBy("this")
     private boolean sendsNoMore;
 
     private volatile @Nullable Throwable failure;

@@ -54,7 +54,10 @@ record ResponseSplitter(long bytesMax, Consumer<WatchResponse> earlier)
       }
       return response.build();
     } catch (IOException e) {
-      throw Status.INTERNAL.withDescription("malformed watch response").withCause(e).asRuntimeException();
+      throw Status.INTERNAL
+          .withDescription("malformed watch response")
+          .withCause(e)
+          .asRuntimeException();
     }
   }
 

@@ -224,7 +224,7 @@ public final class DirectWrites {
   }
 
   private Map<ByteString, ByteString> answers() {
-    return Maps.filterKeys(copy.store.replica().rows(), id -> id.startsWith(ANSWER));
+    return Maps.filterKeys(copy.mirrorStore.rows(), id -> id.startsWith(ANSWER));
   }
 
   /**
@@ -232,7 +232,7 @@ public final class DirectWrites {
    * query is pending.
    */
   boolean answer() throws InterruptedException {
-    Map<ByteString, ByteString> rows = copy.store.replica().rows();
+    Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
     ByteString question = rows.get(QUESTION);
     if (question == null) {
       relayed.forgetRenewals(TakeoverService.OBSERVE_MAX.multipliedBy(2));

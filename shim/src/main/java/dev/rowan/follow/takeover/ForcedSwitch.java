@@ -44,8 +44,8 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
     if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
       throw new CommandException(
           ("the mirror ends at revision %d, and may be missing later writes that Rowan "
-              + "acknowledged while it was copying the source again. If the source has no newer"
-              + " backup, add --accept-incomplete")
+                  + "acknowledged while it was copying the source again. If the source has no newer"
+                  + " backup, add --accept-incomplete")
               .formatted(copy.revision()));
     }
     awaitLastEvents(cancelled);
@@ -59,8 +59,8 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
     return ("Rowan owns the store, since revision %d%s. %s. May be missing: direct writes to the "
-        + "source after revision %d, and leases without keys that the source granted in its "
-        + "last few seconds. The source is not fenced: never start it again")
+            + "source after revision %d, and leases without keys that the source granted in its "
+            + "last few seconds. The source is not fenced: never start it again")
         .formatted(
             taken,
             describeOwnWrites(ownership, skip.isPresent()),

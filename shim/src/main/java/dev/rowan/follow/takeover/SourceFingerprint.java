@@ -87,7 +87,7 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
 
   /** Deletes the fingerprints left behind by earlier and abandoned switches. */
   void deleteOthers() throws InterruptedException {
-    Map<ByteString, ByteString> rows = copy.store.replica().rows();
+    Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
     // A later switch changes the ownership before it writes its rows, so this check avoids deleting
     // them.
     if (copy.ownership().equals(ownership)) {
@@ -100,7 +100,7 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   }
 
   private @Nullable ByteString stored() {
-    return copy.store.replica().rows().get(id());
+    return copy.mirrorStore.rows().get(id());
   }
 
   private ByteString id() {

@@ -47,7 +47,7 @@ final class StoppedSource {
     if (!doubts.isEmpty() && !assumeStopped) {
       throw new CommandException(
           ("the source may still accept writes: %s. Make sure that all of its members are "
-              + "stopped and stay stopped, and then add --assume-stopped")
+                  + "stopped and stay stopped, and then add --assume-stopped")
               .formatted(String.join("; ", doubts)));
     }
   }
@@ -82,7 +82,7 @@ final class StoppedSource {
     }
     throw new CommandException(
         ("%s still responds%s, and could accept writes. Switch without --force, or stop "
-            + "the source")
+                + "the source")
             .formatted(member, answer));
   }
 

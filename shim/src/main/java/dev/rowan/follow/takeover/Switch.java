@@ -353,7 +353,7 @@ public final class Switch {
     var _ = copy.run(new Command.MoveOwnership(ownership, frozen, null));
     log.atWarn().addKeyValue("revision", copy.revision()).log("froze the store");
     return ("the store is frozen at revision %d, and writes are paused. Restore its snapshot into"
-        + " a new etcd cluster, and run rowan switch --follow URLS")
+            + " a new etcd cluster, and run rowan switch --follow URLS")
         .formatted(copy.revision());
   }
 

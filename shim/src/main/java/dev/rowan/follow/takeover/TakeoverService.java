@@ -68,7 +68,9 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
     boolean needsUrls = request.getAction() == SwitchRequest.Action.FOLLOW;
     if (needsUrls == request.getUrlsList().isEmpty()
         || !request.getUrlsList().stream().allMatch(FollowConfig::isUrl)) {
-      call.onError(refusal("only FOLLOW accepts URLs, such as https://10.0.0.1:2379, and it needs at least one"));
+      call.onError(
+          refusal(
+              "only FOLLOW accepts URLs, such as https://10.0.0.1:2379, and it needs at least one"));
     } else if (request.getObserveMs() > OBSERVE_MAX.toMillis()) {
       call.onError(refusal("a check can observe the source for at most 10 minutes"));
     } else if (running.size() >= CALLS_MAX) {

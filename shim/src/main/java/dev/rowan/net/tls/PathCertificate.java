@@ -19,11 +19,11 @@ import java.util.List;
  * Immutable.
  *
  * <ul>
- * <li>The trusted certificate is included in the path, because PKIX doesn't check a trust anchor at
- *     all. Its own signature and its policies are ignored.
- * <li>Subjects are replaced by positions in the chain, because PKIX rejects empty names and applies
- *     name constraints to the common name, while Go does neither.
- * <li>Names and name constraints are translated by {@link NameConstraints}.
+ *   <li>The trusted certificate is included in the path, because PKIX doesn't check a trust anchor
+ *       at all. Its own signature and its policies are ignored.
+ *   <li>Subjects are replaced by positions in the chain, because PKIX rejects empty names and
+ *       applies name constraints to the common name, while Go does neither.
+ *   <li>Names and name constraints are translated by {@link NameConstraints}.
  * </ul>
  *
  * <p>The key, validity period, usages and basic constraints are unchanged, and the signature is

@@ -100,7 +100,7 @@ public final class PeerContexts {
     if (!excused && (host == null || !names.fit(InetAddress.ofLiteral(host)))) {
       throw new CertificateException(
           ("the member's certificate is for %s, but the member connects from %s; add the "
-              + "address to the certificate, or set --peer-skip-client-san-verification")
+                  + "address to the certificate, or set --peer-skip-client-san-verification")
               .formatted(names, host));
     }
   }

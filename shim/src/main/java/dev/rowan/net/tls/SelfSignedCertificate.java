@@ -112,7 +112,7 @@ public final class SelfSignedCertificate {
         throw new IOException(
             file
                 + " exists without its matching certificate or key file, and was left "
-                    + "unchanged. Add the missing file, or move this one elsewhere");
+                + "unchanged. Add the missing file, or move this one elsewhere");
       }
     }
   }

@@ -111,7 +111,8 @@ final class AnswerCodec {
               ? rejection(from.getRefusal())
               : rejection(from.getRefusal()).with(from.getDetail(), from.getTemporary());
       case DONE -> from.getDone();
-      case OUTCOME_NOT_SET -> throw new InvalidProtocolBufferException("the response contains no outcome");
+      case OUTCOME_NOT_SET ->
+          throw new InvalidProtocolBufferException("the response contains no outcome");
     };
   }
 

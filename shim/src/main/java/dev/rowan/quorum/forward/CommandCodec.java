@@ -67,7 +67,8 @@ final class CommandCodec {
       case AuthCommand.RenewToken c ->
           to.setRenewToken(RenewToken.newBuilder().setDigest(c.digest()));
       case AuthCommand.EndTokens _ ->
-          throw new IllegalArgumentException("token expiry is never forwarded; the leader expires tokens itself");
+          throw new IllegalArgumentException(
+              "token expiry is never forwarded; the leader expires tokens itself");
     }
   }
 

@@ -73,7 +73,7 @@ final class CommandForwarder implements Forwarding {
     this.identity = identity;
     this.carrier = carrier;
     this.requestTimeoutNanos = requestTimeout.toNanos();
-    commands = new ForwardedCommands(memberId, sequencer.isFair());
+    commands = new ForwardedCommands(memberId, sequencer.isFair(), sequencer.clock());
   }
 
   /** Sets the leader's id, or 0 if no leader is known. */
@@ -168,7 +168,7 @@ final class CommandForwarder implements Forwarding {
   }
 
   private CompletableFuture<ByteString> carry(SentCall call) {
-    long now = System.nanoTime();
+    long now = sequencer.clock().nanoTime();
     long longest = 0;
     Call.Builder message = Call.newBuilder();
     for (QueuedCommand<?> queued : call.commands()) {
@@ -193,7 +193,9 @@ final class CommandForwarder implements Forwarding {
       requeue(call);
     } else if (reply.getAnswersCount() != call.commands().size()) {
       handleUnknownOutcome(
-          call, new InvalidProtocolBufferException("the number of responses differs from the number of commands"));
+          call,
+          new InvalidProtocolBufferException(
+              "the number of responses differs from the number of commands"));
     } else if (commands.arrived(call, reply)) {
       answerRenewals(call.commands(), reply);
       read(reply.getPosition());

@@ -1,6 +1,8 @@
 package dev.rowan.quorum.forward;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.proto.rowanpb.Reply;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.QueuedCommand;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <ul>
- * <li>waiting: queued until there is a leader and room in a call
- * <li>sent: part of a call to the leader that is in flight
- * <li>arrived: the leader's reply has arrived, but this member hasn't applied the changes yet
+ *   <li>waiting: queued until there is a leader and room in a call
+ *   <li>sent: part of a call to the leader that is in flight
+ *   <li>arrived: the leader's reply has arrived, but this member hasn't applied the changes yet
  * </ul>
  *
  * <p>In any state, a command may be completed early because it timed out, its client disconnected,
@@ -45,14 +47,23 @@ final class ForwardedCommands {
   static final int CALLS_MAX = 4;
 
   private final long memberId;
+  private final Clock clock;
+
+  @GuardedBy("this")
   private final WaitingCommands waiting;
+
+  @GuardedBy("this")
   private final Set<SentCall> sent = new HashSet<>();
+
+  @GuardedBy("this")
   private final Queue<ArrivedCall> arrived =
       new PriorityQueue<>(Comparator.comparingLong(call -> call.reply.getPosition()));
+
+  @GuardedBy("this")
   private boolean closed;
 
   /** Replaced under the lock. */
-  private volatile Leader leader = new Leader(0);
+  private volatile Leader leader;
 
   /** The result of adding a command. */
   enum Added {
@@ -63,12 +74,12 @@ final class ForwardedCommands {
   }
 
   /**
-   * The state of calls to one leader. The id is 0 while no leader is known. The mutable fields are
-   * guarded by the lock.
+   * The state of calls to one leader. The id is 0 while no leader is known. Only the synchronized
+   * methods of the enclosing class use its mutable fields.
    */
   private static final class Leader {
     private final long id;
-    private final long sinceNanos = System.nanoTime();
+    private final long sinceNanos;
     private int calls;
 
     /**
@@ -77,7 +88,8 @@ final class ForwardedCommands {
      */
     private boolean paused;
 
-    Leader(long id) {
+    Leader(long id, long sinceNanos) {
+      this.sinceNanos = sinceNanos;
       this.id = id;
     }
   }
@@ -108,7 +120,7 @@ final class ForwardedCommands {
    * A snapshot of all pending commands.
    *
    * @param leaderId the leader's id, or 0 if no leader is known
-   * @param leaderSinceNanos the {@link System#nanoTime} at which {@code leaderId} was set
+   * @param leaderSinceNanos the {@link Clock#nanoTime} at which {@code leaderId} was set
    * @param sent the commands that were sent, including those whose reply has arrived
    */
   record Open(
@@ -117,14 +129,16 @@ final class ForwardedCommands {
       List<QueuedCommand<?>> waiting,
       List<QueuedCommand<?>> sent) {}
 
-  ForwardedCommands(long memberId, boolean fair) {
+  ForwardedCommands(long memberId, boolean fair, Clock clock) {
+    this.clock = clock;
+    leader = new Leader(0, clock.nanoTime());
     this.memberId = memberId;
     waiting = new WaitingCommands(fair);
   }
 
   /** Sets the leader's id, or 0 if no leader is known. */
   synchronized void leader(long id) {
-    leader = new Leader(id);
+    leader = new Leader(id, clock.nanoTime());
   }
 
   /** Returns whether this member is the leader. */

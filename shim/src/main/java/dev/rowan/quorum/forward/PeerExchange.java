@@ -54,7 +54,8 @@ public final class PeerExchange implements PeerCalls {
         request.isEmpty() ? null : handlers.get(request.substring(0, 1));
     return handler == null
         ? CompletableFuture.failedFuture(
-            new IllegalStateException("this member does not support this kind of call, or is not ready for it yet"))
+            new IllegalStateException(
+                "this member does not support this kind of call, or is not ready for it yet"))
         : handler.apply(request.substring(1));
   }
 

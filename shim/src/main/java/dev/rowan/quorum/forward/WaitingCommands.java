@@ -5,9 +5,7 @@ import dev.rowan.store.request.QueuedCommand;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The queue of commands to be sent to the leader. Guarded by the lock of {@link ForwardedCommands}.
- */
+/** The queue of commands to be sent to the leader. Not thread-safe. */
 final class WaitingCommands {
   /** The maximum number of queued commands, which is the same as for a sequencer (C-10). */
   static final int COMMANDS_MAX = 10_000;

@@ -1,6 +1,7 @@
 package dev.rowan.quorum.members;
 
 import dev.rowan.raft.LeadershipListener;
+import dev.rowan.store.host.Clock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
@@ -13,14 +14,15 @@ import org.slf4j.LoggerFactory;
 public final class LeaderTracker implements LeadershipListener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTracker.class);
 
-  private volatile Known known = new Known(0, 0, System.nanoTime(), 0);
+  private volatile Known known;
+  private final Clock clock;
   private final ConcurrentLinkedQueue<Awaited> awaited = new ConcurrentLinkedQueue<>();
 
   /**
    * This member's view of the leadership.
    *
    * @param leaderId the leader's id, or 0 if no leader is known
-   * @param sinceNanos the {@link System#nanoTime} at which {@code leaderId} last changed
+   * @param sinceNanos the {@link Clock#nanoTime} at which {@code leaderId} last changed
    * @param changes the number of leader changes seen so far
    */
   record Known(long term, long leaderId, long sinceNanos, long changes) {
@@ -31,6 +33,15 @@ public final class LeaderTracker implements LeadershipListener {
 
   private record Awaited(long memberId, CompletableFuture<Void> leads) {}
 
+  public LeaderTracker(Clock clock) {
+    this.clock = clock;
+    known = new Known(0, 0, clock.nanoTime(), 0);
+  }
+
+  Clock clock() {
+    return clock;
+  }
+
   @Override
   public void changed(long term, long leaderId) {
     Known before = known;
@@ -39,7 +50,7 @@ public final class LeaderTracker implements LeadershipListener {
         new Known(
             term,
             leaderId,
-            other ? System.nanoTime() : before.sinceNanos,
+            other ? clock.nanoTime() : before.sinceNanos,
             before.changes + (other && leaderId != 0 ? 1 : 0));
     if (other) {
       LOG.atInfo()

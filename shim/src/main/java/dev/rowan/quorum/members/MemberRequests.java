@@ -76,7 +76,7 @@ final class MemberRequests {
    *     change. It fails with the {@link dev.rowan.base.etcd.EtcdException} to send to the client
    */
   CompletableFuture<Members> ask(MemberChange change) {
-    long deadlineNanos = System.nanoTime() + options.requestTimeout().toNanos();
+    long deadlineNanos = leaders.clock().nanoTime() + options.requestTimeout().toNanos();
     Asked asked = new Asked(change, deadlineNanos);
     var _ =
         timer.schedule(
@@ -116,7 +116,7 @@ final class MemberRequests {
         return;
       }
       LeaderTracker.Known known = leaders.known();
-      Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+      Duration left = Duration.ofNanos(deadlineNanos - leaders.clock().nanoTime());
       if (!known.somebody()) {
         withoutLeader(known);
       } else {
@@ -135,7 +135,7 @@ final class MemberRequests {
      * quorum may need a removal in order to recover.
      */
     private void withoutLeader(LeaderTracker.Known known) {
-      Duration leaderless = Duration.ofNanos(System.nanoTime() - known.sinceNanos());
+      Duration leaderless = Duration.ofNanos(leaders.clock().nanoTime() - known.sinceNanos());
       boolean unhealthy =
           leaderless.compareTo(options.election().multipliedBy(LEADERLESS_MAX)) >= 0;
       if (options.strict() && change.hasAdd() && unhealthy) {
@@ -174,7 +174,7 @@ final class MemberRequests {
     }
 
     private boolean mayBeHealthySoon() {
-      long now = System.nanoTime();
+      long now = leaders.clock().nanoTime();
       if (unhealthyNanos == null) {
         unhealthyNanos = now;
       }

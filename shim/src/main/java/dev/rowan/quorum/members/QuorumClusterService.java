@@ -19,6 +19,7 @@ import dev.rowan.proto.etcdserverpb.MemberUpdateResponse;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.LinearizableRead;
 import io.grpc.stub.StreamObserver;
 import java.time.Instant;
@@ -38,7 +39,9 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
   private final Consumer<LinearizableRead> gate;
   private final int learnersMax;
 
-  /** @param gate runs a linearizable read once this member has applied all earlier changes */
+  /**
+   * @param gate runs a linearizable read once this member has applied all earlier changes
+   */
   QuorumClusterService(
       Identity identity,
       Membership membership,
@@ -80,7 +83,10 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
     }
     var added =
         NewMember.of(
-            request.getPeerURLsList(), request.getIsLearner(), Instant.now(), membership.view());
+            request.getPeerURLsList(),
+            request.getIsLearner(),
+            Instant.ofEpochMilli(Clock.SYSTEM.millis()),
+            membership.view());
     change(
         change().setAdd(added).setLearnersMax(learnersMax),
         reply,

@@ -27,7 +27,9 @@ final class QuorumLeadership implements Leadership {
   private final ScheduledExecutorService timer;
   private final Duration timeout;
 
-  /** @param timeout the maximum time to wait for the new leader after a transfer */
+  /**
+   * @param timeout the maximum time to wait for the new leader after a transfer
+   */
   QuorumLeadership(
       long self,
       RaftMember raft,

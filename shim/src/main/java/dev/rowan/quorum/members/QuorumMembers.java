@@ -155,7 +155,7 @@ public final class QuorumMembers {
   /** Returns how long this member has been without a leader, or zero if it has a leader. */
   public Duration leaderless() {
     LeaderTracker.Known known = leaders.known();
-    return Duration.ofNanos(known.somebody() ? 0 : System.nanoTime() - known.sinceNanos());
+    return Duration.ofNanos(known.somebody() ? 0 : leaders.clock().nanoTime() - known.sinceNanos());
   }
 
   /** Returns the ids and the Raft term for this member's response headers. */

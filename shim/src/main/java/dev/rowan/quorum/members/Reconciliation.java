@@ -326,7 +326,8 @@ final class Reconciliation {
       return null;
     }
     if (!needed(id).stream().allMatch(other -> other == self || upToDate(other))) {
-      warnOnce(id, "it will become a voter once all voters are running or the lost ones are removed");
+      warnOnce(
+          id, "it will become a voter once all voters are running or the lost ones are removed");
       return null;
     }
     return new Step(id, Kind.PROMOTE, () -> promote(id));

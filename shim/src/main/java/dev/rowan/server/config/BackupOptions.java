@@ -127,8 +127,9 @@ public final class BackupOptions {
       return null;
     }
     if (value.text().contains("@")) {
-      throw value.error(" must not contain credentials. Use the AWS environment variables, such as "
-          + "AWS_ACCESS_KEY_ID");
+      throw value.error(
+          " must not contain credentials. Use the AWS environment variables, such as "
+              + "AWS_ACCESS_KEY_ID");
     }
     try {
       URI url = new URI(TextFile.value(value.text()).strip());

@@ -40,7 +40,10 @@ public enum Flag {
       "What to do if the database may have lost writes: raise the revision and continue, "
           + "or stop."),
   FAILOVER_REPLAY(
-      STORAGE, BOOL, "true", "After a database failover, replay the recent writes that the database lost."),
+      STORAGE,
+      BOOL,
+      "true",
+      "After a database failover, replay the recent writes that the database lost."),
   BEGIN_EMPTY(
       STORAGE,
       BOOL,
@@ -87,10 +90,7 @@ public enum Flag {
           + "the server's own origin."),
   HOST_WHITELIST(LISTENING, HOSTS, "*", "Host names that HTTP requests without TLS may use."),
   GRPC_KEEPALIVE_MIN_TIME(
-      LISTENING,
-      DURATION,
-      "5s",
-      "Minimum interval that a client must leave between pings."),
+      LISTENING, DURATION, "5s", "Minimum interval that a client must leave between pings."),
   GRPC_KEEPALIVE_INTERVAL(
       LISTENING, DURATION, "2h", "Interval between pings to an idle client; 0 sends none."),
   GRPC_KEEPALIVE_TIMEOUT(
@@ -107,7 +107,10 @@ public enum Flag {
       "CA certificates (PEM). Clients must then present a certificate that one of them issued."),
   CLIENT_CRL_FILE(TLS, PATH, "", "Revoked client certificates (DER or PEM)."),
   CLIENT_CERT_ALLOWED_HOSTNAME(
-      TLS, NAMES, "", "Host names or addresses. A client certificate must be valid for one of them."),
+      TLS,
+      NAMES,
+      "",
+      "Host names or addresses. A client certificate must be valid for one of them."),
   AUTO_TLS(TLS, BOOL, "false", "Create a self-signed certificate in the data directory."),
   SELF_SIGNED_CERT_VALIDITY(TLS, YEARS, "1", "Validity of the self-signed certificate in years."),
   TLS_MIN_VERSION(TLS, TLS_VERSION, "TLS1.2", "Lowest TLS version."),
@@ -136,11 +139,15 @@ public enum Flag {
       "URLs on which this member listens for the others.",
       "http://localhost:2380"),
   FORCE_NEW_CLUSTER(
-      QUORUM, BOOL, "false", "Continue as the only member after the other members are permanently lost."),
+      QUORUM,
+      BOOL,
+      "false",
+      "Continue as the only member after the other members are permanently lost."),
   STRICT_RECONFIG_CHECK(
       QUORUM, BOOL, "true", "Refuse membership changes that would cause a loss of quorum."),
   MAX_LEARNERS(QUORUM, WHOLE, "1", "Maximum number of learners."),
-  SNAPSHOT_COUNT(QUORUM, WHOLE, "10000", "Number of log entries after which a member truncates its log."),
+  SNAPSHOT_COUNT(
+      QUORUM, WHOLE, "10000", "Number of log entries after which a member truncates its log."),
   SNAPSHOT_CATCHUP_ENTRIES(
       QUORUM,
       WHOLE,
@@ -149,13 +156,13 @@ public enum Flag {
           + "its log."),
 
   PEER_CERT_FILE(
+      PEER_TLS, PATH, "", "Certificate of this member (PEM). Rowan reloads it when it changes."),
+  PEER_KEY_FILE(PEER_TLS, PATH, "", "Key of the certificate (PEM), without a password."),
+  PEER_CLIENT_CERT_FILE(
       PEER_TLS,
       PATH,
       "",
-      "Certificate of this member (PEM). Rowan reloads it when it changes."),
-  PEER_KEY_FILE(PEER_TLS, PATH, "", "Key of the certificate (PEM), without a password."),
-  PEER_CLIENT_CERT_FILE(
-      PEER_TLS, PATH, "", "Certificate for outgoing connections to other members, if different from "
+      "Certificate for outgoing connections to other members, if different from "
           + "--peer-cert-file."),
   PEER_CLIENT_KEY_FILE(PEER_TLS, PATH, "", "Key of the certificate in --peer-client-cert-file."),
   PEER_CLIENT_CERT_AUTH(PEER_TLS, BOOL, "false", "Require a certificate from other members."),
@@ -284,8 +291,16 @@ public enum Flag {
       BACKUP, BOOL, "false", "Put the bucket name in the request path instead of the host name."),
   BACKUP_S3_KMS_KEY_ID(BACKUP, TEXT, "", "Let S3 encrypt the objects with this KMS key (SSE-KMS)."),
 
-  FOLLOW(FOLLOWING, URLS, "", "Mirror the running etcd or Rowan at these URLs, until rowan switch is run."),
-  FOLLOW_CACERT(FOLLOWING, PATH, "", "CA certificates (PEM) that verify the source. Default: Java's trust store."),
+  FOLLOW(
+      FOLLOWING,
+      URLS,
+      "",
+      "Mirror the running etcd or Rowan at these URLs, until rowan switch is run."),
+  FOLLOW_CACERT(
+      FOLLOWING,
+      PATH,
+      "",
+      "CA certificates (PEM) that verify the source. Default: Java's trust store."),
   FOLLOW_CERT(FOLLOWING, PATH, "", "Client certificate (PEM) for connections to the source."),
   FOLLOW_KEY(FOLLOWING, PATH, "", "Key of the certificate in --follow-cert (PEM)."),
 
@@ -300,7 +315,8 @@ public enum Flag {
       OUTPUTS,
       "default",
       "Where log lines go: stderr (also called default), stdout or files."),
-  WARNING_APPLY_DURATION(LOGGING, DURATION, "100ms", "Log and count commits that take longer than this."),
+  WARNING_APPLY_DURATION(
+      LOGGING, DURATION, "100ms", "Log and count commits that take longer than this."),
   WARNING_UNARY_REQUEST_DURATION(
       LOGGING, DURATION, "300ms", "Log calls that take longer than this, except streams."),
 
@@ -312,8 +328,10 @@ public enum Flag {
       TRACING, TEXT, "etcd", "Service name in spans, the same for all instances."),
   DISTRIBUTED_TRACING_INSTANCE_ID(TRACING, TEXT, "", "Name of this instance in spans."),
   DISTRIBUTED_TRACING_SAMPLING_RATE(
-      TRACING, PER_MILLION, "0", "Number of calls per million to trace, unless the client makes the sampling "
-          + "decision."),
+      TRACING,
+      PER_MILLION,
+      "0",
+      "Number of calls per million to trace, unless the client makes the sampling " + "decision."),
 
   CONFIG_FILE(
       OTHER, PATH, "", "YAML file with flags. Rowan then ignores other flags and variables."),

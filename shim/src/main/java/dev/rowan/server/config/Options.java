@@ -185,7 +185,9 @@ public final class Options {
     FlagValue endpoint = flags.given(Flag.ENDPOINT);
     if (endpoint != null && flags.given(Flag.DATA_DIR) != null) {
       throw flags.contradiction(
-          Flag.ENDPOINT, Flag.DATA_DIR, " cannot be used together: both specify the location of the data");
+          Flag.ENDPOINT,
+          Flag.DATA_DIR,
+          " cannot be used together: both specify the location of the data");
     }
     Path dataDir = dataDir(flags);
     try {

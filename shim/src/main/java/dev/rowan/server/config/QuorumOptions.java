@@ -245,7 +245,8 @@ public final class QuorumOptions {
         return firstMembers(Start.NEW, listen);
       }
     } catch (UsageException e) {
-      flags.note("this flag is ignored because the member already has data: " + e.getMessage(), cluster);
+      flags.note(
+          "this flag is ignored because the member already has data: " + e.getMessage(), cluster);
     }
     // The id 0 is a placeholder that no real member has.
     return List.of(new Member(0, flags.get(Flag.NAME).text(), listen));

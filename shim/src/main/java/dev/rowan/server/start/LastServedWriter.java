@@ -1,8 +1,10 @@
 package dev.rowan.server.start;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.FollowRows;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -10,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,6 +29,7 @@ public final class LastServedWriter implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final Store store;
+  private final Clock clock;
   private final LostWrites lostWrites;
   private final Endpoint endpoint;
   private final Path file;
@@ -36,12 +38,18 @@ public final class LastServedWriter implements AutoCloseable {
   private final @Nullable Path storeFile;
 
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private volatile long writtenNanos = System.nanoTime() - PAUSE.toNanos();
+  private volatile long writtenNanos;
 
-  // Guarded by this object.
+  @GuardedBy("this")
   private boolean checked;
+
+  @GuardedBy("this")
   private boolean warned;
+
+  @GuardedBy("this")
   private boolean stopping;
+
+  @GuardedBy("this")
   private boolean closed;
 
   /**
@@ -49,7 +57,10 @@ public final class LastServedWriter implements AutoCloseable {
    *
    * @param endpoint the endpoint as specified by the flags
    */
-  public LastServedWriter(Store store, LostWrites lostWrites, Endpoint endpoint, Path file) {
+  public LastServedWriter(
+      Store store, LostWrites lostWrites, Endpoint endpoint, Path file, Clock clock) {
+    this.clock = clock;
+    writtenNanos = clock.nanoTime() - PAUSE.toNanos();
     this.store = store;
     this.lostWrites = lostWrites;
     this.endpoint = endpoint;
@@ -61,15 +72,9 @@ public final class LastServedWriter implements AutoCloseable {
 
   private void schedule() {
     if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
-      long delayNanos = writtenNanos + PAUSE.toNanos() - System.nanoTime();
+      long delayNanos = writtenNanos + PAUSE.toNanos() - clock.nanoTime();
       try {
-        // The pruning thread is used because it may block on the disk, and never waits for a
-        // database server.
-        var _ =
-            store
-                .threads()
-                .pruning
-                .schedule(this::writeScheduled, delayNanos, TimeUnit.NANOSECONDS);
+        store.scheduler().writeFileAfter(Duration.ofNanos(delayNanos), this::writeScheduled);
       } catch (RejectedExecutionException e) {
         LOG.trace("the store is closed, and its last-served record was written at shutdown");
       }
@@ -77,7 +82,7 @@ public final class LastServedWriter implements AutoCloseable {
   }
 
   private void writeScheduled() {
-    writtenNanos = System.nanoTime();
+    writtenNanos = clock.nanoTime();
     scheduled.set(false);
     write(lostWrites.isMissing(), false);
   }
@@ -90,8 +95,8 @@ public final class LastServedWriter implements AutoCloseable {
         new LastServed(
             store.head(),
             lostWrites.epoch(),
-            !FollowRows.follows(store.replica().ownership()),
-            System.currentTimeMillis(),
+            !FollowRows.follows(store.ownership()),
+            clock.millis(),
             LastServed.location(endpoint),
             vanished,
             stopping);
@@ -99,7 +104,8 @@ public final class LastServedWriter implements AutoCloseable {
       if (!checked || vanished) {
         Files.createDirectories(file.toAbsolutePath().getParent());
         if (!LastServed.isOwn(file)) {
-          throw new FileAlreadyExistsException(file.toString(), null, "the file belongs to another program");
+          throw new FileAlreadyExistsException(
+              file.toString(), null, "the file belongs to another program");
         }
         checked = true;
       }

@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
  * survey and the flags, and follows three rules:
  *
  * <ol>
- * <li>An empty store is never started next to other data, or instead of a store that vanished,
- *     unless {@code --begin-empty} is set.
- * <li>If two locations could contain the current data, and nothing proves which one does, startup
- *     is refused. Neither the revisions of different stores nor file timestamps count as proof.
- * <li>A plan never overwrites the only copy of any data.
+ *   <li>An empty store is never started next to other data, or instead of a store that vanished,
+ *       unless {@code --begin-empty} is set.
+ *   <li>If two locations could contain the current data, and nothing proves which one does, startup
+ *       is refused. Neither the revisions of different stores nor file timestamps count as proof.
+ *   <li>A plan never overwrites the only copy of any data.
  * </ol>
  */
 final class Planner {

@@ -85,8 +85,8 @@ final class Refusals {
       case NotMember(RowanStore store) ->
           store.location()
               + " was restored for a member of a quorum, but its directory doesn't list the"
-                  + " members. Start it once with the --name, --initial-cluster and "
-                  + "--initial-cluster-token of the restore";
+              + " members. Start it once with the --name, --initial-cluster and "
+              + "--initial-cluster-token of the restore";
       case Inaccessible(Endpoint location, LogException cause) -> explain(cause, location);
     };
   }
@@ -116,7 +116,7 @@ final class Refusals {
     if (data.size() > 1) {
       message =
           ("several locations could contain the store, and Rowan cannot tell which is "
-              + "current: %s. %s")
+                  + "current: %s. %s")
               .formatted(
                   data.stream().map(Refusals::describe).collect(Collectors.joining("; ")), message);
     }
@@ -141,7 +141,8 @@ final class Refusals {
       case RowanStore store ->
           "%s already contains a store. To use it, %s".formatted(store.location(), naming(store));
       case Unreadable(Endpoint location, LogException cause) ->
-          "%s may contain data, but cannot be read: %s".formatted(location, explain(cause, location));
+          "%s may contain data, but cannot be read: %s"
+              .formatted(location, explain(cause, location));
     };
   }
 
@@ -188,7 +189,7 @@ final class Refusals {
   private static String sinceImport(TwoCandidates two) {
     Origin origin = requireNonNull(two.store().origin());
     return ("this store was imported from the %s data in %s at revision %d, but that data is now "
-        + "at revision %d")
+            + "at revision %d")
         .formatted(
             origin.program(),
             location(two.other()),
@@ -311,8 +312,8 @@ final class Refusals {
             .collect(Collectors.joining(","));
     boolean flagsNameAll = member != null && member.members().size() >= cluster.size();
     return ("stop the clients, and then all %d members of that etcd cluster, because Rowan cannot"
-        + " join them. Its file may list former members, so compare with etcdctl member list. "
-        + "Then %s%s")
+            + " join them. Its file may list former members, so compare with etcdctl member list. "
+            + "Then %s%s")
         .formatted(
             cluster.size(),
             restoringAll(etcd, flagsNameAll ? flaggedMembers() : stored),
@@ -505,7 +506,7 @@ final class Refusals {
       return owner.equals(self) || Files.isWritable(place)
           ? ""
           : (" %s belongs to user %s: start Rowan as that user, or change its owner to user "
-              + "%s.")
+                  + "%s.")
               .formatted(place, owner, self);
     } catch (IOException | UnsupportedOperationException e) {
       LOG.debug("the owner of a file is unknown", e);

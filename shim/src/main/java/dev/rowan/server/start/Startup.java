@@ -36,6 +36,7 @@ import dev.rowan.server.start.StartPlan.Serve;
 import dev.rowan.server.start.StartPlan.StartEmpty;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.Origin;
 import dev.rowan.store.request.Command;
 import dev.rowan.telemetry.logging.OutageLog;
@@ -165,7 +166,7 @@ public final class Startup {
    */
   public Store run(Opener opener, @Nullable Copier copier) throws StartException {
     boolean remote = config.endpoint() instanceof Endpoint.Server;
-    OutageLog outage = new OutageLog("start", System::nanoTime);
+    OutageLog outage = new OutageLog("start", Clock.SYSTEM::nanoTime);
     while (true) {
       if (remote) {
         pages.reached(Stage.DATABASE);
@@ -219,8 +220,7 @@ public final class Startup {
       }
     }
     throw new StartException(
-        ("the data at %s keeps changing during startup: stop the other processes that use "
-            + "it")
+        ("the data at %s keeps changing during startup: stop the other processes that use " + "it")
             .formatted(config.endpoint()));
   }
 
@@ -352,8 +352,9 @@ public final class Startup {
                 if (failure != null) {
                   LOG.atWarn()
                       .addKeyValue("error", failure.getMessage())
-                      .log("kine's revision was not recorded, so the next startup may be "
-                          + "refused");
+                      .log(
+                          "kine's revision was not recorded, so the next startup may be "
+                              + "refused");
                 }
               });
     }

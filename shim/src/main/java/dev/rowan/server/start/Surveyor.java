@@ -151,8 +151,7 @@ final class Surveyor {
             known == null ? ByteString.EMPTY : known.firstKey(),
             known != null && known.ofMember(),
             List.of());
-    return new RowanStore(
-        location, summary, opened.origin(), FollowRows.owns(opened.replica().ownership()));
+    return new RowanStore(location, summary, opened.origin(), FollowRows.owns(opened.ownership()));
   }
 
   private Survey survey(@Nullable Finding named, @Nullable Finding displaced) throws LogException {
@@ -281,8 +280,8 @@ final class Surveyor {
     if (kineFile.isLinked()) {
       String cause =
           ("it is a link to %s, which no longer has a store. A backup may have saved only "
-              + "the link, or a restore may have written both files into one. Delete the link "
-              + "and its -wal, restore again if necessary, and start Rowan")
+                  + "the link, or a restore may have written both files into one. Delete the link "
+                  + "and its -wal, restore again if necessary, and start Rowan")
               .formatted(file);
       var link = new Endpoint.Sqlite(kineFile.staging());
       found.add(new Unreadable(link, new LogException.Corrupt(cause, null)));

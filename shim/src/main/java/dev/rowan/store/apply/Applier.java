@@ -337,8 +337,26 @@ public final class Applier {
    */
   private static boolean writes(Command<?> command) {
     return switch (command) {
-      case Command.Put _, Command.DeleteRange _, Command.Txn _, Command.Compact _, Command.LeaseGrant _, Command.LeaseRevoke _, Command.ExpireLeases _ -> true;
-case Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _, Command.Alarm _, Command.Downgrade _, Command.Auth<?> _, Command.Copy _, Command.ListLeases _, Command.MoveOwnership _, Command.PutMeta _, Command.BeginTerm _ -> false;
+      case Command.Put _,
+          Command.DeleteRange _,
+          Command.Txn _,
+          Command.Compact _,
+          Command.LeaseGrant _,
+          Command.LeaseRevoke _,
+          Command.ExpireLeases _ ->
+          true;
+      case Command.LeaseKeepAlive _,
+          Command.LeaseTimeToLive _,
+          Command.LeaseLeases _,
+          Command.Alarm _,
+          Command.Downgrade _,
+          Command.Auth<?> _,
+          Command.Copy _,
+          Command.ListLeases _,
+          Command.MoveOwnership _,
+          Command.PutMeta _,
+          Command.BeginTerm _ ->
+          false;
     };
   }
 
@@ -352,7 +370,22 @@ case Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _,
       case Command.Put _ -> true;
       case Command.Txn txn -> WriteCost.of(txn.request()) > 0;
       case Command.LeaseGrant _ -> true;
-case Command.DeleteRange _, Command.Compact _, Command.LeaseRevoke _, Command.ExpireLeases _, Command.LeaseKeepAlive _, Command.LeaseTimeToLive _, Command.LeaseLeases _, Command.Alarm _, Command.Downgrade _, Command.Auth<?> _, Command.Copy _, Command.ListLeases _, Command.MoveOwnership _, Command.PutMeta _, Command.BeginTerm _ -> false;
+      case Command.DeleteRange _,
+          Command.Compact _,
+          Command.LeaseRevoke _,
+          Command.ExpireLeases _,
+          Command.LeaseKeepAlive _,
+          Command.LeaseTimeToLive _,
+          Command.LeaseLeases _,
+          Command.Alarm _,
+          Command.Downgrade _,
+          Command.Auth<?> _,
+          Command.Copy _,
+          Command.ListLeases _,
+          Command.MoveOwnership _,
+          Command.PutMeta _,
+          Command.BeginTerm _ ->
+          false;
     };
   }
 

@@ -144,7 +144,8 @@ public final class FollowApplier {
         KeyValue stored = pending.changes().getLast().kv();
         if (stored.getCreateRevision() != kv.getCreateRevision()
             || stored.getVersion() != kv.getVersion()) {
-          throw new Mismatch(revision, "changes a key whose earlier revisions differ in the mirror");
+          throw new Mismatch(
+              revision, "changes a key whose earlier revisions differ in the mirror");
         }
       } else {
         KeyEntry before = pending.live(key);

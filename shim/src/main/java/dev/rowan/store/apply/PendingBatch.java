@@ -233,7 +233,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     rows.read(ids, found);
     for (@Nullable KeyValue kv : found) {
       if (kv == null) {
-        throw new LogException.Conflict("a row that is still readable was pruned by another instance");
+        throw new LogException.Conflict(
+            "a row that is still readable was pruned by another instance");
       }
     }
     return found;

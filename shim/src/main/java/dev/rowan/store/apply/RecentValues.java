@@ -1,5 +1,6 @@
 package dev.rowan.store.apply;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.proto.mvccpb.KeyValue;
@@ -42,7 +43,8 @@ final class RecentValues {
   private final long rowsMax;
   private final LongSupplier nanoTime;
 
-  // Guarded by this. A position is an offset in the sequence of all bytes ever added.
+  // A position is an offset in the sequence of all bytes ever added.
+  @GuardedBy("this")
   private final List<Chunk> chunks = new ArrayList<>();
 
   /**

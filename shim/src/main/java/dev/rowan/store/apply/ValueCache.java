@@ -6,6 +6,7 @@ import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.util.Arrays;
@@ -62,20 +63,20 @@ public final class ValueCache {
 
   final long responseBytesMax;
 
-  public ValueCache(CommitLog log, MemoryBudget memory) {
-    this(log, memory.cacheBytes(), memory.responseBytes());
+  public ValueCache(CommitLog log, MemoryBudget memory, Clock clock) {
+    this(log, memory.cacheBytes(), memory.responseBytes(), clock);
   }
 
   /** Creates a cache for a command-line tool, whose responses may use the whole memory budget. */
   public ValueCache(CommitLog log, long cacheBytes) {
-    this(log, cacheBytes, MemoryBudget.ofHeap().responseBytes());
+    this(log, cacheBytes, MemoryBudget.ofHeap().responseBytes(), Clock.SYSTEM);
   }
 
-  private ValueCache(CommitLog log, long cacheBytes, long responseBytesMax) {
+  private ValueCache(CommitLog log, long cacheBytes, long responseBytesMax, Clock clock) {
     this.log = log;
     this.responseBytesMax = responseBytesMax;
     long recentBytes = cacheBytes / RECENT_SHARE;
-    this.recent = new RecentValues(recentBytes, System::nanoTime);
+    this.recent = new RecentValues(recentBytes, clock::nanoTime);
     this.newest =
         Caffeine.newBuilder()
             .maximumWeight(

@@ -1,5 +1,7 @@
 package dev.rowan.store.commit;
 
+import com.google.common.base.Stopwatch;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.Queued;
 import java.time.Duration;
@@ -60,7 +62,7 @@ final class Backlog {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition added = lock.newCondition();
 
-  /** Guarded by the lock. */
+  @GuardedBy("lock")
   private final FairQueue<Queued> queue;
 
   // These fields are used by the sequencer's thread.
@@ -132,8 +134,8 @@ final class Backlog {
     if (wanted == 0) {
       return;
     }
-    long end = System.nanoTime() + delayNanos;
-    while (size() < wanted && System.nanoTime() - end < 0) {
+    Stopwatch stopwatch = Stopwatch.createStarted();
+    while (size() < wanted && stopwatch.elapsed().toNanos() < delayNanos) {
       LockSupport.parkNanos(this, DELAY_STEP_NANOS);
     }
     if (size() < wanted / 2) {

@@ -1,5 +1,6 @@
 package dev.rowan.store.commit;
 
+import com.google.common.base.Stopwatch;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
@@ -60,8 +61,8 @@ final class BatchCommit {
   private final Identity identity;
   private final Metrics metrics;
   private final Clock hostClock;
-  private final CommitClock clock = new CommitClock(System::currentTimeMillis, System::nanoTime);
-  private final OutageLog outage = new OutageLog("writes", System::nanoTime);
+  private final CommitClock clock;
+  private final OutageLog outage;
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
   private volatile Expiries expiries;
@@ -91,6 +92,8 @@ final class BatchCommit {
     this.identity = identity;
     this.metrics = host.metrics();
     this.hostClock = host.clock();
+    this.clock = new CommitClock(hostClock::millis, hostClock::nanoTime);
+    this.outage = new OutageLog("writes", hostClock::nanoTime);
     this.expiries = Expiries.in(state.backupNotes());
   }
 
@@ -297,7 +300,9 @@ final class BatchCommit {
             e.temporary() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE);
         return null;
       } catch (FollowApplier.Mismatch e) {
-        log.atError().addKeyValue("error", e.getMessage()).log("the mirror differs from its source");
+        log.atError()
+            .addKeyValue("error", e.getMessage())
+            .log("the mirror differs from its source");
         drop(batch, queued, EtcdError.CORRUPT);
         return null;
       } catch (RuntimeException e) {
@@ -330,12 +335,12 @@ final class BatchCommit {
     }
     long time = pending.changes().isEmpty() ? 0 : clock.next();
     Batch batch = pending.batch(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), time);
-    long started = System.nanoTime();
+    Stopwatch stopwatch = Stopwatch.createStarted();
     boolean published = appendUntilKnown(batch, applied);
     outage.over();
     failingSinceNanos = null;
     grace.committed();
-    metrics.committed(System.nanoTime() - started, applied.size(), batch.rows().size());
+    metrics.committed(stopwatch.elapsed().toNanos(), applied.size(), batch.rows().size());
     clock.stored(time);
     if (!published) {
       Head before = state.head();
@@ -416,7 +421,8 @@ final class BatchCommit {
       throws LogException.Unavailable, InterruptedException {
     pauseAfter(e);
     if (waiting.stream().allMatch(QueuedCommand::closed)) {
-      throw new LogException.Unavailable("gave up on a batch with an unknown outcome because no client is waiting for it", e);
+      throw new LogException.Unavailable(
+          "gave up on a batch with an unknown outcome because no client is waiting for it", e);
     }
   }
 

@@ -29,7 +29,9 @@ final class ForgottenRows implements CommitLog.LoadVisitor {
   private long[] ends = new long[64];
   private int size;
 
-  /** @param kept tests whether the history retains a key's rows */
+  /**
+   * @param kept tests whether the history retains a key's rows
+   */
   ForgottenRows(KeyIndexView view, Predicate<byte[]> kept) {
     this.view = view;
     this.kept = kept;

@@ -3,6 +3,7 @@ package dev.rowan.store.commit;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndex;
 import java.time.Duration;
@@ -40,8 +41,9 @@ public final class LogPoller implements AutoCloseable {
   private final Sequencer sequencer;
   private final Consumer<Throwable> fatal;
   private final Thread thread;
-  private long foundNanos = System.nanoTime();
-  private long notifiedNanos = System.nanoTime() - PAUSE_MAX.toNanos();
+  private final Clock clock;
+  private long foundNanos;
+  private long notifiedNanos;
   private volatile long notified;
   private final AtomicBoolean following = new AtomicBoolean();
   private CompletableFuture<Long> polled = CompletableFuture.completedFuture(0L);
@@ -52,6 +54,9 @@ public final class LogPoller implements AutoCloseable {
    * store, because watchers would stop receiving events.
    */
   public LogPoller(SharedLog revisionLog, KeyIndex index, Sequencer sequencer, Host host) {
+    this.clock = host.clock();
+    foundNanos = clock.nanoTime();
+    notifiedNanos = foundNanos - PAUSE_MAX.toNanos();
     this.revisionLog = revisionLog;
     this.index = index;
     this.sequencer = sequencer;
@@ -66,12 +71,12 @@ public final class LogPoller implements AutoCloseable {
   private void run() {
     try {
       while (!stopping) {
-        long position = revisionLog.awaitAppend(pause(System.nanoTime() - foundNanos));
+        long position = revisionLog.awaitAppend(pause(clock.nanoTime() - foundNanos));
         if (position == SharedLog.NO_NOTIFICATION) {
           pollHead();
         } else {
           sequencer.grace().headReceived();
-          notifiedNanos = System.nanoTime();
+          notifiedNanos = clock.nanoTime();
           notified = position;
           follow();
         }
@@ -102,7 +107,7 @@ public final class LogPoller implements AutoCloseable {
         if (polled.isDone()) {
           polled = sequencer.sync(position, true);
         }
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         if (now - notifiedNanos > PAUSE_MAX.toNanos()) {
           // Polling speeds up only when no notifications are arriving.
           foundNanos = now;

@@ -55,7 +55,7 @@ final class LogReader {
   private final List<LogRow> unattached = new ArrayList<>();
 
   /** When an append by another instance was last detected. */
-  private long contendedNanos = System.nanoTime() - CONTENDED.toNanos() - 1;
+  private long contendedNanos;
 
   /**
    * The changes that other instances appended before this instance acquired the write lock, or null
@@ -65,6 +65,7 @@ final class LogReader {
 
   LogReader(CommitLog revisionLog, StoreState state, @Nullable Failover failover, Host host) {
     this.host = host;
+    this.contendedNanos = host.clock().nanoTime() - CONTENDED.toNanos() - 1;
     this.failover = failover;
     this.revisionLog = revisionLog;
     this.state = state;
@@ -73,7 +74,7 @@ final class LogReader {
 
   /** Records that another instance is also appending. */
   void noteContention() {
-    contendedNanos = System.nanoTime();
+    contendedNanos = host.clock().nanoTime();
   }
 
   /**
@@ -81,7 +82,7 @@ final class LogReader {
    * call {@link #endTurn}.
    */
   boolean takeTurn() {
-    if (shared != null && System.nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
+    if (shared != null && host.clock().nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
       unread = shared.takeTurn(state.head(), SYNC_ROWS_MAX);
     }
     return unread != null;

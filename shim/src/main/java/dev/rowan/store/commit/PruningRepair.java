@@ -139,7 +139,9 @@ public final class PruningRepair {
     }
     repaired = changes;
     if (rows.size() > 0) {
-      LOG.atInfo().addKeyValue("rows", rows.size()).log("repeated the pruning that the database lost in a failover");
+      LOG.atInfo()
+          .addKeyValue("rows", rows.size())
+          .log("repeated the pruning that the database lost in a failover");
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.rowan.store.commit;
 
+import com.google.common.base.Stopwatch;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogUpkeep;
@@ -56,12 +57,12 @@ final class RowRemoval {
   /** Removes part of the garbage from the log. */
   Sequencer.Pruned prune(Garbage garbage, int from, int end, long compactRevision)
       throws LogException {
-    long started = System.nanoTime();
+    Stopwatch stopwatch = Stopwatch.createStarted();
     long[] ids = garbage.ids(from, end);
     int removed = remove(ids, garbage.ends(from, end));
     int to = removed < ids.length ? from + removed : end;
     state.forget(garbage.keys(from, to), compactRevision);
-    long tookNanos = System.nanoTime() - started;
+    long tookNanos = stopwatch.elapsed().toNanos();
     metrics.pruned(tookNanos, removed);
     return new Sequencer.Pruned(to, Duration.ofNanos(tookNanos));
   }

@@ -1,5 +1,6 @@
 package dev.rowan.store.commit;
 
+import com.google.common.base.Stopwatch;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Identity;
@@ -11,6 +12,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Deadlines;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
@@ -80,7 +82,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final RowRemoval removal;
   private final IntSupplier serverChanges;
   private final PruningRepair repair;
-  private final OutageLog reads = new OutageLog("reads", System::nanoTime);
+  private final OutageLog reads;
   private final Host host;
   private final long requestTimeoutNanos;
 
@@ -139,6 +141,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.repair =
         new PruningRepair(revisionLog, state, removal, serverChanges, this::repairStep, host);
     this.host = host;
+    this.reads = new OutageLog("reads", host.clock()::nanoTime);
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.fair = quota != null;
     this.backlog = new Backlog(host.memory().queueBytes(), fair);
@@ -180,6 +183,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     // member exits if its file fails.
     Duration failing = revisionLog instanceof SharedLog ? null : commits.failingFor();
     return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
+  }
+
+  @Override
+  public Clock clock() {
+    return host.clock();
   }
 
   @Override
@@ -620,9 +628,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     if (!batch.isEmpty()) {
       batch.forEach(queued -> queued.trace().enter(CallTrace.Stage.COMMIT_BATCH));
       int commands = batch.size();
-      long started = System.nanoTime();
+      Stopwatch stopwatch = Stopwatch.createStarted();
       commits.commit(batch);
-      backlog.committed(commands, System.nanoTime() - started);
+      backlog.committed(commands, stopwatch.elapsed().toNanos());
     }
     for (QueuedTask<?> task : tasks) {
       runTask(task);

@@ -1,5 +1,6 @@
 package dev.rowan.store.compaction;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
@@ -176,10 +177,16 @@ public final class Pruner {
     private final String holder;
     private final Duration atMost;
 
-    // Guarded by the pruner.
+    @GuardedBy("Pruner.this")
     private long revision;
+
+    @GuardedBy("Pruner.this")
     private @Nullable Future<?> timeout;
+
+    @GuardedBy("Pruner.this")
     private @Nullable Runnable whenUrgent;
+
+    @GuardedBy("Pruner.this")
     private boolean urgent;
 
     private Hold(String holder, long revision, Duration atMost) {
@@ -297,7 +304,7 @@ public final class Pruner {
     if (garbage.keys().length == 0) {
       finish();
     } else {
-      prepare(garbage, 0, System.nanoTime());
+      prepare(garbage, 0, sequencer.clock().nanoTime());
     }
   }
 
@@ -318,7 +325,8 @@ public final class Pruner {
         log.atDebug().setCause(e).log("cannot prefetch the rows to be pruned");
       }
     }
-    schedule(() -> delete(garbage, from, to), Duration.ofNanos(dueNanos - System.nanoTime()));
+    schedule(
+        () -> delete(garbage, from, to), Duration.ofNanos(dueNanos - sequencer.clock().nanoTime()));
   }
 
   private void delete(Garbage garbage, int from, int to) {
@@ -332,7 +340,7 @@ public final class Pruner {
                 continueAfter(garbage, from, pruned);
               } else {
                 size.failed();
-                schedule(() -> prepare(garbage, from, System.nanoTime()), RETRY_AFTER);
+                schedule(() -> prepare(garbage, from, sequencer.clock().nanoTime()), RETRY_AFTER);
               }
             });
   }
@@ -344,7 +352,7 @@ public final class Pruner {
     boolean behind = prunableTo.getAsLong() > pruningTo();
     Duration pause = pace.pauseAfter(removed, pruned.took(), behind || isAwaited());
     if (pruned.to() < garbage.units()) {
-      long dueNanos = System.nanoTime() + pause.toNanos();
+      long dueNanos = sequencer.clock().nanoTime() + pause.toNanos();
       schedule(() -> prepare(garbage, pruned.to(), dueNanos), Duration.ZERO);
     } else if (next == null) {
       finish();

@@ -28,7 +28,9 @@ final class StepSize {
   /** The duration of the fastest step so far. */
   private volatile long shortestNanos = Long.MAX_VALUE / 2;
 
-  /** @param rowsMax the maximum number of rows per step */
+  /**
+   * @param rowsMax the maximum number of rows per step
+   */
   StepSize(int rowsMax) {
     this.rowsMax = rowsMax;
     this.rows = Math.min(ROWS_MIN, rowsMax);

@@ -1,5 +1,6 @@
 package dev.rowan.store.failover;
 
+import dev.rowan.store.host.Clock;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
@@ -119,7 +120,7 @@ public final class Failover {
     this.log = log;
     this.config = config;
     this.peers = peers;
-    contactNanos = config.nanoTime().getAsLong();
+    contactNanos = config.clock().nanoTime();
     this.keepsHistory = keepsHistory;
     buffer = isShared() && config.replays() ? new ReplayBuffer(bufferBytes, config.gapMax()) : null;
     Inspected state = log.inspect();
@@ -159,7 +160,7 @@ public final class Failover {
     long number =
         Math.max(rows.epochNumber(), recorded == null ? 0 : recorded.epoch()) + BUMPED_EPOCHS;
     Epoch epoch = log instanceof FailoverLog ? new Epoch(number, state.primary().timeline()) : null;
-    return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch);
+    return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch, Clock.SYSTEM.millis());
   }
 
   /**
@@ -206,7 +207,7 @@ public final class Failover {
         added.add(new Epoch(1, primary.timeline()).row());
       }
     }
-    long millis = System.currentTimeMillis();
+    long millis = config.clock().millis();
     if (Math.abs(millis - rows.timeMillis()) > TIME_PERIOD.toMillis()) {
       added.add(FailoverRows.time(millis));
     }
@@ -222,7 +223,7 @@ public final class Failover {
   public void appended(Head before, Batch batch) {
     apply(batch.meta());
     if (buffer != null) {
-      buffer.add(Span.of(before, batch), contactNanos, System.currentTimeMillis());
+      buffer.add(Span.of(before, batch), contactNanos, config.clock().millis());
     }
   }
 
@@ -230,7 +231,7 @@ public final class Failover {
   public void read(Head before, CommitLog.Changes page) {
     apply(page.meta());
     if (buffer != null) {
-      buffer.add(before, page, contactNanos, System.currentTimeMillis());
+      buffer.add(before, page, contactNanos, config.clock().millis());
     }
   }
 
@@ -255,7 +256,7 @@ public final class Failover {
    * Records that the server that the log is bound to has responded. May be called from any thread.
    */
   public void answered() {
-    contactNanos = config.nanoTime().getAsLong();
+    contactNanos = config.clock().nanoTime();
     setMissing(false);
   }
 
@@ -457,7 +458,7 @@ public final class Failover {
     return next != null
             && !startsEpochOn(next.span(), state.primary())
             && !state.primary().timeline().hasServerOf(primary.timeline())
-            && config.nanoTime().getAsLong() - contactNanos <= config.outageMax().toNanos()
+            && config.clock().nanoTime() - contactNanos <= config.outageMax().toNanos()
             && contactNanos - next.nanos() <= config.gapMax().toNanos()
         ? next
         : null;

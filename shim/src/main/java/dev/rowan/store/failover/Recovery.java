@@ -100,7 +100,7 @@ final class Recovery {
     this.config = config;
     this.self = self;
     this.known = known;
-    beganNanos = config.nanoTime().getAsLong();
+    beganNanos = config.clock().nanoTime();
     progressNanos = beganNanos;
     now = log.inspect();
     rows = FailoverRows.of(now.rows());
@@ -150,12 +150,12 @@ final class Recovery {
     boolean applying =
         !applyWait().isZero()
             && !self.sharesWithEarlierVersion()
-            && config.nanoTime().getAsLong() - beganNanos < APPLYING_MAX.toNanos();
+            && config.clock().nanoTime() - beganNanos < APPLYING_MAX.toNanos();
     if (!now.primary().equals(before.primary())
         || rows.reports().size() > reports
         || (now.head().position() > before.head().position()
             && (applying || now.head().position() <= awaited))) {
-      progressNanos = config.nanoTime().getAsLong();
+      progressNanos = config.clock().nanoTime();
     }
   }
 
@@ -268,8 +268,8 @@ final class Recovery {
         && !rows.skippedPast(own.revision())) {
       String message =
           ("the server on timeline %s is a former primary: the store has moved on to "
-              + "another one. Stop it, and point the endpoint at the current primary. If it is "
-              + "a backup that you have restored, run rowan bump")
+                  + "another one. Stop it, and point the endpoint at the current primary. If it is "
+                  + "a backup that you have restored, run rowan bump")
               .formatted(now.primary().timeline());
       throw new LogException.ServerChanged(message);
     }
@@ -328,7 +328,7 @@ final class Recovery {
   }
 
   private boolean hasStoodStill(Duration time) {
-    return config.nanoTime().getAsLong() - progressNanos >= time.toNanos();
+    return config.clock().nanoTime() - progressNanos >= time.toNanos();
   }
 
   private void replayOrWait(Timeline before) throws LogException, InterruptedException {
@@ -341,8 +341,9 @@ final class Recovery {
         LOG.atInfo()
             .addKeyValue("silentInstances", silent().size())
             .addKeyValue("position", now.head().position())
-            .log("writes are blocked until the other instances have reported and the log has "
-                + "stopped advancing");
+            .log(
+                "writes are blocked until the other instances have reported and the log has "
+                    + "stopped advancing");
       }
       Thread.sleep(config.reportWait().dividedBy(PAUSES_PER_WAIT));
       return;
@@ -353,7 +354,9 @@ final class Recovery {
       }
       replaying = true;
     } catch (LogException.Rejected e) {
-      LOG.atWarn().addKeyValue("error", e.getMessage()).log("the new primary rejected a replayed batch");
+      LOG.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("the new primary rejected a replayed batch");
       self.forgetBatches();
     }
   }
@@ -383,7 +386,7 @@ final class Recovery {
 
   private void startEpoch() throws LogException {
     Head head = now.head();
-    List<MetaRow> meta = rows.ending(nextEpoch(), System.currentTimeMillis());
+    List<MetaRow> meta = rows.ending(nextEpoch(), config.clock().millis());
     Batch batch = batch(head, head.revision(), head.compactRevision(), meta);
     var _ = ((FailoverLog) log).append(Span.of(head, batch), 0, now.primary());
   }
@@ -394,8 +397,8 @@ final class Recovery {
     if (config.stops()) {
       throw new LogException.Corrupt(
           ("the database may have lost acknowledged writes: %s. Find the current database, or"
-              + " accept the loss with rowan bump. With --on-lost-writes=continue, Rowan accepts"
-              + " the loss automatically")
+                  + " accept the loss with rowan bump. With --on-lost-writes=continue, Rowan accepts"
+                  + " the loss automatically")
               .formatted(evidence),
           null);
     }
@@ -407,7 +410,7 @@ final class Recovery {
     // numbers.
     long amount = Math.min(RevisionSkip.amount(age()), (RowId.REVISION_MAX - newest) / 16);
     Cause cause = changed && isPromotion(before) ? Cause.FAILOVER : Cause.RESTORE;
-    var _ = skip(log, now, newest + amount, cause, changed ? nextEpoch() : rows.epoch());
+    var _ = skip(log, now, newest + amount, cause, changed ? nextEpoch() : rows.epoch(), config.clock().millis());
     LOG.atWarn().addKeyValue("reason", evidence).log("raised the revision and compacted the store");
   }
 
@@ -416,7 +419,7 @@ final class Recovery {
     KnownState recorded = self.recorded();
     long since =
         rows.timeMillis() != 0 || recorded == null ? rows.timeMillis() : recorded.timeMillis();
-    return since == 0 ? Duration.ZERO : Duration.ofMillis(System.currentTimeMillis() - since);
+    return since == 0 ? Duration.ZERO : Duration.ofMillis(config.clock().millis() - since);
   }
 
   private String evidence(Timeline before, List<Report> missing) throws LogException {
@@ -436,7 +439,8 @@ final class Recovery {
             before,
             silent().isEmpty()
                 ? "no running instance can confirm that it is complete"
-                : silent().size() + " of the registered instances did not report their latest revision");
+                : silent().size()
+                    + " of the registered instances did not report their latest revision");
   }
 
   /**
@@ -445,9 +449,7 @@ final class Recovery {
    * @param epoch the epoch to store, or null if the log is a local file
    */
   static RevisionSkip skip(
-      RewindableLog log, Inspected state, long revision, Cause cause, @Nullable Epoch epoch)
-      throws LogException {
-    long millis = System.currentTimeMillis();
+      RewindableLog log, Inspected state, long revision, Cause cause, @Nullable Epoch epoch, long millis) throws LogException {
     var skip = new RevisionSkip(state.head().revision(), revision, millis, cause);
     List<MetaRow> meta = FailoverRows.of(state.rows()).ending(epoch, millis);
     meta.add(skip.row());

@@ -111,7 +111,7 @@ public final class HistoryExpiry {
         responsible,
         readers,
         timer,
-        new SteadyClock(System::currentTimeMillis, System::nanoTime));
+        new SteadyClock(sequencer.clock()::millis, sequencer.clock()::nanoTime));
   }
 
   HistoryExpiry(
@@ -220,8 +220,9 @@ public final class HistoryExpiry {
     if (wrong && clockWarning.passes()) {
       log.atWarn()
           .addKeyValue("time", Instant.ofEpochMilli(newest))
-          .log("the latest changes have timestamps in the future because a clock was wrong; "
-              + "discarding those timestamps");
+          .log(
+              "the latest changes have timestamps in the future because a clock was wrong; "
+                  + "discarding those timestamps");
     }
     return wrong;
   }
@@ -249,8 +250,9 @@ public final class HistoryExpiry {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .addKeyValue("quota", limits.quotaBytes())
-          .log("the history is larger than --history-quota-bytes: deleting its oldest part "
-              + "early");
+          .log(
+              "the history is larger than --history-quota-bytes: deleting its oldest part "
+                  + "early");
     }
   }
 

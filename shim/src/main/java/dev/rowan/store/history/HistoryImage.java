@@ -124,7 +124,8 @@ public final class HistoryImage {
   private void requireComplete() throws LogException {
     History history = log.history();
     if (history == null) {
-      throw HistoryRejection.outOfRange("the store was compacted while it was being read: try again");
+      throw HistoryRejection.outOfRange(
+          "the store was compacted while it was being read: try again");
     }
     if (history.state().completeFrom() > view.revision()) {
       throw HistoryRejection.outOfRange(

@@ -21,6 +21,7 @@ import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.apply.ValueCache;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyIndex;
@@ -93,8 +94,9 @@ public final class HistoryStore {
       KeyIndex index,
       ValueCache values,
       @Nullable HistoryConfig config,
-      MemoryBudget memory) {
-    this(log, index, values, config, memory, null);
+      MemoryBudget memory,
+      Clock clock) {
+    this(log, index, values, config, memory, clock, null);
   }
 
   private HistoryStore(
@@ -103,13 +105,14 @@ public final class HistoryStore {
       ValueCache values,
       @Nullable HistoryConfig config,
       MemoryBudget memory,
+      Clock clock,
       @Nullable RevisionLog reloadFrom) {
     this.manifestBytesMax = memory.manifestBytes();
     this.manifestMemory = new Semaphore(Math.toIntExact(manifestBytesMax >> 10));
     this.index = index;
     this.reloadFrom = reloadFrom;
     this.rows = new HistoryRows(log, values);
-    this.moments = new Moments(log, config);
+    this.moments = new Moments(log, config, clock);
     this.states = new StateReader(log, rows);
     this.changes = new ChangeReader(log, rows);
     this.forms = new RowForms(rows, decoding);
@@ -126,6 +129,7 @@ public final class HistoryStore {
             new ValueCache(log, CACHE_BYTES),
             null,
             MemoryBudget.ofHeap(),
+            Clock.SYSTEM,
             log);
     MetaRow row = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.GAPS);
     List<CopyGap> gaps = FollowRows.gaps(row == null ? null : row.blob());

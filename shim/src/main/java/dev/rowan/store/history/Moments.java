@@ -9,6 +9,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.rowanpb.HistoryActivityRequest;
 import dev.rowan.proto.rowanpb.HistoryActivityResponse;
 import dev.rowan.proto.rowanpb.Moment;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
@@ -31,6 +32,7 @@ final class Moments {
   private static final int STEPS_MAX = 60;
 
   private final RevisionLog log;
+  private final Clock clock;
   private final @Nullable HistoryConfig config;
 
   /**
@@ -38,7 +40,8 @@ final class Moments {
    *
    * @param config null if rows aren't being added to the history
    */
-  Moments(RevisionLog log, @Nullable HistoryConfig config) {
+  Moments(RevisionLog log, @Nullable HistoryConfig config, Clock clock) {
+    this.clock = clock;
     this.log = log;
     this.config = config;
   }
@@ -59,7 +62,7 @@ final class Moments {
     if (asked.getRevision() > 0) {
       return asked.getRevision();
     }
-    boolean future = asked.getTimeMs() >= System.currentTimeMillis();
+    boolean future = asked.getTimeMs() >= clock.millis();
     if (asked.getTimeMs() == 0 || (future && !behind)) {
       return view.revision();
     }
@@ -109,7 +112,7 @@ final class Moments {
         "this quorum member's file ends at revision "
             + dated(view.revision())
             + ", and other members may have later revisions. Specify that revision or an "
-                + "earlier point in time");
+            + "earlier point in time");
   }
 
   private static HistoryRejection unknown(long timeMillis, long revision) {
@@ -232,7 +235,7 @@ final class Moments {
     if (history == null) {
       return new long[revisions.length];
     }
-    long future = System.currentTimeMillis() + History.CLOCKS_DIFFER_MAX.toMillis();
+    long future = clock.millis() + History.CLOCKS_DIFFER_MAX.toMillis();
     return Arrays.stream(history.times(revisions)).map(time -> time > future ? 0 : time).toArray();
   }
 
@@ -265,7 +268,7 @@ final class Moments {
     }
     long firstMillis = times(new long[] {first})[0];
     response.setOldest(Moment.newBuilder().setRevision(first).setTimeMs(firstMillis));
-    long now = Math.max(firstMillis, System.currentTimeMillis());
+    long now = Math.max(firstMillis, clock.millis());
     long until =
         request.getUntilMs() == 0 ? now : Math.clamp(request.getUntilMs(), firstMillis, now);
     long since = Math.clamp(request.getSinceMs(), firstMillis, until);

@@ -1,14 +1,15 @@
 package dev.rowan.store.history;
 
+import com.google.common.base.Stopwatch;
 import java.time.Duration;
 
 /** The deadline after which a search returns the results that it has found so far. */
-record TimeLimit(long endNanos) {
+record TimeLimit(Stopwatch stopwatch, Duration limit) {
   static TimeLimit of(Duration time) {
-    return new TimeLimit(System.nanoTime() + time.toNanos());
+    return new TimeLimit(Stopwatch.createStarted(), time);
   }
 
   boolean over() {
-    return System.nanoTime() - endNanos > 0;
+    return stopwatch.elapsed().compareTo(limit) > 0;
   }
 }

@@ -3,15 +3,22 @@ package dev.rowan.store.host;
 import java.time.Duration;
 
 /**
- * The monotonic clock that determines whether a timeout has elapsed or a lease has expired. Seeded
- * tests advance it manually. Pauses between polls use real time instead, because no decision
- * depends on them. Thread-safe.
+ * The source of time for every decision, such as whether a timeout has passed or a lease has
+ * expired. A seeded test supplies its own clock and advances it. Code that only measures real work,
+ * for a metric or to pace itself, uses a {@code Stopwatch} instead. Thread-safe.
  */
 public interface Clock {
   Clock SYSTEM = System::nanoTime;
 
   /** Returns the time in nanoseconds since an arbitrary origin. */
   long nanoTime();
+
+  /**
+   * Returns the wall-clock time in milliseconds since the epoch. It may jump in either direction.
+   */
+  default long millis() {
+    return System.currentTimeMillis();
+  }
 
   /** Returns the deadline that is the given duration from now. */
   default Deadline after(Duration time) {

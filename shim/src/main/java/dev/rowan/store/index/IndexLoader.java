@@ -22,6 +22,7 @@ import java.util.function.Consumer;
  * <p>Each chunk of rows is sorted into a run, which has one entry for each key. The runs are
  * merged, and the tree is built bottom-up from the final run. For example, with chunks of three
  * rows:
+ *
  * <pre>
  *  rows    c2 a3 c4     b5 a6 d7
  *  runs    a3 c2,4      a6 b5 d7

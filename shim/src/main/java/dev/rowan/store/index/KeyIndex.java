@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * In this example, a row id is written as revision/sub, and ~ marks a deletion. Key a is put at
  * revisions 2 and 3, deleted at 4, and put again at 5, after key b. These are its successive
  * entries:
+ *
  * <pre>
  *  change      older rows        newest   create  version
  *  put a                         2/0      2       1
@@ -187,7 +188,10 @@ public final class KeyIndex {
   public void publish(long revision, long compactRevision, long position) {
     if (revision < newestRevision) {
       throw new IllegalArgumentException(
-          "cannot publish at revision " + revision + " because there are changes at revision " + newestRevision);
+          "cannot publish at revision "
+              + revision
+              + " because there are changes at revision "
+              + newestRevision);
     }
     newestRevision = revision;
     working = null;

@@ -1,5 +1,6 @@
 package dev.rowan.store.maintenance;
 
+import com.google.common.base.Stopwatch;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
@@ -119,16 +120,16 @@ public final class Defragmenter {
   }
 
   private void run(List<StreamObserver<DefragmentResponse>> round) {
-    long started = System.nanoTime();
+    Stopwatch total = Stopwatch.createStarted();
     metrics.defragmenting(true);
     try {
-      for (long began = System.nanoTime(); work.step(); began = System.nanoTime()) {
+      for (Stopwatch step = Stopwatch.createStarted(); work.step(); step.reset().start()) {
         // Pause for as long as the step took, to let writers run. Without a pause, this thread
         // would reacquire the lock on a member's database file before a waiting thread had woken
         // up.
-        LockSupport.parkNanos(Math.min(System.nanoTime() - began, PAUSE_MAX.toNanos()));
+        LockSupport.parkNanos(Math.min(step.elapsed().toNanos(), PAUSE_MAX.toNanos()));
       }
-      metrics.defragmented(System.nanoTime() - started);
+      metrics.defragmented(total.elapsed().toNanos());
       size.measure();
       log.atInfo()
           .addKeyValue("bytes", size.measured().bytes())
@@ -154,7 +155,12 @@ public final class Defragmenter {
     return switch (e) {
       case LogException.Full _ -> EtcdError.NO_SPACE;
       case LogException.Corrupt _ -> EtcdError.CORRUPT;
-      case LogException.Conflict _, LogException.Unavailable _, LogException.UnknownOutcome _, LogException.Rejected _, LogException.Pruned _ -> EtcdError.TIMED_OUT;
+      case LogException.Conflict _,
+          LogException.Unavailable _,
+          LogException.UnknownOutcome _,
+          LogException.Rejected _,
+          LogException.Pruned _ ->
+          EtcdError.TIMED_OUT;
     };
   }
 

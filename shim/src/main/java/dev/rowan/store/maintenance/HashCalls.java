@@ -9,6 +9,7 @@ import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.HashKVResponse;
 import dev.rowan.proto.etcdserverpb.HashResponse;
 import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.model.KvHash;
@@ -33,6 +34,7 @@ public final class HashCalls {
 
   private final Identity identity;
   private final KeyIndex index;
+  private final Clock clock;
   private final KvHasher hasher;
   private final CompactionHashes compactions;
   private final LongTasks tasks;
@@ -51,7 +53,9 @@ public final class HashCalls {
       CompactionHashes compactions,
       LongTasks tasks,
       ScheduledExecutorService timer,
-      Duration timeout) {
+      Duration timeout,
+      Clock clock) {
+    this.clock = clock;
     this.identity = identity;
     this.index = index;
     this.hasher = new KvHasher(revisionLog);
@@ -79,7 +83,7 @@ public final class HashCalls {
     if (known.isPresent()) {
       answer(reply, known.get(), index.view());
     } else {
-      compute(request.getRevision(), reply, System.nanoTime() + timeoutNanos);
+      compute(request.getRevision(), reply, clock.nanoTime() + timeoutNanos);
     }
   }
 
@@ -112,7 +116,7 @@ public final class HashCalls {
 
   private void computeLater(
       long revision, StreamObserver<HashKVResponse> reply, long deadlineNanos) {
-    if (System.nanoTime() - deadlineNanos > 0) {
+    if (clock.nanoTime() - deadlineNanos > 0) {
       throw EtcdError.TIMED_OUT.exception();
     }
     var _ =

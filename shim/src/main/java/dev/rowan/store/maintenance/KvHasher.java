@@ -22,6 +22,7 @@ import java.util.Optional;
  * have already been pruned. The store in the example below is compacted at revision 4. The hash at
  * revision 5 includes all rows after 4. It includes an older row only if that row is still the live
  * version of its key at 5.
+ *
  * <pre>
  * revision   2     3     4     5       compacted at 4
  *            a=1   a=2   b=1   b=2

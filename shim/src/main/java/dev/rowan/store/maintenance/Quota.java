@@ -16,6 +16,7 @@ import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import io.grpc.stub.StreamObserver;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +41,7 @@ public final class Quota {
 
   private final long configuredBytes;
   private final boolean raisesAlarm;
+  private final BooleanSupplier enforced;
   private final StoreSize size;
   private final AlarmStore alarms;
   private final Sequencer sequencer;
@@ -51,17 +53,21 @@ public final class Quota {
    * @param configuredBytes the quota in bytes; 0 for the default, or negative for no limit
    * @param raisesAlarm whether exceeding the quota raises the NOSPACE alarm; false with the fair
    *     policy
+   * @param enforced false while the store is a mirror, because the source then enforces its own
+   *     quota
    * @param memberId the member that raises the alarm
    */
   public Quota(
       long configuredBytes,
       boolean raisesAlarm,
+      BooleanSupplier enforced,
       StoreSize size,
       AlarmStore alarms,
       Sequencer sequencer,
       long memberId) {
     this.configuredBytes = bytes(configuredBytes);
     this.raisesAlarm = raisesAlarm;
+    this.enforced = enforced;
     this.size = size;
     this.alarms = alarms;
     this.sequencer = sequencer;
@@ -97,7 +103,7 @@ public final class Quota {
   }
 
   private boolean allows(long cost) {
-    return !raisesAlarm || fits(cost);
+    return !raisesAlarm || fits(cost) || !enforced.getAsBoolean();
   }
 
   private boolean fits(long cost) {

@@ -75,7 +75,9 @@ public final class SizeRefresh {
       try {
         var _ = revisionLog.defragment();
       } catch (LogException e) {
-        log.atDebug().setCause(e).log("could not vacuum; the database will free the pruned rows later");
+        log.atDebug()
+            .setCause(e)
+            .log("could not vacuum; the database will free the pruned rows later");
       }
     }
   }

@@ -4,6 +4,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.store.apply.Change;
+import dev.rowan.store.host.Clock;
 import dev.rowan.telemetry.metrics.Registrar;
 import java.time.Duration;
 import java.util.List;
@@ -35,10 +36,11 @@ public final class StoreSize {
   private static final Logger log = LoggerFactory.getLogger(StoreSize.class);
 
   private final LogUpkeep revisionLog;
+  private final Clock clock;
   private final AtomicLong bytesSince = new AtomicLong();
   private final @Nullable LongSupplier rowBytes;
   private volatile LogSize measured;
-  private volatile long measuredNanos = System.nanoTime();
+  private volatile long measuredNanos;
 
   /**
    * Takes the initial measurement.
@@ -46,7 +48,10 @@ public final class StoreSize {
    * @param rowBytes supplies the total size of the rows in the index, which the fair quota policy
    *     uses instead of the size that the database reports; null to use only the database's figure
    */
-  public StoreSize(LogUpkeep revisionLog, @Nullable LongSupplier rowBytes) throws LogException {
+  public StoreSize(LogUpkeep revisionLog, @Nullable LongSupplier rowBytes, Clock clock)
+      throws LogException {
+    this.clock = clock;
+    measuredNanos = clock.nanoTime();
     this.revisionLog = revisionLog;
     this.rowBytes = rowBytes;
     this.measured = revisionLog.size();
@@ -89,10 +94,12 @@ public final class StoreSize {
     long counted = bytesSince.get();
     try {
       measured = revisionLog.size();
-      measuredNanos = System.nanoTime();
+      measuredNanos = clock.nanoTime();
       bytesSince.addAndGet(-counted);
     } catch (LogException e) {
-      log.atDebug().setCause(e).log("could not measure the size of the database; using the last known size");
+      log.atDebug()
+          .setCause(e)
+          .log("could not measure the size of the database; using the last known size");
     }
   }
 
@@ -101,7 +108,7 @@ public final class StoreSize {
    * committed or because the last measurement is stale.
    */
   public boolean isDue() {
-    return bytesSince.get() != 0 || System.nanoTime() - measuredNanos >= IDLE_PERIOD.toNanos();
+    return bytesSince.get() != 0 || clock.nanoTime() - measuredNanos >= IDLE_PERIOD.toNanos();
   }
 
   /** Registers the size metrics. Must be called only once. */

@@ -1,7 +1,7 @@
 package dev.rowan.store.model;
 
+import dev.rowan.store.host.Clock;
 import java.time.Duration;
-import java.util.function.LongSupplier;
 
 /**
  * Configures how a store reacts when its database fails over to another server or loses writes.
@@ -15,7 +15,7 @@ import java.util.function.LongSupplier;
  * @param outageMax the longest database outage after which batches are still replayed
  * @param gapMax the maximum age of the oldest missing batch when the outage starts; if that batch
  *     is older, nothing is replayed
- * @param nanoTime the clock that measures these durations
+ * @param clock the clock that measures these durations
  */
 public record FailoverConfig(
     boolean stops,
@@ -24,7 +24,7 @@ public record FailoverConfig(
     Duration applyWait,
     Duration outageMax,
     Duration gapMax,
-    LongSupplier nanoTime) {
+    Clock clock) {
   /**
    * The default settings. They allow for an instance taking up to 5 s to give up on an unresponsive
    * server, for Patroni promoting a standby after 30 to 40 s, and for Amazon RDS doing so within
@@ -38,9 +38,9 @@ public record FailoverConfig(
           Duration.ofSeconds(5),
           Duration.ofMinutes(2),
           Duration.ofMinutes(1),
-          System::nanoTime);
+          Clock.SYSTEM);
 
   public FailoverConfig with(boolean stops, boolean replays) {
-    return new FailoverConfig(stops, replays, reportWait, applyWait, outageMax, gapMax, nanoTime);
+    return new FailoverConfig(stops, replays, reportWait, applyWait, outageMax, gapMax, clock);
   }
 }

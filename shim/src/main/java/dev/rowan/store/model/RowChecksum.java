@@ -16,6 +16,7 @@ import java.util.zip.CRC32C;
  * <p>The example below shows the encoding of row 1 of revision 6, which puts d=D as the key's
  * second version. For a deletion, the letter t follows the 17 bytes of the row's key, and the
  * message contains only the key.
+ *
  * <pre>
  * 00 00 00 00 00 00 00 06  _  00 00 00 00 00 00 00 01     the row's key
  * KeyValue{key: d, create_revision: 4, mod_revision: 6, version: 2, value: D}

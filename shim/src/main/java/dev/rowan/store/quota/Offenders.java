@@ -9,6 +9,7 @@ import java.util.Map;
 /**
  * Finds the owners whose growth has filled the store. An offender is an owner that has grown, since
  * the baseline, by more than the space that remains. Not thread-safe.
+ *
  * <pre>
  * percent of the quota      baseline   now   growth
  * secrets                      50       50      0     large, but not the cause

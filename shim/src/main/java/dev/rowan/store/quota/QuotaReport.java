@@ -1,5 +1,6 @@
 package dev.rowan.store.quota;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.QuotaOwner;
 import dev.rowan.proto.rowanpb.QuotaState;
@@ -39,7 +40,7 @@ public final class QuotaReport {
   private final LongSupplier bytesInUse;
   private final Clock clock;
 
-  /** Guarded by this. */
+  @GuardedBy("this")
   private final Deque<Sample> samples = new ArrayDeque<>();
 
   private record Sample(Usage usage, long nanos) {}

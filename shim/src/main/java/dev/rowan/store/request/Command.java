@@ -79,9 +79,35 @@ public sealed interface Command<R> {
                 AuthCommand.RoleList _,
                 AuthCommand.RenewToken _ ->
                 true;
-case AuthCommand.Enable _, AuthCommand.Disable _, AuthCommand.UserAdd _, AuthCommand.UserDelete _, AuthCommand.ChangePassword _, AuthCommand.UserGrantRole _, AuthCommand.UserRevokeRole _, AuthCommand.RoleAdd _, AuthCommand.RoleDelete _, AuthCommand.RoleGrantPermission _, AuthCommand.RoleRevokePermission _, AuthCommand.Login _, AuthCommand.EndTokens _ -> false;
-};
-case Put _, DeleteRange _, Txn _, Compact _, LeaseGrant _, LeaseRevoke _, Downgrade _, ExpireLeases _, Copy _, ListLeases _, MoveOwnership _, PutMeta _, BeginTerm _ -> false;
+            case AuthCommand.Enable _,
+                AuthCommand.Disable _,
+                AuthCommand.UserAdd _,
+                AuthCommand.UserDelete _,
+                AuthCommand.ChangePassword _,
+                AuthCommand.UserGrantRole _,
+                AuthCommand.UserRevokeRole _,
+                AuthCommand.RoleAdd _,
+                AuthCommand.RoleDelete _,
+                AuthCommand.RoleGrantPermission _,
+                AuthCommand.RoleRevokePermission _,
+                AuthCommand.Login _,
+                AuthCommand.EndTokens _ ->
+                false;
+          };
+      case Put _,
+          DeleteRange _,
+          Txn _,
+          Compact _,
+          LeaseGrant _,
+          LeaseRevoke _,
+          Downgrade _,
+          ExpireLeases _,
+          Copy _,
+          ListLeases _,
+          MoveOwnership _,
+          PutMeta _,
+          BeginTerm _ ->
+          false;
     };
   }
 

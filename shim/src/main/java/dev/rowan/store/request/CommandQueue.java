@@ -2,6 +2,7 @@ package dev.rowan.store.request;
 
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.Head;
+import dev.rowan.store.host.Clock;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,9 @@ import java.util.concurrent.CompletableFuture;
  * non-blocking.
  */
 public interface CommandQueue {
+  /** Returns the clock that the deadlines of queued commands refer to. */
+  Clock clock();
+
   /**
    * Queues a command on behalf of the server itself.
    *

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * A bounded queue that shares throughput, measured in bytes, fairly among resources and among the
  * namespaces of each resource (self-clocked fair queueing). The items of one namespace stay in
  * order. Not thread-safe.
+ *
  * <pre>
  * queued    reports/team-a: 600 puts of 100 kB      leases/kube-node-lease: 5 puts of 500 bytes
  * order     the 5 leases first, because together they cost less than one report; then the reports

@@ -1,5 +1,6 @@
 package dev.rowan.store.request;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.store.host.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +21,10 @@ public final class Postponed {
   private final Duration requestTimeout;
   private final Clock clock;
 
-  // Guarded by this.
+  @GuardedBy("this")
   private List<QueuedCommand<?>> commands = new ArrayList<>();
+
+  @GuardedBy("this")
   private long bytes;
 
   public Postponed(long bytesMax, Duration requestTimeout, Clock clock) {

@@ -28,7 +28,10 @@ public final class QueuedCommand<R> extends Queued {
   private final StreamObserver<R> reply;
   private final Sender sender;
 
-  /** Null if the command was never postponed. Guarded by the lock of {@link Postponed}. */
+  /**
+   * Null if the command was never postponed. Only the synchronized methods of {@link Postponed} use
+   * it.
+   */
   private @Nullable Long postponedNanos;
 
   /** The origin of a command. */

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.HistoryResourcesResponse;
 import dev.rowan.proto.rowanpb.Resource;
 import dev.rowan.store.apply.Change;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.model.ResourceName;
@@ -31,6 +32,7 @@ public final class Resources {
   static final String OTHER = "other";
 
   private final KeyIndex index;
+  private final Clock clock;
   private final ResourceWrites writes = new ResourceWrites();
 
   /**
@@ -39,7 +41,8 @@ public final class Resources {
    */
   private final Set<ByteString> labelled = new HashSet<>();
 
-  public Resources(KeyIndex index) {
+  public Resources(KeyIndex index, Clock clock) {
+    this.clock = clock;
     this.index = index;
   }
 
@@ -51,7 +54,7 @@ public final class Resources {
    */
   public HistoryResourcesResponse.Builder list(ByteString prefix, Predicate<ByteString> readable) {
     HistoryResourcesResponse.Builder response =
-        HistoryResourcesResponse.newBuilder().setMeasuredMs(System.currentTimeMillis());
+        HistoryResourcesResponse.newBuilder().setMeasuredMs(clock.millis());
     below(prefix, UnaryOperator.identity()).values().stream()
         .filter(resource -> resource.getPrefix().startsWith(prefix))
         .filter(resource -> readable.test(resource.getPrefix()))

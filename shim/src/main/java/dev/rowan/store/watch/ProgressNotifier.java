@@ -1,5 +1,6 @@
 package dev.rowan.store.watch;
 
+import dev.rowan.store.host.Clock;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -12,12 +13,14 @@ import java.util.concurrent.ThreadLocalRandom;
  */
 final class ProgressNotifier {
   private final WatchedStore store;
+  private final Clock clock;
   private final SyncedWatchers synced;
   private final long intervalNanos;
   private final PriorityQueue<WatchStream> streams =
       new PriorityQueue<>(Comparator.comparingLong(WatchStream::nextProgressNanos));
 
-  ProgressNotifier(WatchedStore store, SyncedWatchers synced, Duration interval) {
+  ProgressNotifier(WatchedStore store, SyncedWatchers synced, Duration interval, Clock clock) {
+    this.clock = clock;
     this.store = store;
     this.synced = synced;
     this.intervalNanos = interval.toNanos();
@@ -29,7 +32,7 @@ final class ProgressNotifier {
    */
   void schedule(WatchStream stream) {
     long jitter = ThreadLocalRandom.current().nextLong(intervalNanos / 10 + 1);
-    stream.setNextProgressNanos(System.nanoTime() + intervalNanos + jitter);
+    stream.setNextProgressNanos(clock.nanoTime() + intervalNanos + jitter);
     streams.add(stream);
   }
 
@@ -39,9 +42,7 @@ final class ProgressNotifier {
 
   long nanosUntilNext() {
     WatchStream next = streams.peek();
-    return next == null
-        ? Long.MAX_VALUE
-        : Math.max(0, next.nextProgressNanos() - System.nanoTime());
+    return next == null ? Long.MAX_VALUE : Math.max(0, next.nextProgressNanos() - clock.nanoTime());
   }
 
   /** Notifies the synced watchers that have received nothing for a full interval. */

@@ -3,6 +3,7 @@ package dev.rowan.store.watch;
 import dev.rowan.proto.etcdserverpb.ResponseHeader;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.CommitListener;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.telemetry.metrics.Registrar;
@@ -27,6 +28,7 @@ import org.slf4j.LoggerFactory;
  * <p>{@link EventDelivery} sends each commit to the synced watchers. A watcher is unsynced if it
  * starts at a past revision or if its stream's buffer is full, and {@link UnsyncedWatchers} then
  * lets it catch up from the key index. No values are buffered for it in the meantime.
+ *
  * <pre>
  * commit 12: a, b   the watcher of a is sent 12; the watcher of b has a full stream, so it
  *                   becomes unsynced with next revision 12
@@ -64,7 +66,8 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private final WatchStreams streams;
   private final Thread thread;
 
-  private long checkedNanos = System.nanoTime();
+  private long checkedNanos;
+  private final Clock clock;
 
   /**
    * True if a task has run since the last check, or if any watcher was still unsynced at that
@@ -82,13 +85,15 @@ public final class WatchHub implements CommitListener, AutoCloseable {
    * @param progressInterval the interval between progress notifications (W-14)
    */
   public WatchHub(WatchedStore store, Executor readers, Duration progressInterval, Host host) {
+    clock = host.clock();
+    checkedNanos = clock.nanoTime();
     this.store = store;
     this.fatal = host.failed();
     this.queuedBytesMax = host.memory().queueBytes();
     SyncedWatchers synced = new SyncedWatchers(store.index().view());
     this.unsynced = new UnsyncedWatchers(store, synced, readers, tasks::add);
     this.delivery = new EventDelivery(store, synced, unsynced);
-    this.progress = new ProgressNotifier(store, synced, progressInterval);
+    this.progress = new ProgressNotifier(store, synced, progressInterval, clock);
     this.streams = new WatchStreams(store, synced, unsynced, progress);
     this.thread = host.named("rowan-hub", this::run);
   }
@@ -222,7 +227,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
           checkDue = true;
           task.run();
         }
-        long now = System.nanoTime();
+        long now = clock.nanoTime();
         progress.notifyWatchers(now);
         if (checkDue && now - checkedNanos >= CHECK_INTERVAL_NANOS) {
           checkedNanos = now;

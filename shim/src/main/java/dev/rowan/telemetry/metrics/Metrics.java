@@ -111,8 +111,7 @@ public final class Metrics {
           "rowan_leases_expired_total",
           "etcd_debugging_server_lease_expired_total");
   private final DistributionDataPoint leaseTtls =
-      register.histogram(
-          "etcd_debugging_lease_ttl_total", "TTLs of granted leases.", TTL_SECONDS);
+      register.histogram("etcd_debugging_lease_ttl_total", "TTLs of granted leases.", TTL_SECONDS);
 
   // Compaction.
   private final DistributionDataPoint pruneSeconds =

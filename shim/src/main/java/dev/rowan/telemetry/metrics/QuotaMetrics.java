@@ -44,8 +44,11 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
             "Key owners whose writes are refused.",
             now.getRefusedList(),
             _ -> 1),
-        gauge("rowan_quota_limit_bytes",
-            "Size limit of a key prefix.", limited, QuotaOwner::getLimitBytes),
+        gauge(
+            "rowan_quota_limit_bytes",
+            "Size limit of a key prefix.",
+            limited,
+            QuotaOwner::getLimitBytes),
         gauge(
             "rowan_quota_limit_used_bytes",
             "Bytes that count against the limit of a prefix.",

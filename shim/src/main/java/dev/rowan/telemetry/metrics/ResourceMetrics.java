@@ -27,9 +27,7 @@ public record ResourceMetrics(Supplier<List<Resource>> resources) implements Mul
             .name("rowan_resource_bytes")
             .help("Bytes of live keys and their values by resource.");
     CounterSnapshot.Builder writes =
-        CounterSnapshot.builder()
-            .name("rowan_resource_writes")
-            .help("Key changes by resource.");
+        CounterSnapshot.builder().name("rowan_resource_writes").help("Key changes by resource.");
     for (Resource resource : resources.get()) {
       Labels labels = Labels.of("resource", resource.getPrefix().toStringUtf8());
       keys.dataPoint(gauge(resource.getKeys(), labels));

@@ -78,8 +78,8 @@ public final class RpcMetrics implements CallTracers {
             "Bytes of messages sent to clients.", "etcd_network_client_grpc_sent_bytes_total");
     apart = apart(register);
     counter("grpc_server_started_total", "Calls started.", MethodCalls::started);
-    counter("grpc_server_msg_received_total",
-        "Messages received from clients.", MethodCalls::received);
+    counter(
+        "grpc_server_msg_received_total", "Messages received from clients.", MethodCalls::received);
     counter("grpc_server_msg_sent_total", "Messages sent to clients.", MethodCalls::sent);
     CounterWithCallback.builder()
         .name("grpc_server_handled_total")

@@ -26,6 +26,7 @@ import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
+import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
@@ -307,11 +308,11 @@ abstract class BackedUpStores {
     }
 
     boolean has(long revision) throws LogException {
-      return store.log().rows(new long[] {RowId.of(revision, 0)}).getFirst() != null;
+      return StoreInternals.log(store).rows(new long[] {RowId.of(revision, 0)}).getFirst() != null;
     }
 
     Content content() throws LogException {
-      return Content.of(store.log());
+      return Content.of(StoreInternals.log(store));
     }
 
     /** Stops the server without a final upload. */

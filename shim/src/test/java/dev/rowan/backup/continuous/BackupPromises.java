@@ -11,6 +11,7 @@ import dev.rowan.backup.continuous.SimulatedServer.World;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.BackupState;
+import dev.rowan.store.StoreInternals;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -148,7 +149,7 @@ final class BackupPromises {
 
   private static Map<String, String> keys(SimulatedServer server) throws LogException {
     Map<String, String> keys = new TreeMap<>();
-    BackedUpStores.Content.of(server.store.log())
+    BackedUpStores.Content.of(StoreInternals.log(server.store))
         .keys()
         .forEach((key, row) -> keys.put(key, row.value().toStringUtf8()));
     keys.remove(SimulatedServer.LEASED);

@@ -184,7 +184,8 @@ final class FenceTest extends BackedUpStores {
   /** The surviving member may have reached the archive's revision with different writes. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void forceNewClusterContinuesArchiveThatIsAheadOfTheMember(boolean sameRevision) throws Exception {
+  void forceNewClusterContinuesArchiveThatIsAheadOfTheMember(boolean sameRevision)
+      throws Exception {
     roles = _ -> new WriterRole(() -> true, true, 0);
     var _ = archiveSome("leader");
     copyDisk("leader", "survivor");
@@ -269,8 +270,7 @@ final class FenceTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void liveStoreReclaimsArchiveUnlessClientWroteToReplacement(boolean written)
-      throws Exception {
+  void liveStoreReclaimsArchiveUnlessClientWroteToReplacement(boolean written) throws Exception {
     archiveLeases("live");
     assertThat(restoreIfEmpty("spare")).isTrue();
     Machine spare = open("spare");

@@ -171,7 +171,8 @@ final class RestoresTest extends BackedUpStores {
 
   @ParameterizedTest
   @CsvSource({"snapshot,missing", "snapshot,damaged", "ready,missing", "ready,damaged"})
-  void restoreFailsIfLatestGenerationIsIncompleteOrDamaged(String object, String fault) throws Exception {
+  void restoreFailsIfLatestGenerationIsIncompleteOrDamaged(String object, String fault)
+      throws Exception {
     threeSegments().kill();
     var _ = threeSegments();
     Path file = root().resolve(objects(".*/" + object).getLast());

@@ -1,5 +1,6 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -60,7 +61,7 @@ class RestoreTargetTest {
 
   @Test
   void verificationDetectsRowsThatWereNotStored() throws Exception {
-    RevisionLog log = endpoint().open(false);
+    DatabaseLog log = endpoint().open(false);
     try (RestoreTarget restoreTarget = new RestoreTarget("there", new Forgetful(log.fill()), log)) {
       restoreTarget.add(put(2, "1"));
       restoreTarget.add(new MetaRow(LeaseRows.BUCKET, LeaseRows.id(7), LeaseRows.blob(7, 60)));
@@ -77,7 +78,7 @@ class RestoreTargetTest {
     RestoreTarget.checkEmpty(endpoint());
     assertThat(Files.exists(folder.resolve("rowan.db"))).isFalse();
 
-    try (RevisionLog log = endpoint().open(false)) {
+    try (DatabaseLog log = endpoint().open(false)) {
       assertThat(log.head().revision()).isEqualTo(1);
     }
     RestoreTarget.checkEmpty(endpoint());
@@ -104,7 +105,7 @@ class RestoreTargetTest {
       hash = target.finish(5, 4).hash();
     }
 
-    try (RevisionLog log = endpoint().openExisting()) {
+    try (DatabaseLog log = endpoint().openExisting()) {
       index.publish(5, 4, log.head().position());
       assertThat(new KvHasher(log).hash(index.view(), 5)).hasValue(hash);
     }

@@ -1,5 +1,6 @@
 package dev.rowan.backup.transfer;
 
+import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,7 +49,7 @@ class CopyTest {
   /** Returns the content of a store that is visible to clients. */
   static List<Object> content(Endpoint endpoint) throws Exception {
     List<Object> content = new ArrayList<>();
-    try (RevisionLog log = endpoint.openExisting()) {
+    try (DatabaseLog log = endpoint.openExisting()) {
       log.scan(
           Long.MAX_VALUE,
           new LogScans.ScanVisitor() {
@@ -76,7 +77,7 @@ class CopyTest {
 
   private Endpoint filled() throws Exception {
     Endpoint from = endpoint("from.db");
-    try (RevisionLog log = from.open(false);
+    try (DatabaseLog log = from.open(false);
         Filling filling = log.fill()) {
       filling.add(
           List.of(
@@ -128,7 +129,7 @@ class CopyTest {
   @Test
   void copyFromFileInUseIsRejected() throws Exception {
     Endpoint from = filled();
-    try (RevisionLog served = from.open(false)) {
+    try (DatabaseLog served = from.open(false)) {
       assertThat(served.head().revision()).isEqualTo(4);
       assertThatThrownBy(() -> Copy.copy(from, endpoint("to.db"), null, (done, all) -> {}))
           .isInstanceOf(CommandException.class)

@@ -1,5 +1,6 @@
 package dev.rowan.backup.transfer;
 
+import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -29,7 +30,7 @@ class ExportTest {
   @Test
   void exportedSnapshotRestoresToIdenticalStore() throws Exception {
     Endpoint from = endpoint("from.db");
-    try (RevisionLog log = from.open(false);
+    try (DatabaseLog log = from.open(false);
         Filling filling = log.fill()) {
       filling.add(
           List.of(CopyTest.put(2, 0, "a", "1", 0), CopyTest.put(3, 0, "b", "2", 0)), List.of());
@@ -42,7 +43,9 @@ class ExportTest {
     assertThat(bytes).isEqualTo(Files.size(file));
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
-    assertThat(folder.toFile().list()).doesNotContain("rowan-export").hasSizeLessThan(6);
+    assertThat(folder.toFile().list())
+        .noneMatch(name -> name.startsWith("rowan-export"))
+        .hasSizeLessThan(6);
     RestoreReport report =
         Restore.restore(new RestoreSource(file, false, 0), endpoint("to.db"), Progress.IGNORED);
     assertThat(report.rows()).isEqualTo(2);
@@ -52,7 +55,7 @@ class ExportTest {
   @Test
   void exportRefusesToOverwriteExistingFileOrSymlink() throws Exception {
     Path file = Files.writeString(folder.resolve("snapshot.db"), "mine");
-    try (RevisionLog log = endpoint("from.db").open(false)) {
+    try (DatabaseLog log = endpoint("from.db").open(false)) {
       assertThat(log.head().revision()).isEqualTo(1);
     }
 

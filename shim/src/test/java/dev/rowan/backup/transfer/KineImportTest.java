@@ -179,7 +179,8 @@ class KineImportTest {
               KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
           .isInstanceOfSatisfying(
               KineImport.Takeover.Rejected.class,
-              rejected -> assertThat(rejected.message()).contains("a kine server is still writing to"));
+              rejected ->
+                  assertThat(rejected.message()).contains("a kine server is still writing to"));
     }
     assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isEqualTo(new KineImport.Takeover.Imported());

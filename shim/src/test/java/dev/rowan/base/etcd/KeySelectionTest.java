@@ -83,8 +83,7 @@ class KeySelectionTest {
     "/a/we, web, false",
     "/noise/web, web, false"
   })
-  void filterCanIgnoreCaseAndExcludePrefixes(
-      String key, String text, boolean passes) {
+  void filterCanIgnoreCaseAndExcludePrefixes(String key, String text, boolean passes) {
     KeySelection filter =
         new KeySelection(
             KeyFilter.newBuilder()

@@ -7,6 +7,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.proto.rowanpb.MemberAnswer;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
+import dev.rowan.store.host.Clock;
 import io.grpc.Context;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +45,7 @@ class MemberRequestsTest {
 
   private CompletableFuture<Members> ask(
       Duration election, Duration requestTimeout, IntFunction<MemberAnswer> answers) {
-    LeaderTracker leaders = new LeaderTracker();
+    LeaderTracker leaders = new LeaderTracker(Clock.SYSTEM);
     leaders.changed(1, SELF);
     QuorumMembers.Options options =
         new QuorumMembers.Options(

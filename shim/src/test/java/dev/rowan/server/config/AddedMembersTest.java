@@ -26,7 +26,8 @@ class AddedMembersTest {
         "d, e | a,b=http://a:1,d, e=http://d:1 | [http://a:1]",
         "d | a=http://a:1/,b=nonsense,=http://:1,d=http://d:1 | [http://a:1]"
       })
-  void memberListWithUnusualNamesAndUrlsIsAccepted(String name, String list, String others) throws Exception {
+  void memberListWithUnusualNamesAndUrlsIsAccepted(String name, String list, String others)
+      throws Exception {
     QuorumConfig quorum = quorum(name, list, "http://d:1", "existing");
 
     assertThat(quorum.name()).isEqualTo(name);

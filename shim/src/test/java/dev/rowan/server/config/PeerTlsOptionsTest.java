@@ -69,7 +69,8 @@ class PeerTlsOptionsTest {
   /** As in etcd, setting a CA file is enough to make certificates mandatory. */
   @ParameterizedTest
   @CsvSource({"--peer-client-cert-auth, true", "--peer-trusted-ca-file=ca.pem, true", "'', false"})
-  void clientCertAuthOrCaFileMakesPeerCertificatesMandatory(String flag, boolean required) throws UsageException {
+  void clientCertAuthOrCaFileMakesPeerCertificatesMandatory(String flag, boolean required)
+      throws UsageException {
     Invocation.Serve serve = serve(HTTPS + PAIR + flag);
 
     assertThat(tls(serve).own().clients().required()).isEqualTo(required);

@@ -278,8 +278,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void unwrittenStoreIsRefusedIfDefaultDirectoryHasAnImport(boolean member)
-      throws Exception {
+  void unwrittenStoreIsRefusedIfDefaultDirectoryHasAnImport(boolean member) throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     data = data.resolveSibling("a.rowan");
     List<String> named = member ? member(peer) : single(data, "--name=a");

@@ -8,6 +8,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -30,7 +31,7 @@ class ResponseRowsTest {
   @BeforeEach
   void fill() throws Exception {
     log = Endpoint.parse("", folder).open(true);
-    values = new ValueCache(log, MemoryBudget.ofHeap());
+    values = new ValueCache(log, MemoryBudget.ofHeap(), Clock.SYSTEM);
     for (long id : ids) {
       values.add(new Change(id, row(id), 0));
     }

@@ -1,5 +1,6 @@
 package dev.rowan.store.commit;
 
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.SharedLog;
 import java.lang.reflect.InvocationHandler;
@@ -23,23 +24,23 @@ public final class ChangedLog {
    * Returns a log that passes its calls to the handler, and rethrows the real log's exceptions
    * unwrapped.
    */
-  public static RevisionLog of(Handler calls) {
-    return proxy(RevisionLog.class, calls);
+  public static DatabaseLog of(Handler calls) {
+    return proxy(calls, DatabaseLog.class);
   }
 
   /**
    * Returns a shared log that passes its calls to the handler. It has no write lock and no list of
    * instances.
    */
-  public static RevisionLog shared(Handler calls) {
-    return proxy(SharedLog.class, calls);
+  public static DatabaseLog shared(Handler calls) {
+    return proxy(calls, DatabaseLog.class, SharedLog.class);
   }
 
-  private static RevisionLog proxy(Class<? extends RevisionLog> type, Handler calls) {
-    return (RevisionLog)
+  private static DatabaseLog proxy(Handler calls, Class<?>... types) {
+    return (DatabaseLog)
         Proxy.newProxyInstance(
             RevisionLog.class.getClassLoader(),
-            new Class<?>[] {type},
+            types,
             (proxy, method, arguments) -> {
               try {
                 return method.isDefault() && method.getDeclaringClass() == SharedLog.class

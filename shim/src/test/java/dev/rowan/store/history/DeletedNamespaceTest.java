@@ -15,6 +15,7 @@ import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +50,12 @@ class DeletedNamespaceTest {
     store = SmallStore.keeping(folder, List.of(ByteString.copyFromUtf8("/registry/leases/")));
     history =
         new HistoryStore(
-            store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
+            store.log,
+            store.state.index(),
+            store.state.values(),
+            null,
+            MemoryBudget.ofHeap(),
+            Clock.SYSTEM);
     put(NAMESPACE, "v1", "Namespace", "", "");
     put(REVOKED, "rbac.authorization.k8s.io/v1", "RoleBinding", "", "");
     put(WIDGET, "example.com/v1", "Widget", ",\"uid\":\"old\"", "running");

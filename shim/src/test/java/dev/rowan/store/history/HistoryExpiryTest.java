@@ -12,6 +12,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.commit.ChangedLog;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryExclusions;
@@ -138,7 +139,12 @@ class HistoryExpiryTest {
       assertThat(left.bytes()).isPositive();
       HistoryStore past =
           new HistoryStore(
-              store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
+              store.log,
+              store.state.index(),
+              store.state.values(),
+              null,
+              MemoryBudget.ofHeap(),
+              Clock.SYSTEM);
       assertThat(HistoryModel.read(past, left.completeFrom(), 10))
           .containsExactly("a=value " + (left.completeFrom() - 2));
     }

@@ -11,6 +11,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryManifestsRequest;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,7 +33,12 @@ class HistoryManifestsTest {
     store = SmallStore.keeping(folder);
     past =
         new HistoryStore(
-            store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
+            store.log,
+            store.state.index(),
+            store.state.values(),
+            null,
+            MemoryBudget.ofHeap(),
+            Clock.SYSTEM);
   }
 
   @AfterEach

@@ -13,6 +13,7 @@ import dev.rowan.proto.rowanpb.KeyFilter;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.model.HistoryConfig;
@@ -40,7 +41,12 @@ class HistoryStoreTest {
 
   static HistoryStore past(SmallStore store, HistoryConfig config) {
     return new HistoryStore(
-        store.log, store.state.index(), store.state.values(), config, MemoryBudget.ofHeap());
+        store.log,
+        store.state.index(),
+        store.state.values(),
+        config,
+        MemoryBudget.ofHeap(),
+        Clock.SYSTEM);
   }
 
   private static Moment revision(long revision) {
@@ -151,7 +157,12 @@ class HistoryStoreTest {
       store.prune(10);
       HistoryStore past =
           new HistoryStore(
-              store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
+              store.log,
+              store.state.index(),
+              store.state.values(),
+              null,
+              MemoryBudget.ofHeap(),
+              Clock.SYSTEM);
 
       assertThat(HistoryModel.read(past, 4, 10)).containsExactly("a=3");
       assertThatThrownBy(() -> past.range(everything().setAt(revision(3)).build()))
@@ -195,7 +206,8 @@ class HistoryStoreTest {
               store.state.index(),
               new ValueCache(store.log, CACHE_BYTES),
               ALL,
-              MemoryBudget.ofHeap());
+              MemoryBudget.ofHeap(),
+              Clock.SYSTEM);
 
       assertThat(HistoryModel.readSince(past, 1, 10))
           .containsExactly("5 -/pods/a=1", "4 /pods/a=1", "3 /events/a=2");
@@ -217,7 +229,8 @@ class HistoryStoreTest {
               store.state.index(),
               new ValueCache(store.log, CACHE_BYTES),
               null,
-              MemoryBudget.ofHeap());
+              MemoryBudget.ofHeap(),
+              Clock.SYSTEM);
 
       assertThat(HistoryModel.readSince(past, 0, 10)).containsExactly("4 a=3");
       assertThatThrownBy(() -> past.range(only("a").setAt(revision(3)).build()))
@@ -259,7 +272,12 @@ class HistoryStoreTest {
       store.prune(10);
       HistoryStore past =
           new HistoryStore(
-              store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
+              store.log,
+              store.state.index(),
+              store.state.values(),
+              null,
+              MemoryBudget.ofHeap(),
+              Clock.SYSTEM);
 
       assertThat(past.range(only("a").setAt(revision(2)).build()).getRowsCount()).isEqualTo(1);
       assertThatThrownBy(() -> past.range(only("b").setAt(revision(3)).build()))

@@ -7,6 +7,7 @@ import dev.rowan.proto.rowanpb.HistoryRangeRequest;
 import dev.rowan.proto.rowanpb.HistoryRangeResponse;
 import dev.rowan.proto.rowanpb.ValueForm;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -17,7 +18,12 @@ class RowFormsTest {
 
   private static HistoryStore past(SmallStore store) {
     return new HistoryStore(
-        store.log, store.state.index(), store.state.values(), null, MemoryBudget.ofHeap());
+        store.log,
+        store.state.index(),
+        store.state.values(),
+        null,
+        MemoryBudget.ofHeap(),
+        Clock.SYSTEM);
   }
 
   private static HistoryRangeRequest.Builder everything() {

@@ -10,6 +10,7 @@ import java.util.function.IntConsumer;
 
 /**
  * A benchmark for the key index. Run it manually after {@code mvnw verify}:
+ *
  * <pre>
  * java -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xmx3g -cp
  *   shim/target/classes:shim/target/test-classes:dialects/target/classes

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.etcdserverpb.CompactionResponse;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -29,7 +30,7 @@ class CompactionHashesTest {
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
-    StoreSize size = new StoreSize(store.log, null);
+    StoreSize size = new StoreSize(store.log, null, Clock.SYSTEM);
     hashes =
         new CompactionHashes(
             store.log,

@@ -8,6 +8,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.proto.etcdserverpb.DefragmentResponse;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -37,7 +38,7 @@ class DefragmenterTest {
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
-    size = new StoreSize(store.log, null);
+    size = new StoreSize(store.log, null, Clock.SYSTEM);
     defragmenter =
         new Defragmenter(
             () -> {

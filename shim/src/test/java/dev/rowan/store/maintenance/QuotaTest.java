@@ -14,6 +14,7 @@ import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.store.apply.WriteCost;
 import dev.rowan.store.commit.SmallStore;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.Command;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
@@ -32,7 +33,7 @@ class QuotaTest {
   @BeforeEach
   void open() throws LogException {
     store = new SmallStore(folder);
-    size = new StoreSize(store.log, null);
+    size = new StoreSize(store.log, null, Clock.SYSTEM);
     store.listen((view, changes) -> size.committed(changes));
   }
 
@@ -47,7 +48,8 @@ class QuotaTest {
   }
 
   private Quota bytes(long bytes) {
-    return new Quota(bytes, true, size, store.state.alarms(), store.sequencer, SmallStore.MEMBER);
+    return new Quota(
+        bytes, true, () -> true, size, store.state.alarms(), store.sequencer, SmallStore.MEMBER);
   }
 
   private static PutRequest.Builder put(int bytes) {

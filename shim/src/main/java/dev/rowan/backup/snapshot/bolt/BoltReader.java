@@ -119,7 +119,8 @@ public final class BoltReader implements AutoCloseable {
         page(meta.root()),
         (page, index) -> {
           if (!page.bucket(index) || page.value(index).size() < BUCKET_BYTES) {
-            throw new DamagedException("it is damaged: its root contains something other than buckets");
+            throw new DamagedException(
+                "it is damaged: its root contains something other than buckets");
           }
           buckets.put(page.key(index).toStringUtf8(), page.value(index));
         });
@@ -145,7 +146,8 @@ public final class BoltReader implements AutoCloseable {
         root(bucket, place),
         (page, index) -> {
           if (page.bucket(index)) {
-            throw new DamagedException("it is damaged: bucket " + bucket + " contains another bucket");
+            throw new DamagedException(
+                "it is damaged: bucket " + bucket + " contains another bucket");
           }
           visitor.entry(page.key(index), page.value(index));
         });

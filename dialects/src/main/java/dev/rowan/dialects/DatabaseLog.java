@@ -1,0 +1,34 @@
+package dev.rowan.dialects;
+
+/**
+ * A log that writes directly to its database, and can therefore be bulk loaded and serve a mirror.
+ * A quorum's log can't, because all of its writes must go through Raft.
+ */
+public interface DatabaseLog extends RevisionLog {
+  /**
+   * Starts a bulk load into a new, empty log. The appending thread calls this, and must not use the
+   * log for anything else until the bulk load is closed.
+   *
+   * @throws LogException.Conflict if the log has already been appended to
+   */
+  default Filling fill() throws LogException {
+    Head fresh = head();
+    fresh.checkFresh();
+    return fillAfter(fresh);
+  }
+
+  /**
+   * Starts a bulk load, as {@link #fill} does, that adds later revisions of the store that this log
+   * mirrors. Revisions may be skipped, so readers may have to reload the log. An existing {@link
+   * History} is preserved, and the timestamps of the new revisions are unknown.
+   *
+   * @throws LogException.Conflict if the head of the log isn't {@code base}
+   */
+  Filling fillAfter(Head base) throws LogException;
+
+  /**
+   * Sets or clears the marker that identifies the store as a mirror ({@link Schema#FOLLOWER}).
+   * Unless the log is shared, only the appending thread may call this.
+   */
+  void markFollower(boolean follows) throws LogException;
+}

@@ -1,0 +1,82 @@
+package dev.rowan.store;
+
+import dev.rowan.dialects.CommitLog;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.LogScans;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.MetaRows;
+import dev.rowan.store.apply.StoreState;
+import dev.rowan.store.model.Expiries;
+import dev.rowan.store.model.PruningHold;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Read-only access to the log of a running {@link Store}, for snapshots and backups. Thread-safe.
+ * The methods that throw {@link LogException} block on the database.
+ */
+public final class BackupAccess {
+  /** The meta bucket that contains the {@link #notes}. */
+  public static final String BUCKET = StoreState.BACKUP_BUCKET;
+
+  private final StoreParts parts;
+
+  BackupAccess(StoreParts parts) {
+    this.parts = parts;
+  }
+
+  /** Reads the head from the database, which may be ahead of this instance. */
+  public Head head() throws LogException {
+    return parts.log.head();
+  }
+
+  /** Reads one row, and returns null if the log doesn't contain it. */
+  public @Nullable LogRow row(long id) throws LogException {
+    return parts.log.rows(new long[] {id}).getFirst();
+  }
+
+  public MetaRows metaRows() throws LogException {
+    return MetaRows.read(parts.log);
+  }
+
+  /** See {@link CommitLog#changesSince}. */
+  public CommitLog.Changes changesSince(Head known, int rowsMax) throws LogException {
+    return parts.log.changesSince(known, rowsMax);
+  }
+
+  /** Scans the whole log. The caller must have a {@link PruningHold}. */
+  public void scan(LogScans.ScanVisitor visitor) throws LogException {
+    parts.log.scanUnpruned(visitor);
+  }
+
+  /**
+   * Prevents the changes after a revision from being pruned from the log, even if they are
+   * compacted.
+   *
+   * @param holder the name to log if the hold times out
+   * @return the hold, which has already been released if some of these rows may have been pruned
+   */
+  public PruningHold holdPruning(String holder, long revision, Duration atMost) {
+    return parts.pruner.hold(holder, revision, atMost);
+  }
+
+  /**
+   * Prevents pruning of the rows that the current {@link Store#view}, or any later view, can read.
+   */
+  public PruningHold holdPruning(String holder, Duration atMost) {
+    return parts.pruner.hold(holder, atMost);
+  }
+
+  /** Returns the meta rows that the backup had stored at the time the log was read. */
+  public List<MetaRow> notes() {
+    return parts.state.backupNotes();
+  }
+
+  /** Returns the most recent revisions that were not caused by a client. */
+  public Expiries expiries() {
+    return parts.sequencer.expiries();
+  }
+}
