@@ -30,7 +30,7 @@ class JetcdTest {
   private static final ByteSequence VALUE = ByteSequence.from("hello", UTF_8);
 
   @Test
-  void clientPutsGetsAndWatches() throws Exception {
+  void clientCanPutGetAndWatch() throws Exception {
     try (Client client = Client.builder().endpoints(ROWAN.clientUrl()).build()) {
       long revision = client.getKVClient().put(KEY, VALUE).get().getHeader().getRevision();
       var event = new CompletableFuture<WatchResponse>();

@@ -130,8 +130,8 @@ class ArchitectureTest {
   }
 
   /**
-   * The history classes are exported because commands also read the history of a log that no store
-   * has opened.
+   * The history classes are exempt, because commands also read the history directly from a log,
+   * without opening a store.
    */
   @Test
   void storeInternalsAreNotUsedOutsideTheStore() {
@@ -289,7 +289,7 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** This ensures that a server without S3 doesn't load any of the SDK's classes. */
+  /** This rule ensures that a server that doesn't use S3 loads no classes from the AWS SDK. */
   @Test
   void onlyS3ClassesDependOnAwsSdk() {
     noClasses()
@@ -320,8 +320,7 @@ class ArchitectureTest {
   }
 
   /**
-   * The exceptions are quorum members and the code that replaces kine, because both work directly
-   * on files.
+   * Quorum members and the code that replaces kine are exempt, because both work directly on files.
    */
   @Test
   void serverDoesNotDependOnSpecificDialect() {
@@ -396,9 +395,9 @@ class ArchitectureTest {
         .check(ROWAN);
   }
 
-  /** Lambdas are not followed, because they often run on another thread. */
+  /** The check ignores calls inside lambdas, because lambdas often run on another thread. */
   @Test
-  void eventLoopCodeCallsNoMethodThatBlocksIndirectly() {
+  void eventLoopCodeNeverBlocksIndirectly() {
     Map<JavaMethod, String> paths = new HashMap<>();
     Deque<JavaMethod> unvisited = new ArrayDeque<>();
     for (JavaClass type : ROWAN.that(ON_EVENT_LOOPS)) {
@@ -433,9 +432,9 @@ class ArchitectureTest {
     assertThat(blocking).isEmpty();
   }
 
-  /** Otherwise a seeded test could not control their timeouts. */
+  /** A seeded test can't control the timeouts of code that reads the system clock directly. */
   @Test
-  void simulatedCodeReadsOnlyTheHostsClock() {
+  void simulatedCodeNeverReadsSystemClockDirectly() {
     noClasses()
         .that()
         .resideInAnyPackage(

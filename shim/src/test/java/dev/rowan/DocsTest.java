@@ -163,8 +163,8 @@ class DocsTest {
   }
 
   /**
-   * The versions must match so that the documented commands find this build's packages, and the
-   * chart finds its image.
+   * The versions must match so that the documented commands and the chart refer to this build's
+   * packages and image.
    */
   @Test
   void documentedPackageVersionsMatchTheBuild() throws IOException {
@@ -183,7 +183,7 @@ class DocsTest {
 
   /** Clients get their endpoints from the member list, and they can't connect to 0.0.0.0. */
   @Test
-  void examplesWithWildcardListenAddressAdvertiseClientUrls() throws IOException {
+  void examplesThatListenOnAllAddressesAdvertiseClientUrls() throws IOException {
     for (Path document : Documents.all()) {
       assertThat(Documents.lines(document))
           .as(document.toString())

@@ -75,8 +75,8 @@ final class SuitesTest {
   }
 
   /**
-   * Tags are cumulative, so a method can't run in an earlier suite than its class, and a superclass
-   * must not declare a suite.
+   * A method inherits the tags of its class and superclasses. It therefore can't run in an earlier
+   * suite than its class, and a superclass must not declare a suite.
    */
   @Test
   void suiteTagsDoNotConflict() {
@@ -95,7 +95,7 @@ final class SuitesTest {
   }
 
   @Test
-  void ciScriptAndManualListEveryTestArea() throws IOException {
+  void everyTestAreaAppearsInCiScriptAndManual() throws IOException {
     List<String> areas =
         Stream.of(Suite.class.getClasses())
             .flatMap(suite -> Stream.of(suite.getAnnotationsByType(Tag.class)))

@@ -15,8 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The messages and RPCs of etcd's API, read from a table, with a way to find out which RPCs Rowan
- * implements.
+ * The messages and RPCs of etcd's API, read from a table. This class also determines which RPCs
+ * Rowan implements.
  *
  * @param messages the fields of each message, keyed by its fully qualified name
  * @param calls the RPC names as they appear on the wire, such as {@code etcdserverpb.KV/Range}
@@ -52,8 +52,8 @@ record Wire(Map<String, List<String>> messages, List<String> calls) {
   }
 
   /**
-   * Maps the simple name of each message, service and method to the member names that may follow it
-   * after a dot.
+   * Maps the simple name of each message, service and method to the names of its members. A
+   * message's members are its fields, and a service's members are its methods.
    */
   Map<String, String> names() {
     Map<String, String> names = new HashMap<>();

@@ -6,7 +6,8 @@ import com.google.protobuf.ByteString;
  * A log row without its value, for reads that avoid loading potentially large values.
  *
  * @param id the revision and sub-revision, see {@link RowId}
- * @param createRevision as in {@link LogRow}, as are the version and the lease: 0 for a deletion
+ * @param createRevision as in {@link LogRow}. For a deletion, the create revision, version and
+ *     lease are all 0
  * @param valueBytes the length of the value
  */
 public record BareRow(

@@ -11,14 +11,14 @@ import java.util.List;
  * @param expectedToken the token of that head
  * @param revision the revision of the next head
  * @param compactRevision the compact revision of the next head
- * @param rows the rows in id order. They cover every revision after that of the current head, up to
+ * @param rows the rows in id order. They cover every revision after the current head's, up to
  *     {@code revision}
  * @param meta at most one change for each (bucket, id)
  * @param timeMillis the timestamp of the batch's first revision, in milliseconds since the epoch; 0
- *     for none. A log with a {@link History} stores it, or the latest stored timestamp if that is
- *     later, because clocks differ and can go backwards. The timestamp also applies to the batches
- *     that follow within the next second. It is ignored if the batch has no rows. An instance that
- *     retains no history passes {@link #UNKNOWN_TIME}
+ *     for none. It also applies to later batches within the next second, and is ignored if the
+ *     batch has no rows. Because clocks differ and can go backwards, a log with a {@link History}
+ *     stores the later of this timestamp and the last stored one. An instance that retains no
+ *     history passes {@link #UNKNOWN_TIME}
  */
 public record Batch(
     long token,
@@ -30,8 +30,9 @@ public record Batch(
     List<MetaRow> meta,
     long timeMillis) {
   /**
-   * Indicates that the last stored timestamp doesn't apply to this batch or to later ones. One
-   * batch per second must carry this value, because other instances may be storing timestamps.
+   * Marks the timestamp of this batch and of later batches as unknown. An instance without a
+   * history must pass this value once per second, because other instances may be storing
+   * timestamps.
    */
   public static final long UNKNOWN_TIME = -1;
 

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChangesPage {
   /**
-   * The total size of keys and values after which a page ends at the next revision boundary,
-   * however few rows it has. Without this limit, 1,000 rows of the largest size that etcd accepts
-   * would take 1.5 GB.
+   * The size limit for a page's keys and values. Beyond it, the page ends at the next revision
+   * boundary. Without this limit, 1,000 rows of etcd's maximum size would take 1.5 GB.
    */
   public static final long BYTES_MAX = 16 << 20;
 
@@ -28,10 +27,10 @@ public final class ChangesPage {
    * Creates an empty page.
    *
    * @param known the head after which the page starts
-   * @param head the head of the log in the snapshot that the rows are read from
-   * @param prunedRevision the latest revision that has had a row deleted
-   * @param forgottenPosition the latest position for which the records of removed meta rows may
-   *     have been deleted
+   * @param head the head of the log in the snapshot being read
+   * @param prunedRevision the latest revision from which a row has been pruned
+   * @param forgottenPosition the position up to which the tombstones of meta rows may have been
+   *     deleted
    * @throws LogException.Rewound if the log went backwards
    * @throws LogException.Pruned if some of the changes have already been deleted
    */

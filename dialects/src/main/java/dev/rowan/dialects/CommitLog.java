@@ -44,13 +44,13 @@ public interface CommitLog {
   /**
    * A page of changes after a known head.
    *
-   * @param head the head after these changes; if more changes follow, its revision is that of the
-   *     last row
+   * @param head the head after these changes; if more changes follow, it has the last row's
+   *     revision
    * @param rows complete revisions, in id order
    * @param meta every changed meta row, including removals; empty except on the last page
    * @param more whether further changes have already been committed
-   * @param heads the head after each batch that follows the known head. Only the last page read
-   *     from a database server includes them, and only up to a limit
+   * @param heads the head of each new batch, up to a limit. Only a database server returns them,
+   *     and only on the last page
    */
   record Changes(Head head, List<LogRow> rows, List<MetaRow> meta, boolean more, List<Head> heads) {
     public Changes(Head head, List<LogRow> rows, List<MetaRow> meta, boolean more) {
@@ -79,10 +79,10 @@ public interface CommitLog {
   void append(Batch batch) throws LogException;
 
   /**
-   * The number of batches for which the log remembers removed meta rows, and whether a batch was
-   * appended. PostgreSQL accepted at most 4,000 batches per second from one instance. At that rate,
-   * an instance can be disconnected for 65 s before it gets {@link LogException.Pruned} and reloads
-   * the log. The number therefore only limits disk usage; correctness doesn't depend on it.
+   * The number of recent batches for which the log retains the heads and the tombstones of meta
+   * rows. This only limits disk usage and doesn't affect correctness: an instance that falls
+   * further behind gets {@link LogException.Pruned} and reloads the log. That takes 65 s at 4,000
+   * batches per second, the highest rate measured for one instance on PostgreSQL.
    */
   long BATCHES_REMEMBERED = 1 << 18;
 
@@ -95,8 +95,7 @@ public interface CommitLog {
   }
 
   /**
-   * Reads rows as {@link #rows(long[])} does, but keeps little more than {@code bytesMax} in
-   * memory.
+   * Reads rows as {@link #rows(long[])} does, but limits memory use to roughly {@code bytesMax}.
    *
    * @return null if the total size of the values exceeds that limit
    */

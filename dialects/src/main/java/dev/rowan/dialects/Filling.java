@@ -4,8 +4,8 @@ import java.util.List;
 
 /**
  * Bulk loads another store's rows into a log, preserving their revisions. The whole load is one
- * transaction: nothing is visible before {@link #finish}, and nothing remains if the process exits
- * or the load is closed earlier. Not thread safe.
+ * transaction, so nothing is visible until {@link #finish} commits it. An unfinished load is rolled
+ * back when it is closed or the process exits. Not thread safe.
  */
 public interface Filling extends AutoCloseable {
   /**

@@ -44,7 +44,7 @@ public record Head(long position, long revision, long compactRevision, long toke
     return position == other.position && token == other.token;
   }
 
-  /** Throws if the log has moved past the head from which a bulk load was meant to continue. */
+  /** Throws if the log has advanced past {@code base}, the starting point of a bulk load. */
   public void checkAt(Head base) throws LogException.Conflict {
     if (!isSameAs(base)) {
       throw new LogException.Conflict("a Rowan instance has written to it in the meantime");

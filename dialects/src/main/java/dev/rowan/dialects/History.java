@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores rows that were pruned from the log but are retained for some time, and the timestamps of
+ * Stores the rows that were pruned from the log, for a limited time. Also stores the timestamps of
  * revisions. Rows whose keys are longer than {@link #KEY_BYTES_MAX} bytes aren't retained.
  *
- * <p>Each row has an end revision, which is the revision of the next change to its key. The row was
- * the state of its key from its own revision (inclusive) to its end revision (exclusive). The end
- * revision of a deletion is its own revision.
+ * <p>Each row has an end revision, which is the revision of the next change to its key. The row is
+ * valid from its own revision (inclusive) to its end revision (exclusive). The end revision of a
+ * deletion is its own revision.
  *
  * <pre>
  * put a 1   revision 5   row 5, end 8
@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  * delete a  revision 9   row 9, end 9
  * </pre>
  *
- * <p>{@link LogUpkeep#keepHistory} creates the history. {@link #move} must be called by the thread
- * that appends to the log, as must {@link #expire} unless the log is shared. Any thread may call
- * the other methods. All methods block on the database.
+ * <p>{@link LogUpkeep#keepHistory} creates the history. Only the appending thread may call {@link
+ * #move}. Unless the log is shared, the same applies to {@link #expire}. Any thread may call the
+ * other methods. All methods block on the database.
  */
 public interface History {
   /** The maximum number of rows that one call reads. */
   int ROWS_MAX = 1000;
 
   /**
-   * The maximum number of rows that one call searches for {@link Keys#containing}. Searching this
-   * many takes a few milliseconds.
+   * The maximum number of rows that one substring search ({@link Keys#containing}) scans. Scanning
+   * this many takes a few milliseconds.
    */
   int SEARCHED_MAX = 20_000;
 
@@ -38,22 +38,22 @@ public interface History {
   int KEY_BYTES_MAX = 2000;
 
   /**
-   * One timestamp is stored per interval of this length, so a change may have happened up to this
-   * long after its timestamp.
+   * The resolution of timestamps. Only one is stored per interval, so a change may have happened up
+   * to one interval after its timestamp.
    */
   Duration TIME_PRECISION = Duration.ofSeconds(1);
 
   /**
-   * The maximum tolerated clock skew between instances, and the most that a clock may be set back.
-   * Timestamps are too late by at most this amount. A timestamp further in the future is invalid.
+   * The maximum tolerated clock error, whether from skew between instances or from a clock being
+   * set back. A timestamp can be ahead by at most this amount, and one further in the future is
+   * invalid.
    */
   Duration CLOCKS_DIFFER_MAX = Duration.ofMinutes(10);
 
   /**
-   * Moves rows from the log into the history, in one transaction that also does the work of {@link
+   * Moves rows from the log into the history. The same transaction also does the work of {@link
    * LogUpkeep#prune}. Rows that are missing from the log are skipped, because another instance has
-   * already moved them. If the database is out of space, the rows are deleted instead of retained,
-   * because that is how space is freed.
+   * already moved them. If the database is full, the rows are deleted instead, to free space.
    *
    * @param ids at most {@link LogUpkeep#PRUNE_ROWS_MAX} row ids
    * @param ends the end revision of each row; 0 to delete the row without retaining it
@@ -64,13 +64,12 @@ public interface History {
 
   /**
    * Deletes rows whose end revision is at most {@code throughEnd}, oldest end revision first.
-   * Afterwards the history is complete from the latest of these end revisions onwards. A call stops
+   * Afterwards the history is complete from the highest deleted end revision onwards. A call stops
    * early if the rows are large.
    *
-   * <p>Once no such row is left, this deletes the timestamps of earlier revisions, except for the
-   * latest of them, which becomes the start of the history. It also marks timestamps as unknown if
-   * they are more than {@link #CLOCKS_DIFFER_MAX} in the future, so the local clock must be
-   * correct.
+   * <p>Once all expired rows are gone, this method deletes the expired timestamps. It keeps the
+   * latest one, which becomes the start of the history. It also invalidates timestamps that are
+   * more than {@link #CLOCKS_DIFFER_MAX} in the future, so the local clock must be correct.
    *
    * @param rowsMax the maximum number of rows or timestamps to delete, at most {@link #ROWS_MAX}
    * @return the number of deleted rows or timestamps; 0 if none are left
@@ -78,9 +77,8 @@ public interface History {
   int expire(long throughEnd, int rowsMax) throws LogException;
 
   /**
-   * Returns whether rows should expire early because the disk is nearly full. This applies only to
-   * a log that would fail permanently without free space, and only if the log can reuse the space
-   * that the rows occupy.
+   * Returns whether rows should expire early because the disk is nearly full. True only if a full
+   * disk would be fatal to the log, and the log can reuse the freed space.
    */
   default boolean lacksSpace() throws LogException {
     return false;
@@ -126,15 +124,15 @@ public interface History {
    * key.
    *
    * @param last the position after which the next read continues; null if no rows follow. If a
-   *     search for changes stops at a revision boundary, this position has the first id of that
-   *     revision and an empty key
+   *     search for changes stops at a revision boundary, the position consists of that revision's
+   *     first id and an empty key
    */
   record Page(List<BareRow> rows, @Nullable Place last) {
     public static final Page EMPTY = new Page(List.of(), null);
   }
 
   /**
-   * Reads rows that were the state of their keys at a revision, in key order.
+   * Reads the rows that were current at a revision, in key order.
    *
    * @param rowsMax at most {@link #ROWS_MAX}
    */
@@ -150,12 +148,12 @@ public interface History {
       throws LogException;
 
   /**
-   * Reads the rows that the given changes replaced or deleted: for each key, the latest row before
-   * its change.
+   * Reads the previous row of each given change, which is the row that the change replaced or
+   * deleted.
    *
    * @param keys at most {@link #ROWS_MAX} keys
    * @param beforeIds for each key, the id of the change
-   * @return one element for each key, which is null if the history has no such row
+   * @return one element per key; null where the history has no previous row
    */
   List<@Nullable BareRow> before(List<ByteString> keys, long[] beforeIds) throws LogException;
 
@@ -175,9 +173,9 @@ public interface History {
   long[] times(long[] revisions) throws LogException;
 
   /**
-   * Returns the latest revision that is known to have been written by the given time, or at most
-   * one second later. If the timestamp of the next revision is unknown, that revision may also have
-   * been written by then. Returns 0 if the history has no timestamp that early.
+   * Returns the latest revision known to have been written by the given time, with a tolerance of
+   * one second. The true revision may be higher if the next revision's timestamp is unknown.
+   * Returns 0 if the time precedes all stored timestamps.
    */
   long revisionAt(Instant time) throws LogException;
 }

@@ -54,8 +54,8 @@ public final class KineTable implements AutoCloseable {
       ByteString.copyFromUtf8("compact_rev_key_apiserver");
 
   /**
-   * The format of the value that kine stores under {@link #APISERVERS_KEY}: the version, followed
-   * in newer releases by the client's value.
+   * The format of the value that kine stores under {@link #APISERVERS_KEY}. It starts with the
+   * key's version, and newer kine releases append the client's value.
    */
   private static final Pattern VERSIONED = Pattern.compile("(?s)([0-9]{1,18})(?:\\|(.*))?");
 
@@ -108,7 +108,7 @@ public final class KineTable implements AutoCloseable {
         name,
         errors,
         () -> {
-          // The server may take a long time to sort a large table.
+          // The timeout is long because the server may have to sort a large table.
           connection.setNetworkTimeout(Runnable::run, SILENCE_MAX_MILLIS);
           connection.setReadOnly(true);
           connection.setAutoCommit(false);

@@ -90,8 +90,8 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The call reached a different server from the one that the log is bound to, and had no effect.
-   * That server may be missing commits, so the store must recover before it uses the log again.
+   * The log is bound to one server, but the call reached another and had no effect. The new server
+   * may be missing commits, so the store must recover before it uses the log again.
    */
   public static final class ServerChanged extends Unavailable {
     private static final long serialVersionUID = 1;

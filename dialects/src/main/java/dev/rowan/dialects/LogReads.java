@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Implements the log reads that are the same in every database. The caller provides the snapshot.
  * Not thread safe.
  *
- * <p>Long results are paginated by id, which within a snapshot returns the same rows as a cursor. A
- * cursor would need a named statement, which a connection pooler in transaction mode doesn't
- * support, and MySQL's driver would read the whole result into memory.
+ * <p>Long results are paginated by id instead of using a cursor, which is equivalent within a
+ * snapshot. A cursor needs a named statement, which a connection pooler in transaction mode doesn't
+ * support. MySQL's driver would also read the whole result into memory.
  */
 public record LogReads(Connection connection, Sql sql) {
   /** Runs before each row, and may abort the read by throwing. */

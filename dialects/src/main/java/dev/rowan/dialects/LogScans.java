@@ -19,9 +19,9 @@ public interface LogScans {
   void scan(long throughId, ScanVisitor visitor) throws LogException;
 
   /**
-   * Scans the whole log while the caller blocks pruning for any compaction after the head. This
-   * allows an SQLite file to be read in several short snapshots, with WAL checkpoints in between.
-   * After one long snapshot, commits would have to wait for the checkpoint.
+   * Scans the whole log. The caller must prevent later compactions from pruning rows during the
+   * scan. An SQLite file can then be read in several short snapshots, with WAL checkpoints in
+   * between. A single long snapshot would postpone the checkpoint, which would then stall commits.
    */
   default void scanUnpruned(ScanVisitor visitor) throws LogException {
     scan(Long.MAX_VALUE, visitor);

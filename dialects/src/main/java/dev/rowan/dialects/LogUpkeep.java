@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The maintenance operations of a log, which bulk load it and limit its size. The appending thread
- * calls {@link #prune} and {@link #idle}. Any thread may call the other methods, unless they state
+ * The maintenance operations of a log: bulk loading, and limiting its size. The appending thread
+ * calls {@link #prune} and {@link #idle}. Any thread may call the other methods, unless documented
  * otherwise.
  */
 public interface LogUpkeep {
@@ -17,9 +17,8 @@ public interface LogUpkeep {
   int PRUNE_ROWS_MAX = 1000;
 
   /**
-   * Deletes the given rows, of which there may be at most {@link #PRUNE_ROWS_MAX}. Also deletes up
-   * to the same number of removed meta rows that are more than {@link CommitLog#BATCHES_REMEMBERED}
-   * batches old.
+   * Deletes up to {@link #PRUNE_ROWS_MAX} given rows. Also deletes old tombstones of meta rows, up
+   * to the same limit. A tombstone is old after {@link CommitLog#BATCHES_REMEMBERED} batches.
    */
   void prune(long[] ids) throws LogException;
 
@@ -30,15 +29,15 @@ public interface LogUpkeep {
   default void readAhead(long[] ids) throws LogException {}
 
   /**
-   * Enables the retention of pruned rows, if it isn't enabled yet. Older versions of Rowan then
-   * reject the store. Called at every startup with history retention, before the log is loaded.
+   * Enables the retention of pruned rows, after which older versions of Rowan reject the store. If
+   * history retention is configured, this is called at every startup, before the log is loaded.
    *
-   * <p>From then on, callers use {@link History#move} instead of {@link #prune}. Rows that {@code
-   * prune} deletes leave a gap, and the history restarts after that gap. The history also restarts
-   * if this call retains keys that the previous startup excluded.
+   * <p>From then on, callers use {@link History#move} instead of {@link #prune}. A call to {@code
+   * prune} leaves a gap, and the history restarts after that gap. The history also restarts if
+   * previously excluded keys are included.
    *
-   * @param excluded the prefixes of keys whose rows are passed to {@code move} without an end
-   *     revision. Each prefix is a single line of text
+   * @param excluded the prefixes of keys that aren't retained. Their rows are passed to {@code
+   *     move} without an end revision. Each prefix is a single line of text
    */
   History keepHistory(List<ByteString> excluded) throws LogException;
 
@@ -57,10 +56,11 @@ public interface LogUpkeep {
   boolean idle() throws LogException;
 
   /**
-   * Frees the space of deleted rows, or performs one step of that work. If the log isn't shared,
-   * the appending thread calls this, a step takes a few milliseconds, and the space is returned to
-   * the file system. If the log is shared, a call may take minutes but doesn't block other calls,
-   * and the space at least becomes reusable for new rows.
+   * Frees the space of deleted rows, or performs one step of that work.
+   *
+   * <p>For an unshared log, only the appending thread calls this method. Each step takes a few
+   * milliseconds and returns space to the file system. For a shared log, a call may take minutes
+   * but doesn't block other calls. The space may then only become reusable for new rows.
    *
    * @return whether to call this method again
    * @throws LogException.Full if defragmenting itself needs more space than is available; no row

@@ -30,8 +30,8 @@ public final class Outages {
       Set.of(1040, 1047, 1053, 1203, 1205, 1226, 1290, 1792, 1836);
 
   /**
-   * PgBouncer's message when it rejects an option of the endpoint. The error has the same SQLSTATE
-   * as an unavailable server.
+   * PgBouncer's message when it rejects a connection parameter. The SQLSTATE is the same as for an
+   * unavailable server.
    */
   private static final String PARAMETER_REFUSED = "unsupported startup parameter";
 

@@ -1,12 +1,11 @@
 package dev.rowan.dialects;
 
 /**
- * The append-only log of revisions in one database, with its head and the meta rows that change
- * along with it.
+ * The append-only log of revisions in one database, together with its head and meta rows.
  *
- * <p>To support a new database, implement the three parent interfaces, and also {@link SharedLog}
- * if several instances can use the database. {@code ServerLog} provides most of the implementation
- * for a database server. All methods block on the database.
+ * <p>To support a new database, implement the three parent interfaces. If several instances can use
+ * the database, also implement {@link SharedLog}. {@code ServerLog} provides most of the
+ * implementation for a database server. All methods block on the database.
  */
 public interface RevisionLog extends CommitLog, LogScans, LogUpkeep, AutoCloseable {
 

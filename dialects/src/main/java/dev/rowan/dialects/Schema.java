@@ -95,9 +95,8 @@ public final class Schema {
   }
 
   /**
-   * Removes the record of a failed migration, so that the migration runs again. Intended for
-   * databases that can't roll back table creation, and only for migrations that are safe to run
-   * twice.
+   * Removes the record of a failed migration, so that the migration runs again. This is for
+   * databases without transactional DDL, and the migration must be idempotent.
    */
   public static void repair(DataSource source, String dialect) throws FlywayException {
     flyway(source, dialect).load().repair();

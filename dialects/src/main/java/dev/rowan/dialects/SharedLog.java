@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log to which other instances also append. The default methods suit a quorum, in which the
- * leader appends on behalf of all members, and which maintains its own member list.
+ * A log to which other instances also append. The default methods suit a quorum, because its leader
+ * appends on behalf of all members and it has its own member list.
  */
 public interface SharedLog extends RevisionLog {
   /** Returned by {@link #awaitAppend} if no notification arrived. */
@@ -26,15 +26,14 @@ public interface SharedLog extends RevisionLog {
   Duration TURN_WAIT_MAX = Duration.ofMillis(500);
 
   /**
-   * Acquires the write lock. Instances are granted the lock in the order in which they request it,
-   * which avoids conflicts. The lock is only an optimization: {@link #append} alone decides whether
-   * a batch commits, even for an instance that doesn't hold the lock. Only the appending thread may
-   * call this.
+   * Acquires the write lock, which is held until the next append or {@link #endTurn}. The lock is
+   * granted in request order, and avoids conflicts between instances. It is only an optimization:
+   * {@link #append} alone decides whether a batch commits, with or without the lock. Only the
+   * appending thread may call this.
    *
-   * @return the changes after {@code known} at the time the lock was acquired, as {@link
-   *     #changesSince} returns them. The lock is held until the next append or {@link #endTurn}.
-   *     Null if the lock wasn't acquired, because the wait timed out, a call failed, or the log has
-   *     no write lock
+   * @return the changes after {@code known} at the time the lock was acquired, as in {@link
+   *     #changesSince}. Null if the lock wasn't acquired, because the wait timed out, a call
+   *     failed, or the log has no write lock
    */
   default @Nullable Changes takeTurn(Head known, int rowsMax) {
     return null;

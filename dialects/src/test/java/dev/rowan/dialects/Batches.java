@@ -52,7 +52,10 @@ public final class Batches {
     return at(time.toEpochMilli(), rows);
   }
 
-  /** Returns a batch as written by an instance that retains no history. */
+  /**
+   * Returns a batch without a timestamp, as an instance would write it with history retention
+   * disabled.
+   */
   public Batch atUnknownTime(LogRow... rows) {
     return at(Batch.UNKNOWN_TIME, rows);
   }

@@ -7,9 +7,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Contract tests for bulk loading, which apply to every log that a snapshot can be restored into.
- */
+/** Contract tests for bulk loading. They apply to every log that supports restoring a snapshot. */
 public interface FillingContract extends LogFixture {
   MetaRow LEASE = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
 

@@ -47,7 +47,7 @@ public interface HistoryContract extends LogFixture {
     log().append(batches().compact(8));
   }
 
-  /** Moves the rows that the compaction at revision 8 made unreadable into the history. */
+  /** Moves the rows compacted at revision 8 into the history. */
   private History moveAll() throws LogException {
     appendAll();
     History history = log().keepHistory(List.of());
@@ -208,7 +208,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void pruningWithoutRetainingLeavesGapInHistory() throws LogException {
+  default void pruningWithoutRetentionLeavesGapInHistory() throws LogException {
     appendAll();
     log().prune(ids(4));
     History history = log().keepHistory(List.of());
@@ -235,7 +235,10 @@ public interface HistoryContract extends LogFixture {
     assertThat(log().keepHistory(some).state()).isEqualTo(new History.State(8, 3, some));
   }
 
-  /** This happens when an instance without history retention prunes a minute after the leader. */
+  /**
+   * An instance without history retention may prune the same rows a minute after the leader has
+   * moved them.
+   */
   @Test
   default void pruningAlreadyMovedRowsLeavesNoGap() throws LogException {
     History history = moveAll();
@@ -330,7 +333,7 @@ public interface HistoryContract extends LogFixture {
   }
 
   @Test
-  default void historyExistsOnlyOnceEnabledAndSurvivesReopen() throws LogException {
+  default void historyIsCreatedWhenEnabledAndSurvivesReopen() throws LogException {
     appendAll();
     assertThat(log().history()).isNull();
     reopen();

@@ -47,7 +47,7 @@ public interface HistorySearchContract extends LogFixture {
         .isEqualTo(Page.EMPTY);
   }
 
-  /** With 10,000 rows or more, the search scans them in a different order. */
+  /** The search uses a different scan order once the history has 10,000 rows or more. */
   @Test
   default void changesAreFoundInLargeHistory() throws LogException {
     List<LogRow> rows =

@@ -12,7 +12,7 @@ public interface HistoryTimesContract extends LogFixture {
   Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
 
   @Test
-  default void revisionsHaveTimestampsOnceFirstTimestampIsStored() throws LogException {
+  default void revisionsMapToTimestampsAndBack() throws LogException {
     log().append(batches().next(batches().put("a", "2")));
     History history = log().keepHistory(List.of());
     log().append(batches().at(NOON, batches().put("a", "3"), batches().put("a", "4")));
@@ -35,7 +35,10 @@ public interface HistoryTimesContract extends LogFixture {
     assertThat(history.times(new long[] {5, 6})).containsExactly(0, noon + 60_000);
   }
 
-  /** If only excluded keys were written, no expiring row advances the start of the history. */
+  /**
+   * If only excluded keys were written, the history has no rows to expire, so its start must
+   * advance with the timestamps.
+   */
   @Test
   default void historyStartsAtOldestRemainingTimestamp() throws LogException {
     History history = log().keepHistory(List.of());
@@ -70,7 +73,8 @@ public interface HistoryTimesContract extends LogFixture {
         .containsExactly(NOON.toEpochMilli(), 0, 0, later.toEpochMilli());
     assertThat(history.revisionAt(NOON.minusMillis(1))).isZero();
     assertThat(history.revisionAt(NOON)).isEqualTo(2);
-    assertThat(history.revisionAt(later.minusMillis(1))).isEqualTo(2); // 3 and 4 may also be older.
+    // Revisions 3 and 4 have no timestamps, so they may also predate this time.
+    assertThat(history.revisionAt(later.minusMillis(1))).isEqualTo(2);
     assertThat(history.revisionAt(later)).isEqualTo(5);
   }
 

@@ -100,7 +100,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void compactKeyFromOlderKineKeepsVersionAndDefaultsValue() throws Exception {
+  void compactKeyInOlderKineFormatIsConverted() throws Exception {
     execute(table());
     change(1, "compact_rev_key_apiserver", 1, 0, 0, 0, "12");
     List<LogRow> rows = new ArrayList<>();
@@ -167,7 +167,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void openingMissingTableFailsWithErrorNamingKine() throws Exception {
+  void errorForMissingTableMentionsKine() throws Exception {
     execute("CREATE TABLE other (id INTEGER)");
 
     assertThatThrownBy(() -> endpoint().openKine())
@@ -177,7 +177,7 @@ public abstract class KineTableContract {
   }
 
   @Test
-  void openExistingWithoutStoreFailsAndCreatesNoTables() throws Exception {
+  void openingMissingStoreFailsAndCreatesNoTables() throws Exception {
     execute(table());
 
     assertThatThrownBy(() -> endpoint().openExisting()).isInstanceOf(LogException.class);

@@ -23,7 +23,8 @@ public interface LogFixture {
   void reopen() throws LogException;
 
   /**
-   * Waits for the size in use to match, because a database may update its statistics with a delay.
+   * Waits until the log's used size satisfies the predicate, because a database may update its
+   * statistics with a delay.
    */
   default void awaitInUse(LongPredicate expected) {
     await().atMost(Duration.ofSeconds(60)).until(() -> expected.test(log().size().bytesInUse()));

@@ -273,7 +273,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void pruneDeletesRowsAndLaggingReaderGetsPrunedError() throws LogException {
+  void laggingReaderGetsErrorAfterRowsArePruned() throws LogException {
     Head known = log.head();
     LogRow first = batches.put("a", "1");
     LogRow second = batches.put("a", "2");
@@ -315,7 +315,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void headRowsAndMetaRowsSurviveReopen() throws LogException {
+  void logContentsSurviveReopen() throws LogException {
     LogRow row = batches.put("a", "1");
     MetaRow meta = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);
     log.append(batches.next(row));
@@ -332,7 +332,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
   }
 
   @Test
-  void sizeReportsAllocatedAndUsedBytes() throws LogException {
+  void allocatedAndUsedBytesAreReported() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
     log.idle();
 

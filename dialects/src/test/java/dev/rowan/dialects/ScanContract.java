@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 public interface ScanContract extends LogFixture {
 
   @Test
-  default void scanReturnsHeadMetaRowsAndRowsUpToGivenId() throws LogException {
+  default void scanReturnsLogContentsUpToGivenId() throws LogException {
     MetaRow second = new MetaRow("lease", ByteString.copyFromUtf8("2"), ByteString.EMPTY);
     MetaRow first = new MetaRow("alarm", ByteString.copyFromUtf8("3"), ByteString.EMPTY);
     MetaRow gone = new MetaRow("lease", ByteString.copyFromUtf8("1"), ByteString.EMPTY);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class BenchmarkProgramsIT {
   @Test
   void goTestsOfBenchmarkAndLoadGeneratorPass() throws IOException {
-    // These settings match those of go/build, so that the libraries it has compiled are reused.
+    // These settings match those of go/build, so that its compiled libraries can be reused.
     ProcessBuilder command =
         new ProcessBuilder(
                 "go",

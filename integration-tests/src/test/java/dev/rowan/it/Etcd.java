@@ -13,8 +13,8 @@ import java.util.List;
 /** Starts real etcd servers, which the tests use as the reference. */
 public final class Etcd {
   /**
-   * The message that etcd logs once it can handle SIGTERM, which happens only after it has become
-   * ready.
+   * The message that etcd logs once it can handle SIGTERM. etcd installs its signal handler only
+   * after it has become ready.
    */
   private static final String HANDLES_SIGNALS = "notifying init daemon";
 
@@ -39,8 +39,8 @@ public final class Etcd {
   }
 
   /**
-   * Stops a server gracefully, so that it flushes all changes to its store. Waits first until etcd
-   * handles signals, because an earlier SIGTERM would kill it.
+   * Stops a server gracefully, so that it flushes all changes to its store. First waits for etcd to
+   * install its signal handler, because an earlier SIGTERM would kill the process.
    */
   public static void stop(Server etcd) {
     ServerProcess process = etcd.process();
@@ -98,8 +98,8 @@ public final class Etcd {
                 "--initial-advertise-peer-urls=" + peerUrl,
                 "--initial-cluster=" + cluster,
                 "--log-outputs=stderr",
-                // Skipping fsync is safe because no test simulates a power failure, and it leaves
-                // more of the shared disk to other tests.
+                // Skipping fsync is safe because no test simulates a power failure. It also reduces
+                // the load on the shared disk.
                 "--unsafe-no-fsync"));
     command.addAll(Arrays.asList(flags));
     return ServerProcess.start(command, folder.resolve("log"));

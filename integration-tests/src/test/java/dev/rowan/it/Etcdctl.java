@@ -11,8 +11,8 @@ public final class Etcdctl {
   private Etcdctl() {}
 
   /**
-   * Adds etcdctl to the command's PATH, and raises the timeouts that the command doesn't set
-   * itself. The defaults of 2 and 5 seconds are too short for a busy test machine.
+   * Adds etcdctl to the command's PATH, and raises its default timeouts of 2 and 5 seconds, which
+   * are too short for a busy test machine. Explicit timeouts are left unchanged.
    */
   public static ProcessBuilder prepare(ProcessBuilder command) {
     Map<String, String> environment = command.environment();

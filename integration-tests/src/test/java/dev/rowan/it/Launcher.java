@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
- * build during the tests, so it is run in a directory that contains the packaged server but no
- * sources. All test JVMs share that directory and its class caches.
+ * Runs Rowan's launcher script, as users do. The script runs in a directory that contains the
+ * packaged server but no sources, because inside the repository it would start a second build. All
+ * test JVMs share that directory and its class caches.
  */
 public final class Launcher {
   private static final Path DIST =

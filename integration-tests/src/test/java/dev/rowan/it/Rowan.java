@@ -29,7 +29,7 @@ public final class Rowan {
   }
 
   /**
-   * Starts a server on a new SQLite file with the given heap size in MiB, and waits until it is
+   * Starts a server with the given heap size in MiB on a new SQLite file, and waits until it is
    * ready.
    */
   public static Server withHeap(int megabytes, String... flags) {
@@ -37,7 +37,7 @@ public final class Rowan {
     return withHeap(megabytes, folder, "sqlite://" + folder.resolve("rowan.db"), flags);
   }
 
-  /** Starts a server on a database with the given heap size in MiB, and waits until it is ready. */
+  /** Starts a server with the given heap size in MiB on a database, and waits until it is ready. */
   public static Server overWithHeap(String endpoint, int megabytes, String... flags) {
     return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint, flags);
   }
@@ -65,9 +65,8 @@ public final class Rowan {
   }
 
   /**
-   * Starts a server on a database in its own working directory, and waits until it is ready. In the
-   * shared directory, the server would warn about files that other tests have left behind. Requires
-   * GNU env.
+   * Starts a server on a database, and waits until it is ready. The server gets its own working
+   * directory, so that it doesn't warn about files left behind by other tests. Requires GNU env.
    */
   public static Server inOwnDirectory(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-shared");
@@ -98,10 +97,7 @@ public final class Rowan {
     return new Server("rowan-beside", process.awaitReady(), other.port(), folder);
   }
 
-  /**
-   * Starts a server on a database that may be unavailable, without waiting until the server is
-   * ready.
-   */
+  /** Starts a server and returns immediately. The database may be unavailable. */
   public static Server starting(String endpoint, String... flags) {
     Path folder = Server.newFolder("rowan-starting");
     int port = Ports.free();

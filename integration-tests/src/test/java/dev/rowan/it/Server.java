@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /**
  * A running server and its client port. Closing it stops the server and deletes its data, because
- * each etcd server preallocates 128 MB and the tests start hundreds of them. The log is kept under
+ * the tests start hundreds of etcd servers and each preallocates 128 MB. The log is kept under
  * {@code target}.
  *
  * @param folder the directory that contains the data and the log

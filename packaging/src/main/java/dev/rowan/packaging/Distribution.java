@@ -32,8 +32,8 @@ record Distribution(Path folder) {
     runtime(lib);
     Files.writeString(folder.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
     manual(inputs);
-    // The timestamps are set before training, because a cache is valid only while the jars'
-    // modification times stay the same.
+    // Set the timestamps before building the class caches, because changing a jar's modification
+    // time invalidates them.
     setTimes(inputs.time());
     for (String kind : KINDS) {
       train(kind);
@@ -70,7 +70,7 @@ record Distribution(Path folder) {
     Files.writeString(pages.resolve("rowan.1"), ManPage.of(help, inputs.version(), date));
   }
 
-  /** Records the classes that a server loads and links in a cache that speeds up later startups. */
+  /** Builds a cache of the classes that a server loads and links, to speed up later startups. */
   private void train(String kind) throws IOException, InterruptedException {
     Path cache = folder.resolve("lib").resolve(kind + ".aot");
     for (int attempt = 1; !Files.exists(cache); attempt++) {
@@ -96,8 +96,8 @@ record Distribution(Path folder) {
             folder.resolve("runtime/bin/java").toString(),
             "-XX:AOTCacheOutput=" + cache,
             "@" + folder.resolve("lib/jvm.options"),
-            // The heap is limited because a JVM with a heap of over 32 GB uses larger pointers, and
-            // other JVMs couldn't use its cache.
+            // Limit the heap, because above 32 GB the JVM uses larger pointers, and JVMs with
+            // smaller heaps couldn't use the resulting cache.
             "-Xmx1g",
             "-Dorg.sqlite.lib.path=" + natives,
             "-Djava.library.path=" + natives,

@@ -99,8 +99,8 @@ record Downloads(Path folder) {
   }
 
   /**
-   * Returns a selector for the proxy that HTTPS_PROXY specifies, which is used for all hosts and
-   * without a password. This is needed because Java itself reads only its system properties.
+   * Returns a proxy selector based on HTTPS_PROXY, because Java itself ignores that variable. The
+   * proxy is used for all hosts, without authentication.
    */
   static ProxySelector proxy(Map<String, String> environment) {
     String url = environment.getOrDefault("HTTPS_PROXY", "");

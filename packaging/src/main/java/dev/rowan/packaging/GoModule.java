@@ -59,8 +59,8 @@ record GoModule(String path, String version, Path folder) {
   }
 
   /**
-   * Returns the NOTICE file, which the Apache License requires copies to include, or null if there
-   * is none.
+   * Returns the module's NOTICE file, or null if there is none. The Apache License requires
+   * redistributing this file.
    */
   @Nullable Path notice() {
     Path notice = folder.resolve("NOTICE");

@@ -118,8 +118,8 @@ record Image(Distribution distribution, Path work) {
   }
 
   /**
-   * Returns the entries for the licences and notices of the binaries' libraries, and for an SBOM
-   * that also lists the C library.
+   * Returns the archive entries for the licences and notices of the binaries' dependencies. Also
+   * adds an SBOM, which includes the C library.
    */
   private static List<Entry> licenses(Inputs inputs, SystemLibraries libraries)
       throws IOException, InterruptedException {

@@ -37,15 +37,15 @@ final class RuntimeImage {
           "java.instrument",
           "jdk.management",
           "jdk.management.agent",
-          // jOOQ needs these, and is excluded from the jdeps analysis.
+          // jOOQ needs these modules, but jdeps doesn't analyze jOOQ.
           "java.sql",
           "java.xml",
           // Flyway reads its scripts from the jar.
           "jdk.zipfs");
 
   /**
-   * A module that is omitted because only the geometric types of the PostgreSQL driver need it, and
-   * Rowan doesn't use them.
+   * A module to omit. Only the PostgreSQL driver's geometric types need it, and Rowan doesn't use
+   * those types.
    */
   private static final String UNUSED = "java.desktop";
 

@@ -12,8 +12,8 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.apache.commons.compress.archivers.tar.TarConstants;
 
 /**
- * Writes reproducible tar archives. The same entries always produce the same bytes, because they
- * are sorted, share one timestamp, and have no user or group names.
+ * Writes reproducible tar archives. Entries are sorted, share one timestamp, and have no user or
+ * group names, so the same input always produces the same bytes.
  */
 final class Tar {
   private Tar() {}

@@ -58,7 +58,7 @@ class DebianPackageTest {
   }
 
   @Test
-  void unknownPackageHasNoFields() throws IOException {
+  void lookupOfUnknownPackageReturnsNoFields() throws IOException {
     assertThat(fields("libc")).isEmpty();
   }
 }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 @Suite.Packages
 class ToolsTest {
   @Test
-  void goTestsOfImageBinaryPass() throws IOException, InterruptedException {
+  void goTestSuitePasses() throws IOException, InterruptedException {
     Command.run(
         Path.of("tools"),
         Map.of("CGO_ENABLED", "0"),

@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that Rowan's messages and services match the table of etcd's API exactly, including all
- * numbers, with nothing added. Both sides are compared in the line format of that table.
+ * Checks Rowan's messages and services against the reference table of etcd's API. They must match
+ * exactly, including field and enum numbers, with no additions. Rowan's definitions are converted
+ * to the table's line format for the comparison.
  */
 class WireContractTest {
   private static final Path TABLE = Path.of("src/test/resources/etcd-wire.tsv");

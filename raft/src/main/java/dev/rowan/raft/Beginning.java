@@ -1,7 +1,7 @@
 package dev.rowan.raft;
 
 /**
- * The initial state of the member that a directory belongs to.
+ * The initial state of a member, as recorded in its directory.
  *
  * @param begun whether the member has started a log. A member without a log has never voted
  * @param first the cluster's initial members in the application's format, or empty if they are

@@ -3,7 +3,7 @@ package dev.rowan.raft;
 import java.io.IOException;
 
 /**
- * Thrown if the leader's store isn't a continuation of this member's store. Restarting doesn't fix
+ * Thrown if the leader's store doesn't descend from this member's store. Restarting doesn't fix
  * this.
  */
 public final class OtherStoreException extends IOException {

@@ -57,8 +57,8 @@ public record PeerAddress(String place, boolean secure) {
   }
 
   /**
-   * Returns the host name that the certificate of the member at an endpoint must contain. For a
-   * unix socket this is localhost, unless the file name has the form host:port.
+   * Returns the host name against which an endpoint's certificate is verified. For a unix socket
+   * this is localhost, unless the file name has the form host:port.
    */
   public static String host(String place) {
     if (parse(place) instanceof InetSocketAddress inet) {

@@ -5,8 +5,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The application's handlers for calls from other members. Calls can arrive as soon as {@code
- * RaftMembers.open} returns. The handlers run on threads that Raft doesn't depend on, and must not
- * block.
+ * RaftMembers.open} returns. The handlers must not block, although Raft itself doesn't depend on
+ * their threads.
  */
 public interface PeerCalls {
 

@@ -22,8 +22,8 @@ public final class PeerDirectory {
   /**
    * Creates a directory in which no member is listed yet.
    *
-   * @param expected the addresses of each member whose id may not be known yet. They are used for
-   *     any member that isn't {@linkplain #list listed}
+   * @param expected the addresses of the expected members, whose ids may not be known yet. These
+   *     addresses are the fallback for members that aren't {@linkplain #list listed}
    */
   public PeerDirectory(Collection<List<PeerAddress>> expected) {
     this.expected = expected.stream().map(PeerDirectory::secureFirst).toList();
@@ -54,8 +54,8 @@ public final class PeerDirectory {
   /**
    * Returns the addresses of a member, with the preferred one first. The list is never empty.
    *
-   * @param place the member's endpoint in Raft's configuration. An unlisted endpoint requires TLS
-   *     if any member does
+   * @param place the member's endpoint in Raft's configuration. If the endpoint isn't listed, it is
+   *     assumed to require TLS whenever any member uses TLS
    * @param listensSecurely whether this member accepts TLS
    */
   public List<PeerAddress> addresses(long peerId, String place, boolean listensSecurely) {
@@ -72,7 +72,7 @@ public final class PeerDirectory {
     return List.of(new PeerAddress(place, listensSecurely || now.anySecure));
   }
 
-  /** Returns whether any members are listed and all of their addresses require TLS. */
+  /** Returns whether all listed addresses require TLS. Returns false if no members are listed. */
   public boolean allSecure() {
     return listing.allSecure;
   }

@@ -22,16 +22,16 @@ public interface PeerTls {
   SslContext client();
 
   /**
-   * Returns false if {@link #server} accepts any caller, even though {@link #client} verifies
-   * certificates.
+   * Returns whether {@link #server} verifies the certificates of callers. {@link #client} verifies
+   * certificates either way.
    */
   default boolean checksCallers() {
     return true;
   }
 
   /**
-   * Registers a member's address, so that a certificate for its host may be accepted as a member's
-   * certificate.
+   * Registers a member's address, so that certificates for that host can be accepted on peer
+   * connections.
    */
   default void expect(String address) {}
 

@@ -128,14 +128,15 @@ public record RaftConfig(
    * The size limits of a member's requests and log.
    *
    * @param entryBytesMax the maximum size of a proposal in bytes
-   * @param waitingMax the maximum number of pending proposals, and separately of pending calls
-   * @param waitingBytesMax the maximum total size of pending proposals, and separately of pending
-   *     calls. Snapshots leave this much disk space free for the log
+   * @param waitingMax the maximum number of pending proposals. The same limit applies separately to
+   *     pending calls
+   * @param waitingBytesMax the maximum total size of pending proposals. The same limit applies
+   *     separately to pending calls. Snapshots leave this much disk space free for the log
    * @param snapshotEntries the number of entries after which the state is persisted and the earlier
-   *     log is deleted, like etcd's --snapshot-count. This happens after 128 full log files at the
-   *     latest
-   * @param catchUpEntries the number of older entries retained for lagging members, limited to 128
-   *     full log files, like etcd's --snapshot-catchup-entries
+   *     log is deleted, like etcd's --snapshot-count. This happens sooner if the entries fill 128
+   *     log files
+   * @param catchUpEntries the number of older entries retained for lagging members, like etcd's
+   *     --snapshot-catchup-entries. At most 128 full log files are retained
    * @param segmentBytes the size of one log file. The log is deleted in whole files, and the newest
    *     file is cached in memory
    */

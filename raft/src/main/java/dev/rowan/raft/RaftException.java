@@ -44,7 +44,7 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** The member could not start for another reason. */
+  /** The member failed to start, for a reason that no other exception covers. */
   public static final class NotStarted extends RaftException {
     public NotStarted(String message, Throwable cause) {
       super(message, cause);

@@ -10,11 +10,11 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * A member of a cluster that agrees on a single order of entries. It is opened with {@code
- * RaftMembers}; see the package documentation for an example.
+ * A member of a Raft cluster, whose members agree on a single order of entries. Open a member with
+ * {@code RaftMembers}; see the package documentation for an example.
  *
- * <p>Thread safe. No method blocks except {@link #close}, and {@link #propose} briefly during a
- * leadership change. The futures are completed on the applier thread or the Raft thread, so their
+ * <p>Thread safe. Only {@link #close} blocks, except that {@link #propose} may block briefly during
+ * a leadership change. The futures are completed on the applier thread or the Raft thread, so their
  * dependent stages must not block.
  */
 public interface RaftMember extends AutoCloseable {
@@ -84,9 +84,9 @@ public interface RaftMember extends AutoCloseable {
   }
 
   /**
-   * Returns the members that are known to have the configuration entry that {@link #peers}
-   * reflects. The set is empty until that change is complete and committed. Only the leader has
-   * this information about other members.
+   * Returns the members known to have replicated the latest configuration ({@link #peers}). The set
+   * is empty until the membership change is complete and committed. Only the leader has this
+   * information about other members.
    */
   Set<Long> withNewestMembers();
 
@@ -100,8 +100,8 @@ public interface RaftMember extends AutoCloseable {
   List<PeerProgress> progress();
 
   /**
-   * Makes this member step down as leader whenever {@code stalled} reports that it can't propose
-   * its clients' requests.
+   * Makes this member step down as leader whenever {@code stalled} returns true, which means that
+   * the member can't propose its clients' requests.
    */
   void stepDownWhile(BooleanSupplier stalled);
 

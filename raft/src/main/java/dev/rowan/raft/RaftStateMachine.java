@@ -33,8 +33,8 @@ public interface RaftStateMachine {
   LogPosition applied() throws IOException;
 
   /**
-   * Returns the index of the last {@link #configured} call that the state has stored, or -1 if it
-   * is unknown. It is called after {@link #applied}, to detect outdated log files.
+   * Returns the index of the last stored configuration (see {@link #configured}), or -1 if it is
+   * unknown. This method is called after {@link #applied}, to detect outdated log files.
    */
   default long configuredIndex() {
     return -1;
@@ -60,8 +60,8 @@ public interface RaftStateMachine {
   void apply(LogPosition position, ByteString entry) throws IOException;
 
   /**
-   * Stores the applied entries. It is called shortly after they were applied, so that several
-   * entries share one transaction and no client has to wait for that transaction.
+   * Stores the applied entries. This method is called shortly after they are applied, so that
+   * several entries share one transaction and clients don't wait for it.
    */
   default void store() throws IOException {}
 
@@ -88,9 +88,9 @@ public interface RaftStateMachine {
   }
 
   /**
-   * Writes a snapshot of the state to a new file, for a member that needs entries that have been
-   * deleted from the log. It is called on another thread, concurrently with the applier. The file
-   * need not be fsynced.
+   * Writes a snapshot of the state to a new file, for a member that is too far behind to catch up
+   * from the log. Called on another thread, concurrently with the applier. The file need not be
+   * fsynced.
    *
    * @return the snapshot's position, which must not precede that of the last {@link #persist}
    */

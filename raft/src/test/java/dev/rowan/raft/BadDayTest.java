@@ -43,7 +43,7 @@ class BadDayTest {
   }
 
   /**
-   * The leader's log still works, so it commits each proposal, but it can't respond to any of them.
+   * The leader's log still works, so proposals are committed, but the leader can't respond to them.
    */
   @Test
   void leaderWhoseStateMachineStallsStepsDown() throws Exception {
@@ -131,7 +131,7 @@ class BadDayTest {
   }
 
   @Test
-  void removalIsRejectedIfTooFewRemainingMembersHaveTheLog() throws Exception {
+  void removalIsRejectedIfTooFewMembersWouldBeUpToDate() throws Exception {
     RaftConfig.Timing impatient =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(3));
     try (Cluster cluster = new Cluster(folder).timing(impatient).begin(3)) {
@@ -148,8 +148,8 @@ class BadDayTest {
   }
 
   /**
-   * Ratis would otherwise still treat the first learner as new, and abandon both that learner and
-   * the change.
+   * Without a safeguard, Ratis would still treat the first learner as new, and would abandon both
+   * that learner and the membership change.
    */
   @Test
   void stoppedLearnerDoesNotPreventAnotherFromJoining() throws Exception {
@@ -167,9 +167,11 @@ class BadDayTest {
     }
   }
 
-  /** Only the new member received the entry that adds it, and then another leader was elected. */
+  /**
+   * The entry that adds the new member reached only that member before another leader was elected.
+   */
   @Test
-  void memberWhoseAdditionWasNeverCommittedIsNotRemoved() throws Exception {
+  void newMemberKeepsRunningIfItsAdditionIsNeverCommitted() throws Exception {
     try (Cluster cluster = new Cluster(folder);
         Cluster others = new Cluster(folder.resolve("others"));
         PlayedMember leader = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
@@ -179,7 +181,8 @@ class BadDayTest {
       others.write("without it");
       var _ = leader.append(1, -1, Peers.entry(new LogPosition(1, 0), peers));
 
-      // The member would ask whether it has been removed after two election timeouts.
+      // Wait longer than two election timeouts, after which the member checks whether it has been
+      // removed.
       await()
           .during(Cluster.QUICK.election().multipliedBy(5))
           .atMost(Cluster.PATIENCE)

@@ -162,8 +162,8 @@ class CallTest {
   }
 
   /**
-   * After a refused connection, a member waits one heartbeat interval before it reconnects, unless
-   * the peer calls it first.
+   * After a refused connection, a member waits one heartbeat interval before reconnecting. An
+   * incoming call from the peer cuts the wait short.
    */
   @Test
   void incomingCallFromPeerTriggersImmediateReconnect() throws Exception {
@@ -209,7 +209,7 @@ class CallTest {
   }
 
   @Test
-  void partitionFailsSentCallsAsUnknownAndLaterCallsAsNotSent() throws Exception {
+  void callOutcomeIsUnknownOnlyIfSentBeforePartition() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress first = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);

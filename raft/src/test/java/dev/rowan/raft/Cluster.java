@@ -102,10 +102,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Sets an election timeout of 10 s for members that are opened after this call, so that the
-   * target of a leadership transfer collects its votes before the old leader campaigns again, even
-   * on a slow disk. The first election doesn't wait for the timeout; if it fails, the next one
-   * starts up to 20 s later.
+   * Sets an election timeout of 10 s for members that are opened after this call. Even on a slow
+   * disk, the target of a leadership transfer then collects its votes before the old leader
+   * campaigns again. The first election doesn't wait for the timeout. If that election fails, the
+   * next one starts up to 20 s later.
    */
   public Cluster longElections() {
     timing = LONG_ELECTIONS;
@@ -113,7 +113,10 @@ public final class Cluster implements AutoCloseable {
     return this;
   }
 
-  /** Registers an initial member, which both listens and is reached at the given address. */
+  /**
+   * Registers an initial member, using the given address as both its listen address and its
+   * advertised address.
+   */
   public void name(long id, InetSocketAddress address) {
     name(id, address, address);
   }

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests early elections, using an election timeout so long that missing heartbeats would reveal a
- * failed leader only much later. On an overloaded machine, an early election can fail like any
- * other, in which case a regular election follows.
+ * Tests early elections. The election timeout is very long, so a regular election would start much
+ * later. On an overloaded machine, an early election can fail like any other, in which case a
+ * regular election follows.
  */
 @Suite.Quorum
 class EarlyElectionTest {
@@ -46,7 +46,7 @@ class EarlyElectionTest {
   }
 
   @Test
-  void earlyElectionFollowsEachSuccessiveLeaderExit() throws Exception {
+  void everyLeaderExitTriggersEarlyElection() throws Exception {
     for (int round = 0; round < 3; round++) {
       long old = cluster.awaitLeader();
       long before = earlyElections(old);
@@ -76,8 +76,8 @@ class EarlyElectionTest {
   }
 
   /**
-   * Waits for the counter to increase, because a member may become the leader before it has counted
-   * the election.
+   * Waits for the early election counter to increase, because a member may become the leader before
+   * it updates the counter.
    */
   private void awaitEarlyElection(long without, long before) {
     await()

@@ -3,8 +3,8 @@ package dev.rowan.raft;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Simulates a stalled disk by blocking the log's thread after an fsync, before it notifies the
- * operations that wait for that fsync.
+ * Simulates a stalled disk by blocking the log's thread after an fsync, before the waiting
+ * operations are notified.
  */
 final class HeldDisk implements RaftMeasures.Observer {
   private final CountDownLatch released = new CountDownLatch(1);

@@ -15,9 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a snapshot from the leader that arrives so late that the next leader's entries overtake it.
- */
+/** Tests a delayed snapshot that is overtaken by entries from the next leader. */
 @Suite.Ci
 class LateCopyTest {
   private static final RaftConfig.Limits LONG_LOG = log(1_000);
@@ -96,7 +94,8 @@ class LateCopyTest {
           });
       assertThat(cluster.ledger(behind).installs()).isZero();
 
-      // This member is closed first, because an election would send it the configuration again.
+      // Close this member first, because it would receive the configuration again after an
+      // election.
       cluster.close(behind);
       List.copyOf(cluster.open()).forEach(cluster::close);
       RaftMember restarted = cluster.open(behind, RaftConfig.Start.NEW);

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * A state machine that records each applied entry as a string. It writes them to its file only when
- * it is asked to make them durable.
+ * A state machine that records each applied entry as a string. The entries are written to a file
+ * only when the state is persisted.
  */
 public final class Ledger implements RaftStateMachine {
   /** Each string is stored as chunks of this length, followed by one shorter chunk. */
@@ -21,7 +21,7 @@ public final class Ledger implements RaftStateMachine {
 
   private final Path file;
 
-  /** The entries that are in the file, followed by those applied since it was written. */
+  /** All applied entries, including those that haven't been written to the file yet. */
   private final List<String> texts = new ArrayList<>();
 
   private LogPosition position = LogPosition.NONE;

@@ -240,8 +240,8 @@ class MembershipTest {
   }
 
   /**
-   * By that point the log has already been truncated, and may contain entries that follow the
-   * snapshot.
+   * When the installation is interrupted, the log has already been truncated, and may contain
+   * entries that follow the snapshot.
    */
   @Test
   void interruptedSnapshotInstallIsCompletedAtNextStartup() throws Exception {
@@ -291,7 +291,7 @@ class MembershipTest {
 
   /** The member is a voter in the new configuration, and a learner in the old one. */
   @Test
-  void leaderElectedDuringPromotionCompletesIt() throws Exception {
+  void newLeaderCompletesPendingPromotion() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       RaftMember first = cluster.member(cluster.awaitLeader());
       cluster.open(2, RaftConfig.Start.JOIN);
@@ -368,7 +368,7 @@ class MembershipTest {
   }
 
   @Test
-  void removedMemberIsRefusedOnItsOpenConnectionAndStops() throws Exception {
+  void removedMemberStopsWhenRefusedOnExistingConnection() throws Exception {
     try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
       long leader = cluster.awaitLeader();
       long removed = cluster.aFollower();
@@ -386,12 +386,9 @@ class MembershipTest {
     }
   }
 
-  /**
-   * The caller is in none of the survivor's member lists, because the survivor was down when the
-   * caller joined.
-   */
+  /** The surviving member doesn't know the caller, because it was down when the caller joined. */
   @Test
-  void survivorRefusesAnUnknownMemberOfTheOldCluster() throws Exception {
+  void recoveredMemberRejectsUnknownPeerFromOldCluster() throws Exception {
     try (Cluster cluster = new Cluster(folder);
         PlayedMember old = new PlayedMember(cluster)) {
       cluster.close(1);
@@ -406,7 +403,7 @@ class MembershipTest {
   }
 
   @Test
-  void survivorFollowsAnUnknownMemberOfItsNewCluster() throws Exception {
+  void recoveredMemberFollowsUnknownLeaderOfNewCluster() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       cluster.close(1);
       cluster.open(1, RaftConfig.Start.FORCE_NEW);

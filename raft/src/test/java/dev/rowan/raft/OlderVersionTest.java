@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests compatibility with directories that released versions wrote. */
+/** Tests compatibility with directories written by earlier releases. */
 @Suite.Ci
 class OlderVersionTest {
   @TempDir Path folder;

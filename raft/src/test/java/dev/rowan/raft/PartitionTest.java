@@ -145,7 +145,7 @@ class PartitionTest {
   }
 
   @Test
-  void proposalStillInDoubtAtTimeoutIsReportedAsUnknown() throws Exception {
+  void timedOutProposalIsReportedAsUnknownOutcome() throws Exception {
     open(Cluster.IMPATIENT);
     long old = cluster.awaitLeader();
     cluster.awaitTermAfter(0, old);

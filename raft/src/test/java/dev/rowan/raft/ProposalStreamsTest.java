@@ -123,8 +123,7 @@ class ProposalStreamsTest {
         member.propose(4, term, "four");
         assertThat(member.taken()).isTrue();
       }
-      // After losing the connection, the follower resends every proposal that it doesn't know to
-      // have been applied.
+      // After losing the connection, the follower resends every proposal whose outcome is unknown.
       try (OlderMember member = new OlderMember(leader, cluster.awaitLeader())) {
         member.stream(term, 4);
         member.propose(4, term, "four");
@@ -143,7 +142,7 @@ class ProposalStreamsTest {
   }
 
   @Test
-  void streamToFollowerOrWithStaleTermIsRejected() throws Exception {
+  void proposalStreamIsRejectedUnlessSentToLeaderInCurrentTerm() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
       long term = cluster.write("before").term();
       long leader = cluster.awaitLeader();

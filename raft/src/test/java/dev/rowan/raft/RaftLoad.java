@@ -179,7 +179,7 @@ final class RaftLoad {
     report(name + ", readIndex, 1", nanos, time, cpuNanos() - cpu);
   }
 
-  /** Measures how much later the followers apply an entry than the leader does. */
+  /** Measures the delay between the leader and the followers applying the same entry. */
   private static void lag(RaftMember leader, int index, List<Clock> clocks, Duration time)
       throws Exception {
     clocks.forEach(clock -> clock.remembers = true);

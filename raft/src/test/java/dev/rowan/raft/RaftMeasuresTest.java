@@ -78,7 +78,7 @@ class RaftMeasuresTest {
   }
 
   @Test
-  void peerCountsAsConnectedOnlyWhileItRespondsToPings() throws Exception {
+  void peerIsReportedConnectedOnlyWhileItRespondsToPings() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long leader = cluster.awaitLeader();
       long follower = cluster.aFollower();

@@ -34,7 +34,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void singleMemberAppliesInOrderAndResumesAfterRestart() throws Exception {
+  void singleMemberAppliesEntriesInOrderAndResumesAfterRestart() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       proposeAll(cluster, 1, numbered("a", 100));
       long read = Cluster.get(cluster.member(1).readIndex());
@@ -52,7 +52,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void membersAgreeOnOrderAndPreservePerThreadOrder() throws Exception {
+  void concurrentProposalsAreAppliedInSameOrderOnAllMembers() throws Exception {
     try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       long leader = cluster.awaitLeader();

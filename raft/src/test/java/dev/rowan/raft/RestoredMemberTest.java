@@ -53,7 +53,7 @@ class RestoredMemberTest {
     Ledger.seed(cluster.folder(id).resolve("ledger"), "restored");
   }
 
-  /** Waits until a member has learned the term in which the restored member started an election. */
+  /** Waits until a member has learned the term of the restored member's election. */
   private static void awaitTerm(Cluster cluster, long id) {
     await().atMost(Cluster.PATIENCE).until(() -> cluster.member(id).status().term() > 0);
   }

@@ -15,10 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Suite.Quorum
 class SlowSnapshotTest {
-  /**
-   * Limits under which the state is persisted every 20 entries, after which old entries are
-   * deleted.
-   */
+  /** Limits that persist the state and delete old entries once every 20 entries. */
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 4 << 10);
 

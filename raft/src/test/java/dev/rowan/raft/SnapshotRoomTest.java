@@ -27,8 +27,8 @@ class SnapshotRoomTest {
   }
 
   /**
-   * Stops a follower, writes until the entries that it needs have been deleted from the log, and
-   * returns its id.
+   * Stops a follower and returns its id, after writing so many entries that the follower can't
+   * catch up from the log.
    */
   private static long away(Cluster cluster) throws Exception {
     long away = cluster.aFollower();

@@ -70,15 +70,15 @@ final class ArchiveOptions {
 
   static ArchiveConfig archive(FlagValue url, Arguments given, Map<String, String> env)
       throws UsageException {
-    // The S3 environment variables of a server that backs up to S3 must not prevent a command from
-    // reading a local directory.
+    // S3 environment variables are ignored for a local directory. They may be set for the server's
+    // backups, and must not make this command fail.
     boolean folder = url.text().startsWith("file:");
     Map<String, String> variables = new HashMap<>(env);
     variables.keySet().removeIf(name -> folder && name.contains("_BACKUP_S3_"));
     return BackupOptions.archive(url, Flags.each(ACCESS, given, variables));
   }
 
-  /** Rejects the flags for accessing an archive. Called when the source is not an archive. */
+  /** Rejects the archive access flags when the source is not an archive. */
   static void rejectAccess(Arguments given, String needs) throws UsageException {
     for (Flag flag : ACCESS) {
       if (given.flags().containsKey(flag.key())) {

@@ -11,10 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Triggers a garbage collection whenever the heap's old generation has grown by a third. Each
- * update leaves garbage there, namely the value that it replaces. Left to itself, the JVM collects
- * this garbage only when the heap is full, and on a busy host the heap has grown to several times
- * its usual size by then. Runs on its own thread.
+ * Triggers a garbage collection whenever the heap's old generation has grown by a third. Runs on
+ * its own thread.
+ *
+ * <p>Each update leaves the key's previous value in the old generation as garbage. By default, the
+ * JVM collects this garbage only when the heap is full. On a busy host, the heap has grown to
+ * several times its usual size by then.
  */
 public final class CollectionTrigger {
   private static final Duration PERIOD = Duration.ofSeconds(5);
@@ -25,7 +27,7 @@ public final class CollectionTrigger {
    */
   private static final Duration BUSY_PERIOD = Duration.ofMillis(500);
 
-  /** The growth, in bytes, up to which no collection is triggered. */
+  /** The growth, in bytes, that must be exceeded before a collection is triggered. */
   static final long GROWTH_MIN = 16L << 20;
 
   private final LongSupplier usedBytes;
@@ -46,8 +48,8 @@ public final class CollectionTrigger {
   }
 
   /**
-   * Starts checking the heap periodically, if the JVM runs with the flags of one of the two memory
-   * profiles.
+   * Starts checking the heap periodically. Does nothing unless the JVM uses one of Rowan's two
+   * memory profiles.
    */
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {

@@ -104,8 +104,8 @@ public final class CommandLine {
   }
 
   /**
-   * Returns the first argument, which may name a command. A path to etcd or kine is reduced to its
-   * file name, because their container images are also started with the binary's path, as in {@code
+   * Returns the first argument, which may be a command name. A path to etcd or kine is reduced to
+   * its file name, because their containers may be started with a command such as {@code
    * /usr/local/bin/etcd --name a}.
    */
   private static String firstWord(List<String> args) {

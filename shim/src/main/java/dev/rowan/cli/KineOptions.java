@@ -109,8 +109,8 @@ final class KineOptions {
   }
 
   /**
-   * Refuses to start a server that would create its data in a new directory while kine's
-   * environment variables are set, because they suggest that the data is stored elsewhere.
+   * Refuses to create a new data directory if kine's environment variables are set, because the
+   * variables suggest that existing data is stored elsewhere.
    */
   static void reject(Flags flags, Map<String, String> env) throws UsageException {
     for (String variable : List.of("KINE_ENDPOINT", "KINE_LISTEN_ADDRESS")) {
@@ -146,7 +146,8 @@ final class KineOptions {
       if (variable.getKey().startsWith(VARIABLE) && !variable.getValue().isEmpty()) {
         String name = variable.getKey().substring(VARIABLE.length());
         String flag = name.toLowerCase(Locale.ROOT).replace('_', '-');
-        // Kubernetes sets variables such as KINE_SERVICE_HOST if a service is named kine.
+        // Unknown variables are ignored, because Kubernetes sets variables such as
+        // KINE_SERVICE_HOST if a Service is named kine.
         boolean known = KineFlags.isKnown(flag) && !WITHOUT_VARIABLE.contains(flag);
         if (known || REFUSED.contains(flag)) {
           given.put(flag, new FlagValue(type(flag), variable.getValue(), "--" + flag));
@@ -172,7 +173,8 @@ final class KineOptions {
     store(env);
     limitRequests(env);
     Flags flags = Flags.read(translated, env);
-    // kine has no space alarm, so its users wouldn't know that they have to disarm one.
+    // The fair policy is the default because kine has no space alarm, so its users wouldn't know
+    // that they have to disarm one.
     flags.defaultTo(Flag.QUOTA_POLICY, "fair");
     for (String option : ignoredOptions) {
       flags.note(
@@ -198,8 +200,8 @@ final class KineOptions {
     if (!(server instanceof Invocation.Serve(var config, var notes))) {
       return server;
     }
-    // Even if the store is configured to be elsewhere, kine's data is still in kine's default
-    // location.
+    // Without an endpoint, kine's data is in kine's default file, even if Rowan's store is
+    // configured to be elsewhere.
     Endpoint kine =
         flags.given(Flag.ENDPOINT) == null
             ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
@@ -218,7 +220,7 @@ final class KineOptions {
   }
 
   /**
-   * Sets a server flag, labelled with the name of kine's flag so that error messages refer to that
+   * Sets a server flag. The value records the name of kine's flag, so that error messages use that
    * name.
    */
   private void put(Flag flag, String name, String text) {

@@ -34,12 +34,16 @@ public final class Main {
    */
   private static final String ADDRESS_SECONDS = "sun.net.inetaddr.ttl";
 
-  /** The property in which the launchers pass the directory of SQLite's unpacked native library. */
+  /**
+   * The system property that the launchers set to the directory of SQLite's unpacked native
+   * library.
+   */
   private static final String SQLITE_LIBRARY = "org.sqlite.lib.path";
 
   /**
-   * The property that sets the SQLite driver's temporary directory, in which the driver deletes all
-   * files that start with its name and version. The default is the system-wide temporary directory.
+   * The property that sets the SQLite driver's temporary directory, which defaults to the
+   * system-wide one. The driver cleans that directory by deleting all files whose names start with
+   * the driver's name and version.
    */
   private static final String SQLITE_TEMPORARY = "org.sqlite.tmpdir";
 
@@ -104,10 +108,7 @@ public final class Main {
     }
   }
 
-  /**
-   * Prints the text, and throws an exception if the reader has closed the output or the disk is
-   * full.
-   */
+  /** Prints the text. Throws an exception if the output pipe is closed or the disk is full. */
   private static void print(String text, PrintStream out) {
     out.print(text);
     if (out.checkError()) {

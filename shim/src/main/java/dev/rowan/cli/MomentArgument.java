@@ -81,8 +81,8 @@ final class MomentArgument {
   }
 
   /**
-   * Returns whether the words together specify a single point in time. "5 m" doesn't, because it is
-   * read as a revision followed by a key.
+   * Returns whether the words together specify a single point in time. For example, "5 m" is not
+   * one, because it is parsed as a revision followed by a key.
    */
   private static boolean isOneMoment(String words) {
     return !words.matches("[0-9]+ \\S+")
@@ -166,8 +166,8 @@ final class MomentArgument {
           day.atTime(LocalTime.parse(time.indexOf(':') == 1 ? "0" + time : time))
               .atZone(zone)
               .toInstant();
-      // The console shows the time of a change only to the second, so the end of that second is
-      // used to include the change.
+      // The console truncates timestamps to whole seconds. Using the end of the second ensures that
+      // the displayed change is included.
       return clock.group("seconds") != null && clock.group("fraction") == null
           ? start.plusMillis(999)
           : start;

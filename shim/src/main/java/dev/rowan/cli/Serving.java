@@ -23,8 +23,8 @@ final class Serving {
   private static final String READY = "ready to serve client requests";
 
   /**
-   * The offset that a shell adds to the signal number to form the exit code of a process that a
-   * signal terminated.
+   * The shell convention for exit codes: a process killed by a signal exits with this number plus
+   * the signal number.
    */
   private static final int SIGNAL_EXIT = 128;
 
@@ -64,8 +64,8 @@ final class Serving {
           .log(e.getMessage());
       return Main.EXIT_FAILURE;
     } catch (RuntimeException | Error e) {
-      // The process must exit, because if only this thread terminated, the process would keep
-      // running without serving requests.
+      // The whole process must exit. If only this thread terminated, the process would keep running
+      // without serving requests.
       log.atError()
           .addMarker(Logging.FATAL)
           .setCause(e)

@@ -5,10 +5,9 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * Handles operating system signals. A shutdown hook isn't sufficient, because it doesn't see a
- * second signal, and the process exits with the signal's exit code. sun.misc.Signal has neither
- * problem. It is called through reflection because the compiler's warning about it can't be
- * suppressed locally.
+ * Handles operating system signals with sun.misc.Signal. A shutdown hook isn't sufficient: it can't
+ * detect a second signal, and the process would exit with the signal's exit code. sun.misc.Signal
+ * is called through reflection because its compiler warning can't be suppressed locally.
  */
 public final class Signals {
   private Signals() {}

@@ -120,8 +120,8 @@ enum Subcommand {
 
   private FlagType type(String name, String argument) throws UsageException {
     CommandFlag flag = flag(name);
-    // --backup-s3-path-style is exempt, because as a server flag it accepts more spellings of true
-    // and false.
+    // --backup-s3-path-style is exempt from this check, because it is also a server flag and so
+    // accepts more spellings of true and false.
     if (flag.type == FlagType.BOOL
         && flag != CommandFlag.BACKUP_S3_PATH_STYLE
         && !argument.matches("(?s)[^=]*(=(true|1|t|false|0|f))?")) {

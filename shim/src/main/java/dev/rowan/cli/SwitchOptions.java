@@ -24,8 +24,8 @@ final class SwitchOptions {
       """;
 
   /**
-   * The default observation period. kube-apiserver renews its lease every ten seconds, so this
-   * period covers three renewals by each instance.
+   * The default observation period. It covers three lease renewals by each kube-apiserver, which
+   * renews its lease every ten seconds.
    */
   private static final Duration OBSERVE = Duration.ofSeconds(30);
 

@@ -29,9 +29,9 @@ public final class EmbeddedRowan implements AutoCloseable {
   }
 
   /**
-   * Starts a server, and returns once it is serving clients. Like the command, it waits for an
-   * unavailable database or for the other members of a quorum; interrupting the thread cancels that
-   * wait.
+   * Starts a server, and returns once it is serving clients. Like the {@code rowan} command, this
+   * method waits until the database or the other quorum members are available. Interrupting the
+   * thread cancels the wait.
    *
    * @param flags the same flags as for the {@code rowan} command. Port 0 picks a free port.
    *     Environment variables are ignored

@@ -64,8 +64,8 @@ final class Libraries {
   }
 
   /**
-   * A parent class loader that exposes the JDK, and the application's SLF4J if that is version 2.
-   * Without SLF4J 2, Rowan logs nothing.
+   * A parent class loader that exposes only the JDK and the application's SLF4J 2. If the
+   * application doesn't have SLF4J 2, Rowan logs nothing.
    */
   private static final class Shared extends ClassLoader {
     private final ClassLoader program = Libraries.class.getClassLoader();

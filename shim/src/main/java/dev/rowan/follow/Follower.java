@@ -77,8 +77,8 @@ public final class Follower implements Upstream, AutoCloseable {
   private final CallGate leaderGate;
 
   /**
-   * A separate gate for lease calls. etcd's client requires a leader for renewals, but they depend
-   * only on the source and not on the mirror's data.
+   * A separate gate for lease calls. etcd's client sends renewals with the require-leader option,
+   * but renewals depend only on the source and not on the mirror's data.
    */
   private final CallGate leaseGate;
 
@@ -87,13 +87,16 @@ public final class Follower implements Upstream, AutoCloseable {
   private final TakeoverService service;
   private final Map<Loop, Loop.Step> loops = new LinkedHashMap<>();
 
-  /** The store's mirroring meta rows as of the last batch. Accessed by the sequencer's thread. */
+  /**
+   * The meta rows that contain the mirroring state, as of the last batch. Accessed by the
+   * sequencer's thread.
+   */
   private Map<ByteString, ByteString> rows;
 
   /**
    * Sets up a store as a mirror. Must be called before the store is started.
    *
-   * @param first performed the initial copy, if the store was empty
+   * @param first the initial copy, which has already run if the store was empty
    * @throws StartException if the store isn't a mirror, or the certificates can't be read
    */
   public static Follower of(

@@ -152,8 +152,8 @@ final class Relay implements AutoCloseable {
     }
 
     /**
-     * Returns whether this is a read that the source serves because it has been compacted past the
-     * mirror.
+     * Returns whether the command is a read. Reads are relayed only when the source has been
+     * compacted past the mirror.
      */
     boolean readsKeys() {
       return command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn);
@@ -358,7 +358,8 @@ final class Relay implements AutoCloseable {
     if (Member.is(failure, EtcdError.CORRUPT) && !keeper.isAlarmedByOthers()) {
       keeper.wake();
       hold(call, under);
-      var _ = copy.confirmed(); // This picks up a switch made by another instance.
+      // Refresh the ownership, in case another instance has performed a switch.
+      var _ = copy.confirmed();
     } else if (lost && call.isRepeatable()) {
       hold(call, under);
     } else {
@@ -395,8 +396,8 @@ final class Relay implements AutoCloseable {
   /**
    * Forwards the source's response to the client, if the store's ownership still allows it.
    *
-   * @param copied false if the source was compacted past the mirror before the mirror reached the
-   *     response's revision
+   * @param copied whether the mirror reached the response's revision; false if a compaction of the
+   *     source prevented that
    */
   private <R> void answer(
       Call<R> call, R response, boolean copied, Ownership under, Ownership now) {
@@ -429,13 +430,13 @@ final class Relay implements AutoCloseable {
   }
 
   /**
-   * Copies the effects of a command that produce no watch event: lease grants, lease revocations
-   * and compactions.
+   * Copies a command's effects if they produce no watch event. This applies to lease grants, lease
+   * revocations and compactions.
    */
   private CompletableFuture<Void> copyRest(
       Command.OfClient<?> command, Object response, Ownership under) {
     if (FollowRows.isOvertaken(copy.ownership())) {
-      // Committing a batch here would force the recopy to wait for it or to start over.
+      // A recopy is pending, and a commit here would force it to wait or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
     }
     if (response instanceof LeaseGrantResponse lease) {
@@ -475,7 +476,8 @@ final class Relay implements AutoCloseable {
     return (ResponseHeader) message.getField(message.getDescriptorForType().findFieldByNumber(1));
   }
 
-  @SuppressWarnings("unchecked") // A message's builder builds a message of the same type.
+  // The cast is safe because a message's builder produces the same message type.
+  @SuppressWarnings("unchecked")
   private static <R> R withHeader(R response, ResponseHeader header) {
     Message message = (Message) response;
     return (R)

@@ -15,8 +15,8 @@ final class BatchCodec {
   /**
    * Encodes a batch as one or more entries.
    *
-   * @param bytesMax the maximum total size of the rows and meta rows in an entry. A row that
-   *     exceeds it gets an entry of its own
+   * @param bytesMax the maximum total size of the rows and meta rows in an entry. A larger row gets
+   *     an entry of its own
    */
   static List<dev.rowan.proto.rowanpb.Batch> encode(Batch batch, int bytesMax) {
     List<dev.rowan.proto.rowanpb.Batch.Builder> parts = new ArrayList<>();

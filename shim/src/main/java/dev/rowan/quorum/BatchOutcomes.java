@@ -9,8 +9,8 @@ import java.io.IOException;
 /** Remembers the tokens of the most recent batches, to determine whether a batch was appended. */
 final class BatchOutcomes {
   /**
-   * The number of tokens to remember. It exceeds the number of batches that are applied while a
-   * proposal is pending.
+   * The number of tokens to remember. Fewer batches than this are applied while any one proposal is
+   * pending.
    */
   private static final int TOKENS = 1 << 16;
 
@@ -40,7 +40,7 @@ final class BatchOutcomes {
     tokens[(int) (now.position() % TOKENS)] = now.token();
   }
 
-  /** Records that another member's state has replaced this member's. */
+  /** Records that this member's state was replaced by a snapshot from another member. */
   void replaced(Head now) {
     head = now;
     rememberedFrom = now.position() + 1;
@@ -62,9 +62,8 @@ final class BatchOutcomes {
   }
 
   /**
-   * Checks that this member's store is consistent with that of the entry's proposer. The proposer's
-   * head resulted from earlier entries, which this member has also applied. So if this member never
-   * had that head, its store has diverged from those of the other members.
+   * Checks that this member's store hasn't diverged from the proposer's. Both have applied the same
+   * earlier entries, so this member must already have reached the head that the entry expects.
    */
   void checkSame(LogPosition at, long position, long token) throws IOException {
     if (position > head.position() || (position == head.position() && token != head.token())) {

@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reassembles a batch that spans several entries, one batch at a time. The collected entries are
- * discarded when the first entry of another batch arrives. They are also discarded on every append,
- * because their batch expected the previous head. As a result, no append falls between the entries
- * of a successful batch, and a member that stops partway through replays all of them. Used by the
- * applier thread.
+ * Reassembles a batch that spans several entries, one batch at a time. Used by the applier thread.
+ *
+ * <p>An incomplete batch is discarded when another batch starts. It is also discarded on every
+ * append, because its expected head is then stale. A successful batch is therefore never
+ * interleaved with an append, so a member that stops partway through can replay the whole batch.
  */
 final class BatchParts {
   private final List<dev.rowan.proto.rowanpb.Batch> parts = new ArrayList<>();

@@ -97,9 +97,9 @@ public final class Bootstrap {
 
   /**
    * Rejects --force-new-cluster if this member was removed from the cluster, or if another member
-   * is still running. The flag would remove the running member, although its data may be newer.
+   * is still running. The flag would remove the running member, which may have newer data.
    *
-   * @param stored the member list that this member has stored
+   * @param stored this member's stored copy of the member list
    * @throws StartException if the flag is rejected; the message names the member concerned
    */
   static void checkLast(RaftConfig raft, Members stored, Asking asking)
@@ -169,8 +169,8 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the first response that matches --initial-cluster. A follower may not yet have applied
-   * the addition of this member, but some other member will have.
+   * Returns the first response that matches --initial-cluster. Other responses are skipped, because
+   * a lagging follower may not know yet that this member was added.
    */
   private Answer agreeing() throws StartException, InterruptedException {
     StartException rejection = null;
@@ -193,8 +193,8 @@ public final class Bootstrap {
   }
 
   private @Nullable StartException disagreement(Answer answer) {
-    // Compare the URLs first, because members with no name or with the same name appear as a single
-    // member in the flag.
+    // Compare the URLs before the member count, because --initial-cluster merges members that are
+    // unnamed or share a name.
     Set<PeerUrl> given = new HashSet<>();
     config.members().forEach(member -> given.addAll(member.peerUrls()));
     Set<PeerUrl> known = new HashSet<>();
@@ -241,8 +241,9 @@ public final class Bootstrap {
   }
 
   /**
-   * Rejects a member that has run before or was removed. A member that has run is recognized by its
-   * client URLs, because its name may be known before it first starts.
+   * Rejects a member that has run before or was removed. A member has run before if the member list
+   * contains its client URLs. Its name proves nothing, because the name may be listed before the
+   * member first starts.
    */
   static void checkNotStarted(Answer answer, long id, Path folder) throws StartException {
     for (dev.rowan.proto.rowanpb.Member member : answer.members().getMembersList()) {

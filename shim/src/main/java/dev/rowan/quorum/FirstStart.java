@@ -15,16 +15,18 @@ import org.slf4j.LoggerFactory;
 /**
  * Prepares the first startup of a member that already has data but no Raft log. Afterwards the
  * member's directory contains its identity and the initial member list, which {@link Bootstrap}
- * then uses.
+ * then uses. There are three cases:
  *
- * <pre>
- * restored as a member     the directory already contains both
- * the same, no directory   the flags supply both, if they yield the file's cluster id
- * a single server's store  it becomes a one-member cluster and keeps its cluster id
- * </pre>
+ * <ul>
+ * <li>The data was restored for a member. The directory already contains the identity and the list.
+ * <li>The data was restored for a member, but the directory is missing. The identity and the list
+ *     come from the flags, which must yield the data file's cluster id.
+ * <li>The data belongs to a single server. The server becomes a one-member cluster and keeps its
+ *     cluster id.
+ * </ul>
  *
- * <p>A single file write in the directory converts a single server into a member, so after a crash
- * the next startup finds either a single server's store or a member. Used by one thread.
+ * <p>Converting a single server into a member takes only one file write, so a crash can't leave the
+ * store half converted. Used by one thread.
  */
 final class FirstStart {
   private static final Logger LOG = LoggerFactory.getLogger(FirstStart.class);
@@ -137,9 +139,9 @@ final class FirstStart {
   }
 
   /**
-   * Checks that the other members of --initial-cluster may be ignored. If they started with the
-   * same flags, they would form a second cluster without this data. They are therefore ignored only
-   * where etcd ignores them: after a restore, and with --force-new-cluster.
+   * Checks that the other members of --initial-cluster may be ignored. Ignoring them is risky: if
+   * they started with the same flags, they would form a second cluster without this data. As in
+   * etcd, it is allowed only after a restore or with --force-new-cluster.
    */
   private void checkMayIgnoreOthers(Head head) throws StartException, InterruptedException {
     String advice =
@@ -166,8 +168,8 @@ final class FirstStart {
   }
 
   /**
-   * Checks with the other members that this member hasn't run in the cluster before, because it
-   * must not rejoin without its log and its vote.
+   * Asks the other members whether this member has run in the cluster before, and throws if it has.
+   * A member must not rejoin after losing its log and its recorded vote.
    */
   private void checkOthers(MemberIdentity identity, List<Member> first)
       throws StartException, InterruptedException {

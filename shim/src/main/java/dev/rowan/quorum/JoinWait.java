@@ -36,7 +36,7 @@ final class JoinWait {
     this.asking = asking;
   }
 
-  /** Returns the message that a removed member reports. The first half is the same as in etcd. */
+  /** Returns the error message for a removed member. Its first half matches etcd's message. */
   static String removed(Path folder) {
     return "the member has been permanently removed from the cluster; its data directory "
         + folder.toAbsolutePath().getParent()
@@ -84,10 +84,9 @@ final class JoinWait {
   }
 
   /**
-   * Asks the other members whether this member was removed, if it is missing from Raft's latest
-   * configuration. Raft runs its own check only while that configuration includes this member. Call
-   * this only after waiting for a leader, because the other members may need this member's vote to
-   * elect one.
+   * Asks the other members whether this member was removed. This is needed only when Raft's latest
+   * configuration omits this member, because Raft runs its own check otherwise. Must be called
+   * after waiting for a leader, because the election may need this member's vote.
    */
   private void checkNotRemoved() throws StartException, InterruptedException {
     long self = raft.memberId();

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers leadership to the connected voter with the longest log before this member stops. Used
- * by one thread.
+ * Transfers leadership before this member stops. The target is the connected voter that has the
+ * longest log. Used by one thread.
  */
 final class LeadershipTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
@@ -38,8 +38,8 @@ final class LeadershipTransfer {
    *
    * @param election the election timeout. Only members that have responded within this time are
    *     candidates
-   * @param settled supplies a future that completes once all requests that other members forwarded
-   *     to this one have a response
+   * @param settled supplies a future that completes once this member has responded to all requests
+   *     forwarded to it
    */
   LeadershipTransfer(
       RaftMember raft, Duration election, Supplier<CompletableFuture<Void>> settled) {
@@ -89,8 +89,7 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Waits until the pending requests, which this member forwards to the new leader, have a
-   * response.
+   * Waits until the pending requests have completed. This member forwards them to the new leader.
    */
   private void awaitSettled() throws InterruptedException {
     try {

@@ -29,14 +29,14 @@ final class MemberDiscovery implements Bootstrap.Asking {
 
   /**
    * How long to wait for a response after a member has accepted the connection. etcd uses the same
-   * value. A busy member may take seconds to respond, and without its response a member that has
-   * lost its log would start and could vote twice. Members that start at the same time don't wait
-   * this long, because each one either refuses the connection or immediately replies that it is
+   * value. A busy member may take seconds to respond. Giving up early could let this member start
+   * after losing its log, and then vote twice. Members that start at the same time don't wait this
+   * long, because each one either refuses the connection or immediately replies that it is
    * starting.
    */
   static final Duration ANSWER_MAX = Duration.ofSeconds(10);
 
-  /** Pause before all members are queried again. */
+  /** The delay before all members are queried again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private final @Nullable PeerTls tls;

@@ -4,9 +4,8 @@ import dev.rowan.raft.OtherStoreException;
 import java.nio.file.Path;
 
 /**
- * A problem with a member's disk or data that prevents the member from continuing. The member
- * hasn't acknowledged anything that it failed to write, and the other members continue without it.
- * The message is a single line for the operator.
+ * A disk or data problem that forces a member to stop. The failed writes were never acknowledged,
+ * and the other members keep running. The message is a single line for the operator.
  */
 public final class MemberFailure extends Exception {
   /**

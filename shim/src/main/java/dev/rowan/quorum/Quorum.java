@@ -196,8 +196,8 @@ public final class Quorum {
   }
 
   /**
-   * Registers handlers for the cases in which this member stops of its own accord. At most one
-   * handler runs, once, on a thread that must not block.
+   * Registers handlers that run when this member stops on its own. At most one handler runs, and
+   * only once. Handlers must not block.
    *
    * @param removed runs if this member was removed from the cluster. The server must then stop
    * @param failed receives a {@link MemberFailure} if this member can't continue
@@ -223,8 +223,8 @@ public final class Quorum {
 
   /**
    * Transfers leadership if this member is the leader, so that its shutdown doesn't cause an
-   * election. Then waits until all requests that other members forwarded to it have a response.
-   * Each wait takes at most three election timeouts.
+   * election. Then waits until the requests forwarded by other members have completed. Each wait
+   * takes at most three election timeouts.
    */
   public void handOver() throws InterruptedException {
     new LeadershipTransfer(log.member(), raft.timing().election(), relay::settled).make();
@@ -304,8 +304,8 @@ public final class Quorum {
           member.getId(),
           PeerUrl.listed(member.getPeerUrlsList()).stream().map(PeerUrl::dialled).toList());
     }
-    // A joining member first replays old member lists that don't include it. Ignore those, because
-    // its flags are more recent.
+    // A joining member first replays member lists from before it was added. Ignore them, because
+    // the addresses in its flags are more recent.
     if (!addresses.containsKey(raft.memberId())) {
       return;
     }

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * <p>To start the member, call {@link #openTls} and then {@link Bootstrap#raft}.
  *
  * @param name the name of this member, which is one of {@code members}
- * @param members the members of --initial-cluster, ordered by id. Contains only this member if it
- *     has data and that flag is missing or contradicts the other flags
+ * @param members the members of --initial-cluster, ordered by id. A member that already has data
+ *     lists only itself here when that flag is missing or contradicts the other flags
  * @param listen the URLs on which this member listens for its peers
  * @param folder the directory of this member's log, next to its data file
  * @param timing derived from --heartbeat-interval and --election-timeout
@@ -49,7 +49,7 @@ public record QuorumConfig(
 
   /** How the member joins its quorum, if it has no data yet. */
   public enum Start {
-    /** The member creates a new quorum that consists of {@code members}. */
+    /** The member creates a new quorum from the members of --initial-cluster. */
     NEW,
     /** The member was added to an existing quorum, whose members know its id. */
     JOIN,
@@ -141,7 +141,8 @@ public record QuorumConfig(
               "the member continues as a one-member cluster. Remove --force-new-cluster "
                   + "before restarting it, and add the other members again without their old "
                   + "data");
-      // Once elected, the leader updates this address to the one in the member list.
+      // This address is temporary. Once the member is elected, it switches to the address in the
+      // member list.
       Peer alone =
           new Peer(known.memberId(), (first == null ? self() : first).address(), Peer.Role.VOTER);
       return config(known, List.of(alone), RaftConfig.Start.FORCE_NEW, peerTls);

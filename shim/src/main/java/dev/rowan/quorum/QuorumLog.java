@@ -126,7 +126,7 @@ public final class QuorumLog implements SharedLog {
     return machine;
   }
 
-  /** Reads the note of a file that isn't open. Creates the file if it is missing. */
+  /** Reads the {@link Note} from a data file that isn't open. Creates the file if it is missing. */
   static Note noteIn(Path path, long clusterId) throws LogException, IOException {
     try (MemberFile file = MemberFile.open(path, clusterId)) {
       SeededMember.adopt(file);
@@ -134,10 +134,7 @@ public final class QuorumLog implements SharedLog {
     }
   }
 
-  /**
-   * Returns how many times this member has replaced its file with another member's since the log
-   * was opened.
-   */
+  /** Returns the number of snapshots that this member has installed since the log was opened. */
   public long installs() {
     return machine.installs();
   }
@@ -342,8 +339,8 @@ public final class QuorumLog implements SharedLog {
   @Override
   public boolean idle() throws LogException {
     file.idle();
-    // Always ask to be called again, because Raft writes to the file without involving the
-    // sequencer.
+    // Return true so that this method is called again. Raft may write to the file without the
+    // sequencer noticing.
     return true;
   }
 

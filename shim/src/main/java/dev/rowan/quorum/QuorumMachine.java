@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the entries of the quorum's log to this member's file. A batch is appended only if the
- * current head is the one that the batch expects. Every member reaches the same decision, so their
- * files stay identical.
+ * Applies the entries of the quorum's log to this member's file. A batch is appended only if its
+ * expected head matches the current head. Every member reaches the same decision, so their files
+ * stay identical.
  *
  * <p>Raft's applier thread delivers the entries. Any thread may wait for an entry to be applied.
  */
@@ -63,7 +63,7 @@ final class QuorumMachine implements RaftStateMachine {
   /** Written by the applier under the lock; other threads read it under the lock. */
   private LogPosition applied = LogPosition.NONE;
 
-  /** The log position recorded in the file's latest note. Used by the applier. */
+  /** The last log position that was recorded in the file. Used by the applier thread. */
   private LogPosition stored = LogPosition.NONE;
 
   /** See {@link #configuredIndex}. Used by the applier. */
@@ -307,7 +307,7 @@ final class QuorumMachine implements RaftStateMachine {
     advanceTo(position);
   }
 
-  /** Returns whether this member is currently replacing its file with another member's. */
+  /** Returns whether this member is currently installing a snapshot from another member. */
   boolean installing() {
     return installing;
   }
@@ -350,7 +350,7 @@ final class QuorumMachine implements RaftStateMachine {
     file.close();
   }
 
-  /** Returns how many times this member has replaced its file with another member's. */
+  /** Returns the number of snapshots that this member has installed. */
   long installs() {
     lock.lock();
     try {

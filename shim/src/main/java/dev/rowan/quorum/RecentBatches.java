@@ -50,8 +50,8 @@ final class RecentBatches {
   }
 
   /**
-   * Evicts the batches that start at or before a pruned revision, so that reads go to the file,
-   * which reports their rows as pruned.
+   * Evicts the batches that start at or before a pruned revision. Reads of those batches then go to
+   * the file, which reports that the rows were pruned.
    */
   void pruned(long revision) {
     while (!batches.isEmpty() && firstRevision(batches.getFirst()) <= revision) {
@@ -90,8 +90,8 @@ final class RecentBatches {
   }
 
   /**
-   * Returns the batches that follow the given head, which is usually just the most recent batch.
-   * Returns none if the first of them isn't cached.
+   * Returns the batches after the given head, or an empty deque if they aren't all cached. Usually
+   * there is only one such batch.
    */
   private Deque<Batch> after(Head known) {
     Deque<Batch> following = new ArrayDeque<>();

@@ -17,12 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member of a new quorum whose initial state is restored before it first runs. Every member is
- * restored to the same state, each on its own host.
+ * A member of a new quorum that starts from restored data. Every member is restored to the same
+ * state, each on its own host.
  *
- * <p>That state is treated as the result of the log's first entry, in the term before the first
- * election. The log therefore starts after that entry, so a member that is added later receives a
- * copy of the store.
+ * <p>The restored state is treated as the result of the log's first entry, in the term before the
+ * first election. The log starts after that entry, so a member that is added later receives a
+ * snapshot of the store.
  *
  * @param file the member's data file
  * @param folder the directory of the member's log, where the member's identity and the initial

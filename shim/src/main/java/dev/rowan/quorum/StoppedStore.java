@@ -20,10 +20,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store that is opened for reading by a command. If the store belongs to a quorum member, its
- * file may be missing the last entries of the Raft log. Those entries are then applied to a
- * temporary copy of the file, and the member's own files are left unchanged. The entire log is
- * applied, as with --force-new-cluster. Used by one thread.
+ * A store that a CLI command has opened for reading. A quorum member's file may be missing the last
+ * entries of the Raft log. In that case, the entire log is applied to a temporary copy of the file,
+ * as --force-new-cluster would apply it. The member's own files are left unchanged. Used by one
+ * thread.
  */
 public final class StoppedStore implements AutoCloseable {
   private final RevisionLog own;

@@ -30,8 +30,8 @@ interface Mode {
   default void start(Parts parts) {}
 
   /**
-   * Returns whether this server was forced to continue as the only member of its quorum, discarding
-   * any writes that it missed.
+   * Returns whether this server was started with --force-new-cluster, which discards any writes
+   * that it missed.
    */
   default boolean isForced() {
     return false;
@@ -56,8 +56,8 @@ interface Mode {
   }
 
   /**
-   * Returns the survivor gate, or null if this process has no local copy of the store that could
-   * outlive the other processes.
+   * Returns the gate for calls that may use the local copy of the store when the other members are
+   * down. Returns null if this process has no such copy.
    */
   default @Nullable SurvivorGate survivorGate(Store store, Host host) {
     return null;

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 record Opening(
     ServerConfig config, Host host, StartPages pages, CompletableFuture<Void> stopAsked) {
   /**
-   * Opens and starts the store, the writer of its local last-served record, and the mode's
-   * background work.
+   * Opens and starts the store. Also starts the {@link LastServedWriter} and the mode's background
+   * work.
    */
   Store start(Mode mode, Parts parts) throws StartException {
     Store store = parts.add(mode.open(this));

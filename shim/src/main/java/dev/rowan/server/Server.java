@@ -58,10 +58,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server, which creates its components and wires them together. The port opens first, so that a
- * process that is waiting for its database or for other members can be distinguished from a dead
- * one. Clients are served once the log has been loaded. A single thread starts and closes the
- * server.
+ * A server, which creates its components and wires them together. The port opens first, so that the
+ * process doesn't look dead while it waits for its database or for other members. Clients are
+ * served once the log has been loaded. A single thread starts and closes the server.
  *
  * <p>With --socket-reuse-port the port opens last, so that another process on the same port
  * receives all connections until this one is ready.
@@ -170,8 +169,8 @@ public final class Server implements AutoCloseable {
       listen(port, addresses, monitors);
     }
     parts.add(mode::handOver);
-    // As in etcd, a member is ready only once the cluster regards it as started, because installers
-    // then go on to add the next member.
+    // As in etcd, a member reports readiness only once the cluster regards it as started.
+    // Installers rely on this, because they add the next member as soon as this one is ready.
     CompletableFuture.anyOf(mode.announced(), stopAsked, removed)
         .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
         .join();
@@ -212,8 +211,8 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Logs an error if the store exceeds its quota. This can happen because an import doesn't check
-   * the quota and kine doesn't have one.
+   * Logs an error if the store exceeds its quota. This can happen because kine has no quota, and an
+   * import doesn't enforce Rowan's.
    */
   private static void reportIfOverQuota(Store store) {
     long quotaBytes = store.status().getDbSizeQuota();
@@ -227,7 +226,7 @@ public final class Server implements AutoCloseable {
     }
   }
 
-  /** Warns if the store's file would fill its volume before the quota raises the alarm. */
+  /** Warns if the store's volume would run out of space before the quota is reached. */
   private static void warnIfLargerThanVolume(long quotaBytes, StoreConfig store, Path file) {
     long room = file.toFile().getUsableSpace() + file.toFile().length();
     boolean fair = store.quotaPolicy().fair();

@@ -79,16 +79,16 @@ public final class Authenticator {
   }
 
   /**
-   * Returns whether auth is known to be disabled, which requires that no other instance can have
-   * enabled it.
+   * Returns whether auth is certainly disabled. Always false for a shared store, because another
+   * instance may have just enabled auth.
    */
   public boolean off() {
     return !shared() && !store.current().enabled();
   }
 
   /**
-   * Returns whether the readable rows may be newer than the known permissions, in which case reads
-   * must wait (T-8).
+   * Returns whether the permissions may be stale relative to the visible data. If so, reads must
+   * wait (T-8).
    */
   boolean behind() {
     return store.behind();
@@ -162,8 +162,8 @@ public final class Authenticator {
               .submit(new Command.Auth<>(new AuthCommand.RenewToken(digest)))
               .whenComplete((written, rejection) -> {
                 if (rejection != null) {
-                  // The renewal is retried at the token's next use, so that other instances don't
-                  // expire the token.
+                  // Retry the renewal at the token's next use, because other instances would
+                  // otherwise expire the token.
                   tokens.renewalFailed(digest);
                 }
               });
@@ -226,9 +226,8 @@ public final class Authenticator {
   }
 
   /**
-   * Returns the log position that this instance must have reached before it can validate these
-   * credentials, because another instance may have just issued the token. Returns 0 if there is no
-   * need to wait.
+   * Returns the log position to wait for before validating these credentials, or 0 if there is no
+   * need to wait. The wait is needed because another instance may have just issued the token.
    */
   public long positionToKnow(Credentials credentials) {
     String token = credentials.token();

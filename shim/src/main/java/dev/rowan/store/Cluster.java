@@ -13,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * The other processes that serve the same store, and how work is shared with them. {@link Store}
- * calls the first five methods once each, in declaration order. The remaining methods may be called
- * from any thread.
+ * Coordinates this process with the other processes that serve the same store. {@link Store} calls
+ * the first five methods once each, in declaration order. The remaining methods may be called from
+ * any thread.
  */
 public interface Cluster {
   /**
@@ -25,7 +25,7 @@ public interface Cluster {
   void join(RevisionLog log, Clock clock) throws LogException;
 
   /**
-   * Creates the role of this process, after the log has been read.
+   * Determines the role of this process. Called after the log has been read.
    *
    * @param newestTerm the term of the most recently started instance
    * @param position supplies the position up to which the store has read the log

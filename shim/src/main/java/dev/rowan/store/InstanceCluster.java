@@ -33,10 +33,7 @@ import org.jspecify.annotations.Nullable;
  * uses a SQLite file.
  */
 public final class InstanceCluster implements Cluster {
-  /**
-   * How long an instance that isn't the leader waits after a compaction before it prunes the
-   * remaining rows.
-   */
+  /** The delay between a compaction and pruning on an instance that isn't the leader. */
   private static final Duration FOLLOWER_PRUNE_DELAY = Duration.ofMinutes(1);
 
   private final String name;
@@ -119,8 +116,8 @@ public final class InstanceCluster implements Cluster {
         "Always 0, because this server is not a quorum member.",
         () -> 0,
         "etcd_server_snapshot_apply_in_progress_total");
-    // A failure is harmless: the next startup then uses the same term, which is visible only in
-    // response headers.
+    // If this write fails, the next startup reuses the term. That is harmless, because the term
+    // only appears in response headers.
     var _ = sequencer.submit(new Command.BeginTerm(term));
     if (failover != null && instances().shared()) {
       Failover own = failover;
@@ -186,9 +183,9 @@ public final class InstanceCluster implements Cluster {
   }
 
   /**
-   * Returns a delay that gives other instances time to read the rows before they are deleted. An
-   * instance that isn't the leader also gives the leader time to delete them, unless a client is
-   * waiting for the deletion.
+   * Returns how long to wait before pruning, so that other instances can still read the rows. A
+   * non-leader waits longer, so that the leader can prune first, unless a client is waiting for the
+   * pruning.
    */
   @Override
   public Duration pruneDelay(boolean awaited) {

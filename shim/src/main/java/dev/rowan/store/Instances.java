@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The instance that joined first is the leader. It performs the tasks that only one instance
  * needs to run: revoking expired leases, pruning and automatic compaction. For a few seconds after
- * an instance has died or was paused, there may be two leaders or none. These tasks are therefore
- * safe to run on two instances, and the other instances run them after a delay if the leader
- * hasn't.
+ * an instance dies or is paused, there may be two leaders or none. These tasks must therefore be
+ * safe to run on two instances. If the leader doesn't run them, the other instances do so after a
+ * delay.
  */
 final class Instances implements Failover.Peers {
   /** Interval between an instance's heartbeats, which also query the other instances. */
@@ -31,16 +31,16 @@ final class Instances implements Failover.Peers {
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
   /**
-   * The upper bits of the id of every instance that registers itself. Earlier versions used
-   * entirely random ids.
+   * The upper bits of this version's instance ids. They distinguish it from earlier versions, which
+   * use entirely random ids and don't register themselves.
    */
   private static final long ID_PREFIX = 0x526f77L;
 
   private static final int ID_RANDOM_BITS = 40;
 
   /**
-   * How long an instance of an earlier version is remembered after it was last seen, because it may
-   * only be suspended and may still resume.
+   * How long to remember an instance that runs an earlier version, after it was last seen. Such an
+   * instance may only be suspended, and could resume.
    */
   private static final Duration EARLIER_VERSION_REMEMBERED = Duration.ofHours(1);
 
@@ -71,7 +71,7 @@ final class Instances implements Failover.Peers {
    */
   private volatile boolean stalled;
 
-  /** Whether this instance has left. */
+  /** Whether this instance has left the cluster. */
   @GuardedBy("lock")
   private boolean left;
 
@@ -115,9 +115,9 @@ final class Instances implements Failover.Peers {
   }
 
   /**
-   * Sends a heartbeat, which records in the database that this instance is alive and queries the
-   * other instances. Blocks on the database. Threads that call this method while a heartbeat is in
-   * progress share the next heartbeat.
+   * Sends a heartbeat, which marks this instance as alive in the database and fetches the list of
+   * live instances. Blocks on the database. Callers that arrive during a heartbeat all share the
+   * next one.
    *
    * @return the instances that were alive at some point during the call
    */

@@ -49,7 +49,8 @@ record KvReads(
     Readers largeReads) {
 
   /**
-   * The maximum number of attempts to read the latest state if its rows are pruned during the read.
+   * The maximum number of attempts to read the latest state. A read is retried when its rows are
+   * pruned concurrently.
    */
   private static final int ATTEMPTS_MAX = 10;
 
@@ -60,8 +61,8 @@ record KvReads(
   private static final int ROWS_AT_ONCE_MAX = 1_000;
 
   /**
-   * The maximum number of rows in a small read. They take at most 24 MiB with etcd's default limit,
-   * and usually a few KiB.
+   * The maximum number of rows in a small read. With etcd's default request size limit, such a read
+   * takes at most 24 MiB, and usually a few KiB.
    */
   private static final int SMALL_ROWS_MAX = 16;
 
@@ -141,8 +142,8 @@ record KvReads(
       Found found = attempt == 1 && first != null ? first : find(request);
       try (ResponseRows read = new ResponseRows(values, reply::progress)) {
         @Nullable KeyValue[] rows = read.read(found.selection.ids());
-        // A read of the latest state is retried if rows are missing, because they can be
-        // overwritten, compacted and pruned during the read.
+        // Rows can be overwritten, compacted and pruned during a read. If any are missing, a read
+        // of the latest state is retried.
         boolean again = request.getRevision() <= 0 && hasGap(rows);
         if (!again || attempt == ATTEMPTS_MAX) {
           respond(found, rows, permit, reply);
@@ -184,7 +185,8 @@ record KvReads(
       ServerCallStreamObserver<RangeStreamResponse> call) {
     RangeStream stream = new RangeStream(this, request, chunkBytes, call);
     call.setOnReadyHandler(stream::resume);
-    call.setOnCancelHandler(() -> {}); // Without a handler, sending after a cancellation throws.
+    // Without a cancel handler, gRPC throws when a message is sent on a cancelled call.
+    call.setOnCancelHandler(() -> {});
 
     whenCurrent(request.getSerializable(), () -> stream.start(permit(credentials, request)), call);
   }

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reconciles a {@link Store} with the records of its state that are kept outside its database, so
- * that lost writes are detected.
+ * Detects lost writes by comparing a {@link Store} with records of its state that are kept outside
+ * the database.
  */
 public final class LostWrites {
   /**
@@ -61,8 +61,7 @@ public final class LostWrites {
    * blocks, and may wait a few seconds for other instances.
    *
    * @param recorded the latest state that this host has served, or null if it is unknown
-   * @throws LogException.Corrupt if writes may have been lost, and the store must not continue in
-   *     that case
+   * @throws LogException.Corrupt if the store must stop because writes may have been lost
    */
   public void recover(@Nullable KnownState recorded) throws LogException {
     if (recorded != null) {
@@ -80,11 +79,11 @@ public final class LostWrites {
   }
 
   /**
-   * Raises the revision of a mirror whose database has ever changed its timeline, because the
-   * database may have lost an earlier switch and the revisions after it. May be called from any
+   * Raises a mirror's revision if its database has ever changed timelines, as in a failover. The
+   * database may then have lost an earlier switch and all later revisions. May be called from any
    * thread.
    *
-   * @return the skipped revisions, if there has been no write since the skip
+   * @return the skipped revisions, or empty if the store has been written to since the skip
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPossibleSwitch() {
     return parts.sequencer.runBetweenBatches(() -> {
@@ -97,8 +96,8 @@ public final class LostWrites {
   }
 
   /**
-   * Raises a mirror's revision far beyond a revision that its source is known to have passed. May
-   * be called from any thread.
+   * Raises a mirror's revision far beyond the given revision, which its source is known to have
+   * reached. May be called from any thread.
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPast(long revision) {
     return parts.sequencer.runBetweenBatches(() -> {

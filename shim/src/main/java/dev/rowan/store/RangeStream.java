@@ -110,8 +110,7 @@ final class RangeStream {
     @Nullable KeyValue[] rows = new KeyValue[selection.ids().length];
     long bytesMax = rows.length > 1 ? reads.values().pieceBytes() : Long.MAX_VALUE;
     if (!reads.values().read(selection.ids(), rows, bytesMax)) {
-      // The values are larger than those of earlier chunks and exceed the limit, so the next
-      // attempt reads fewer keys.
+      // This chunk's values exceed the size limit, so retry with fewer keys.
       chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
       return;
     }

@@ -6,8 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Permission to read, which is granted before the read and confirmed after it (KV-13). Confirmation
- * is needed because the data may be newer than the permission if the auth store has changed in
- * between. This class is thread-safe.
+ * is needed because the permissions may change during the read. This class is thread-safe.
  */
 public final class ReadPermit {
   /**

@@ -60,8 +60,8 @@ public final class Replica {
   }
 
   /**
-   * Reads the only change of a revision. Returns null if the revision has several changes or is
-   * missing from the log. This method blocks.
+   * Reads the change at a revision that has exactly one change. Returns null if the revision has
+   * several changes or is missing from the log. This method blocks.
    */
   public @Nullable LogRow onlyChange(long revision) throws LogException {
     List<@Nullable LogRow> rows =
@@ -88,7 +88,7 @@ public final class Replica {
     return outcome;
   }
 
-  /** Cancels the watchers that need revisions that the source has compacted. */
+  /** Cancels the watchers whose next revision has been compacted at the source. */
   public void skipWatchesTo(long compactRevision) {
     parts.hub.skipTo(compactRevision);
   }
@@ -98,7 +98,7 @@ public final class Replica {
     parts.hub.beginAfter(revision);
   }
 
-  /** Writes the source's newer revisions, and finishes the bulk load. */
+  /** A callback that writes the source's newer revisions and then finishes the bulk load. */
   public interface Extension {
     void write(Filling filling) throws LogException;
   }

@@ -438,7 +438,7 @@ public final class Store implements AutoCloseable {
     parts.sequencer.renewLeases(() -> parts.serving = true);
   }
 
-  /** Returns the store's protection against lost writes, or null for a quorum member. */
+  /** Returns the component that detects lost writes, or null for a quorum member. */
   public @Nullable LostWrites lostWrites() {
     return parts.failover == null ? null : new LostWrites(parts, parts.failover);
   }
@@ -519,8 +519,8 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Returns collectors that export the data of {@link #resources} as metrics. The metrics name only
-   * the prefixes that {@code shown} accepts.
+   * Returns collectors that export the data of {@link #resources} as metrics. A prefix appears in
+   * the metrics only if {@code shown} accepts it.
    */
   public List<MultiCollector> resourceMetrics(Predicate<String> shown) {
     return List.of(
@@ -595,8 +595,8 @@ public final class Store implements AutoCloseable {
 
   /**
    * Closes the watch streams, which would otherwise stay open indefinitely. Shortly before the
-   * grace period expires, long database calls are aborted, and calls that are waiting for an
-   * unavailable database receive a response.
+   * grace period expires, aborts long database calls and responds to any requests that are still
+   * waiting for an unavailable database.
    */
   public void endStreams(Duration grace) {
     parts.endStreams(grace);

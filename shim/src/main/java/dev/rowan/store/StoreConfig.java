@@ -54,7 +54,8 @@ public record StoreConfig(
   /**
    * Determines what happens when the store reaches its quota.
    *
-   * @param fair whether writes are refused only for the owners whose data is filling the store
+   * @param fair whether to reject writes only for the resources or namespaces that are filling the
+   *     store
    * @param limits the maximum number of bytes under each of the given prefixes; empty unless the
    *     policy is fair
    */

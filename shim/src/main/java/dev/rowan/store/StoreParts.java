@@ -97,7 +97,7 @@ final class StoreParts {
 
   final Resources resources;
 
-  /** The protection against lost writes, or null if the log cannot lose writes. */
+  /** The component that detects lost writes, or null if the log cannot lose writes. */
   final @Nullable Failover failover;
 
   /** A callback that runs after each change of the head. It must not block. */
@@ -191,8 +191,8 @@ final class StoreParts {
                 new ReadGate(index, sequencer, timeout, host),
                 new LogPoller(shared, index, sequencer, host))
             : null;
-    // Watch events get half as much memory as other responses, because encoding an event copies its
-    // value.
+    // The memory limit for watch events is half the limit for other responses, because encoding an
+    // event copies its value.
     long eventBytes = host.memory().responseBytes() / 2;
     var watched = new WatchedStore(identity, index, state.values(), host.metrics(), eventBytes);
     hub = new WatchHub(watched, threads.largeReads(), config.progressInterval(), host);
@@ -290,8 +290,8 @@ final class StoreParts {
   }
 
   /**
-   * Starts the periodic tasks that expire leases, tokens and the history, and that measure the
-   * store's size. Each task is retried if it fails.
+   * Starts the periodic tasks for lease, token and history expiry, and for measuring the store's
+   * size. Each task is retried if it fails.
    */
   private void startExpiry() {
     var leases =
@@ -331,7 +331,10 @@ final class StoreParts {
         .gauge("rowan_history_bytes", "Bytes of the history's keys and values.", expiry::bytes);
   }
 
-  /** Deletes expired simple tokens. Such tokens are already rejected from the time they expire. */
+  /**
+   * Deletes expired simple tokens. This is only cleanup, because a token is rejected as soon as it
+   * expires.
+   */
   private void expireTokens() {
     if (!state.meta().auth().tokens().ended().isEmpty()) {
       submitInBackground(new Command.Auth<>(new AuthCommand.EndTokens()));
@@ -377,7 +380,7 @@ final class StoreParts {
     sizeRefresh.prune(pruner, then);
   }
 
-  /** Resumes pruning of the rows that were retained for a hash computation. */
+  /** Resumes pruning after it was paused for a hash computation. */
   private void resumePruning() {
     pruner.compacted();
   }
@@ -393,7 +396,7 @@ final class StoreParts {
             });
   }
 
-  /** Forwards the commits that the sequencer publishes to the other components. */
+  /** Notifies the other components of each commit that the sequencer publishes. */
   private final class Listener implements CommitListener {
     @Override
     public void committed(KeyIndexView view, List<Change> changes) {

@@ -5,8 +5,8 @@ import dev.rowan.store.request.Upstream;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The leadership of a mirror, which reports no leader while it cannot reach its source. This class
- * is thread-safe.
+ * The leadership state of a mirror. It reports no leader while the source is unreachable. This
+ * class is thread-safe.
  */
 record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadership {
   @Override

@@ -33,8 +33,8 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
   }
 
   /**
-   * Responds with the whole range in a single chunk, because the source may be too old to support
-   * range streams.
+   * Responds with the whole range in a single chunk, because the source may run a version that
+   * doesn't support range streams.
    */
   void rangeInOneChunk(
       RangeRequest request, Credentials caller, StreamObserver<RangeStreamResponse> reply) {
@@ -71,8 +71,8 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
   }
 
   /**
-   * Returns whether a read failed because the source was compacted past the mirror while the read
-   * was waiting. Such a read must go to the source.
+   * Returns whether a waiting read failed because the source was compacted past the mirror's
+   * revision. Such a read must be forwarded to the source.
    */
   static boolean isForSource(Throwable failure) {
     return failure instanceof EtcdException e && e.error() == EtcdError.OWNER_CHANGED;

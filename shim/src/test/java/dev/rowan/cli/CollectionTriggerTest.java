@@ -22,7 +22,7 @@ class CollectionTriggerTest {
   }
 
   @Test
-  void heapGrowthOfAThirdTriggersCollection() {
+  void garbageIsCollectedWhenHeapGrowsByOneThird() {
     assertThat(collectionsAt(300)).isZero();
     assertThat(collectionsAt(400)).isZero();
     assertThat(collectionsAt(401)).isEqualTo(1);

@@ -54,7 +54,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void serversDefaultToLocalhostOrComeFromEtcdctlVariables() throws UsageException {
+  void etcdctlVariablesOverrideDefaultEndpoint() throws UsageException {
     var local = (Inspection.Store.Served) parse("history a").store();
     var named =
         (Inspection.Store.Served)

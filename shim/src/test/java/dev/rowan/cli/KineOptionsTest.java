@@ -73,7 +73,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void variableOverridesTheRequestLimit() throws UsageException {
+  void environmentVariableOverridesRequestSizeLimit() throws UsageException {
     assertThat(config("", Map.of("ETCD_MAX_REQUEST_BYTES", "9")).limits().requestBytesMax())
         .isEqualTo(9);
   }
@@ -104,8 +104,8 @@ class KineOptionsTest {
   }
 
   /**
-   * The server chooses between the two databases at startup, because Rowan 0.1 created its store in
-   * the first one.
+   * Rowan 0.1 created its store in the database "rowan", whereas kine uses "kubernetes". The server
+   * chooses between them at startup.
    */
   @Test
   void defaultDatabaseNameDiffersBetweenRowanAndKine() throws UsageException {
@@ -213,7 +213,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void flagsTakePrecedenceOverVariables() throws UsageException {
+  void flagsTakePrecedenceOverEnvironmentVariables() throws UsageException {
     Map<String, String> env =
         Map.of(
             "KINE_LISTEN_ADDRESS", ":7",
@@ -299,7 +299,7 @@ class KineOptionsTest {
   }
 
   @Test
-  void errorForStrayUrlArgumentShowsOnlyItsScheme() {
+  void unexpectedUrlArgumentIsRedactedInError() {
     assertThatThrownBy(() -> parse("postgres://u:secret@h/d", Map.of()))
         .hasMessage("\"postgres://…\" is not a flag");
   }

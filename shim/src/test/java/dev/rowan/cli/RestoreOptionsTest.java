@@ -58,7 +58,7 @@ class RestoreOptionsTest {
   }
 
   @Test
-  void environmentLocatesTheStoreUnlessFlagIsGiven() throws UsageException {
+  void dataDirComesFromEnvironmentUnlessFlagIsGiven() throws UsageException {
     Map<String, String> env =
         Map.of("ETCD_DATA_DIR", "/env", "ETCD_LISTEN_CLIENT_URLS", "nonsense");
 

@@ -69,7 +69,7 @@ class TransferOptionsTest {
     assertThat(source.toString()).doesNotContain("a:b");
   }
 
-  /** Docker Compose gives containers names with underscores. */
+  /** The container names that Docker Compose generates can contain underscores. */
   @ParameterizedTest
   @ValueSource(strings = {"http://my_etcd:2379", "https://my_etcd", "http://a.b_c-1:1/"})
   void etcdHostNameWithUnderscoreIsAccepted(String url) throws Exception {
@@ -79,7 +79,7 @@ class TransferOptionsTest {
   }
 
   @Test
-  void environmentVariablesSetImportUserAndTargetStore() throws Exception {
+  void importReadsUserAndTargetStoreFromEnvironment() throws Exception {
     Map<String, String> env =
         Map.of("ROWAN_IMPORT_USER", "a:b", "ETCD_DATA_DIR", "/d", "ETCD_LISTEN_PEER_URLS", "x");
     Invocation.LiveImportJob read =

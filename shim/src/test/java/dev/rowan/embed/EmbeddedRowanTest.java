@@ -45,8 +45,8 @@ final class EmbeddedRowanTest {
   }
 
   /**
-   * Asserts that the only new threads are daemon threads that libraries keep for the lifetime of
-   * the JVM.
+   * Asserts that no new threads remain, except for daemon threads that libraries keep for the
+   * lifetime of the JVM.
    */
   private static void assertNoThreadSince(Set<Thread> before) {
     assertThat(threads())
@@ -98,7 +98,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void invalidFlagValueThrowsAndNamesTheFlag() {
+  void errorForInvalidValueMentionsTheFlag() {
     assertThatThrownBy(() -> EmbeddedRowan.start("--max-txn-ops=many"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("--max-txn-ops");
@@ -112,7 +112,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void failedStartThrowsAndLeavesNoThread() {
+  void failedStartThrowsAndLeavesNoThreads() {
     try (var first = EmbeddedRowan.start("--data-dir=" + folder.resolve("first"), ANY_PORT)) {
       Set<Thread> before = threads();
 

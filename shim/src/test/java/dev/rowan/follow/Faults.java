@@ -6,9 +6,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 
 /**
- * The faults that a simulation run has randomly chosen for one instance. A switch is a sequence of
- * steps: its calls to the source, and its appends of ownership changes. A fault may be injected
- * into one of these steps. Thread-safe.
+ * The randomly chosen faults of one instance in a simulation run. A fault may be injected into one
+ * step of a switch. Each call to the source is a step, and so is each append that changes the
+ * ownership. Thread-safe.
  */
 final class Faults {
   /** The kind of fault injected into a step. */

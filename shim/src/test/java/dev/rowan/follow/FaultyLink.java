@@ -34,8 +34,8 @@ final class FaultyLink {
   private final Set<Sent<?, ?>> open = ConcurrentHashMap.newKeySet();
 
   /**
-   * Delays renewal responses until this latch has counted down. Each renewal that is sent
-   * decrements it.
+   * A latch that holds back the responses to lease renewals until it reaches zero. Sending a
+   * renewal decrements it.
    */
   volatile CountDownLatch renewalsAwaited = new CountDownLatch(0);
 

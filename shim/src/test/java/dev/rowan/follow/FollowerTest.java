@@ -96,7 +96,7 @@ class FollowerTest {
   private final List<Running> started = new ArrayList<>();
   private final int sourcePort = Ports.free();
 
-  /** A running server, a client channel to it, and a future for the failure that stops it. */
+  /** A running server, with a client channel and a future that completes if the server fails. */
   private record Running(
       Server server, ManagedChannel channel, CompletableFuture<Throwable> failure) {
     String url() {
@@ -208,7 +208,7 @@ class FollowerTest {
   }
 
   @Test
-  void mirrorUsesItsOwnIdsAndHasADistinctFileFormatUntilSwitch() throws Exception {
+  void mirrorHasOwnIdsAndUsesDistinctFileFormatUntilSwitch() throws Exception {
     Running source = source();
     source.put("a", "1");
     Running follower = follower("--history-retention=1h");
@@ -298,7 +298,7 @@ class FollowerTest {
   }
 
   @Test
-  void mirrorDoesNotReportOverQuotaPrefixAsRefused() throws Exception {
+  void mirrorReportsNoQuotaRefusalsWhenPrefixExceedsLimit() throws Exception {
     var _ = source();
     Running follower = follower("--quota-policy=fair", "--quota-limits=/t/=1KiB");
 
@@ -319,7 +319,7 @@ class FollowerTest {
   }
 
   @Test
-  void aSourceWithAuthenticationIsRefused() throws Exception {
+  void sourceWithAuthenticationIsRefused() throws Exception {
     enableAuthentication(source());
 
     assertThatThrownBy(this::follower)
@@ -498,7 +498,7 @@ class FollowerTest {
   }
 
   @Test
-  void sourceCompactedPastMirrorIsRecopiedAndHistoryShowsGap() throws Exception {
+  void mirrorRecopiesSourceAfterFallingBehindCompaction() throws Exception {
     String archive = "--backup-url=" + Files.createDirectory(folder.resolve("archive")).toUri();
     Running source = source();
     Running before = follower("--history-retention=1h", archive);
@@ -535,8 +535,8 @@ class FollowerTest {
   }
 
   /**
-   * Marks the source as compacted past the mirror. No snapshot reaches the given revision, so the
-   * recopy never finishes.
+   * Records that the source has compacted revisions that the mirror still needs. No snapshot
+   * reaches the given revision, so the recopy never finishes.
    */
   private void markAsOvertaken(long compactRevision) throws LogException {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
@@ -549,8 +549,8 @@ class FollowerTest {
   }
 
   /**
-   * Deletes the source's fingerprint, to imitate a switch made by a version of Rowan that didn't
-   * store one.
+   * Deletes the source's fingerprint, to imitate a switch by an earlier version of Rowan, which
+   * stored no fingerprint.
    */
   private void deleteFingerprint() throws LogException {
     try (RevisionLog log = Endpoint.parse("", folder.resolve("follower")).open(true)) {
@@ -595,12 +595,12 @@ class FollowerTest {
   }
 
   @Test
-  void mirrorWithFailingRecopyReportsNoLeaderButStillRelays() throws Exception {
+  void mirrorReportsNoLeaderButRelaysRequestsWhileRecopyFails() throws Exception {
     Running source = source();
     follower().stop();
     source.put("a", "1");
     compact(source, source.put("a", "2"));
-    // Moving the source's directory prevents it from writing a snapshot.
+    // With its directory moved away, the source can't write a snapshot.
     Files.move(folder.resolve("source"), folder.resolve("moved"));
 
     Running follower = follower();
@@ -627,7 +627,7 @@ class FollowerTest {
   }
 
   @Test
-  void duringRecopySourceServesReadsAndForceRequiresAcceptIncomplete() throws Exception {
+  void forcedSwitchDuringRecopyRequiresAcceptIncompleteFlag() throws Exception {
     Running source = source();
     source.put("copied", "1");
     follower().stop();
@@ -664,12 +664,12 @@ class FollowerTest {
   }
 
   @Test
-  void restoredSourceCompactedPastMirrorIsNotRecopied() throws Exception {
+  void mirrorRefusesToRecopySourceRestoredFromBackup() throws Exception {
     Running first = source();
     first.put("a", "old");
     loseAWriteAtTheSource(first);
-    // The source detects the lost write from its record of served revisions, so it skips revisions
-    // and compacts.
+    // The source keeps a record of the revisions it has served, so it detects the lost write. It
+    // then bumps its revision and compacts.
     source();
 
     assertThat(follower().failure.join()).hasMessageContaining("restored from a backup");
@@ -732,7 +732,7 @@ class FollowerTest {
   }
 
   @Test
-  void sourceFencedByEarlierVersionIsFencedAgainWhenDisarmed() throws Exception {
+  void fenceSetByEarlierVersionIsRestoredAfterBeingLifted() throws Exception {
     Running source = source();
     Running owner = follower();
     run(0, owner, "--observe=0s");
@@ -779,7 +779,7 @@ class FollowerTest {
   }
 
   @Test
-  void forceRequiresAssumeStoppedIfAnotherClusterIsAtSourceUrl() throws Exception {
+  void forcedSwitchNeedsAssumeStoppedFlagIfSourceWasReplaced() throws Exception {
     String dead = "http://127.0.0.1:" + Ports.free();
     Running source = start("source", sourcePort, "--advertise-client-urls=" + dead);
     Running follower = follower();
@@ -793,8 +793,8 @@ class FollowerTest {
   }
 
   /**
-   * Restores the source's file to its current state after the mirror has acknowledged another
-   * write, so that the source loses that write.
+   * Makes the source lose an acknowledged write. Copies the source's file, writes through the
+   * mirror, and then restores the copy.
    */
   private void loseAWriteAtTheSource(Running present) throws Exception {
     present.stop();
@@ -957,7 +957,7 @@ class FollowerTest {
   }
 
   @Test
-  void frozenStoreRefusesMismatchedSourceAndForceUnfreezesIt() throws Exception {
+  void frozenStoreRefusesToFollowMismatchedSource() throws Exception {
     Running source = source();
     Running follower = follower();
     assertThat(run(1, follower, "--freeze")).contains("Point the clients at the source");

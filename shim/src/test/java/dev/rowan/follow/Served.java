@@ -60,7 +60,7 @@ final class Served implements AutoCloseable {
   final Store store;
   final ManagedChannel client;
 
-  /** The client URLs of the members that this store reports. All of them connect to this store. */
+  /** The client URLs in this store's member list. Every URL leads to this store. */
   volatile List<URI> members = List.of();
 
   private final String name = InProcessServerBuilder.generateName();

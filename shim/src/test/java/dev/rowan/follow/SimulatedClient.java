@@ -24,7 +24,7 @@ import java.util.SplittableRandom;
  * records the responses.
  */
 final class SimulatedClient implements Runnable {
-  /** The TTLs of leases that expire during a simulation run, and of leases that outlive it. */
+  /** The lease TTLs. Short leases expire during a simulation run, and long leases outlive it. */
   static final long SHORT_TTL_SECONDS = 1;
 
   private static final long LONG_TTL_SECONDS = 3600;

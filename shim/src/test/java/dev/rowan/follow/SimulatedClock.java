@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The clock shared by all servers in one simulation run. It is paused during the run's steps, so
- * that only an injected fault can make a switch time out or a lease expire during a step, however
- * busy the machine is. It advances while the run waits for a result. Thread-safe.
+ * The clock shared by all servers in one simulation run. It advances while the run waits for a
+ * result, and is paused during each step. A busy machine therefore can't make a switch time out or
+ * a lease expire during a step; only an injected fault can. Thread-safe.
  */
 final class SimulatedClock implements Clock, AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(5);

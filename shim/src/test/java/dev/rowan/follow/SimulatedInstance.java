@@ -38,7 +38,7 @@ final class SimulatedInstance implements AutoCloseable {
   /**
    * Starts an instance.
    *
-   * @param first the initial copy, which hands its watch over to the first instance that starts
+   * @param first the initial copy of the source; the first instance to start inherits its watch
    */
   SimulatedInstance(SimulatedTakeover history, FirstCopy first) throws LogException, IOException {
     this.history = history;
@@ -107,8 +107,8 @@ final class SimulatedInstance implements AutoCloseable {
   }
 
   /**
-   * Buffers a bulk load and runs its transaction only at the end, because the other instances share
-   * the file's single write connection.
+   * Buffers a bulk load and commits it in one transaction at the end, because all instances share a
+   * single write connection to the file.
    */
   private final class BufferedFilling implements Filling {
     private final Head base;

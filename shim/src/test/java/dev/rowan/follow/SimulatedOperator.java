@@ -53,8 +53,8 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Simulates the actions of operators, maintenance jobs and forgotten clients against the source of
- * one simulation run.
+ * Simulates what operators, maintenance jobs and stray clients do to the source during a simulation
+ * run.
  */
 final class SimulatedOperator {
   private static final int BULK_KEYS = 300;
@@ -70,10 +70,7 @@ final class SimulatedOperator {
   private volatile long compactRevision;
   private int nextMember = 3;
 
-  /**
-   * For each fence that was disarmed and raised again, the source's revision when it was raised
-   * again.
-   */
+  /** The source's revision at the time when each lifted fence was restored. */
   private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 
   SimulatedOperator(SimulatedTakeover history, Set<String> seen) {
@@ -110,8 +107,8 @@ final class SimulatedOperator {
   }
 
   /**
-   * Returns the events strictly between two revisions, or null unless they were removed by a
-   * compaction that didn't wait for the mirror.
+   * Returns the events strictly between two revisions, if a compaction removed them without waiting
+   * for the mirror. Otherwise returns null.
    */
   @Nullable List<Event> compactedEvents(long after, long compacted) {
     return compacted <= after || compacted > compactRevision
@@ -122,8 +119,8 @@ final class SimulatedOperator {
   }
 
   /**
-   * Returns the revision at which a fenced source must remain. This can be later than the takeover
-   * revision, because leases expire on the source while its fence is disarmed.
+   * Returns the revision at which a fenced source must remain. It can be later than the takeover
+   * revision, because leases expire on the source while the fence is lifted.
    */
   long fencedRevision(Ownership owner) {
     return refenced.getOrDefault(owner.getFence(), owner.getTakenRevision());
@@ -143,8 +140,8 @@ final class SimulatedOperator {
   }
 
   /**
-   * Deletes many keys and compacts, which is the usual remedy for a full etcd, while the mirror's
-   * watches are interrupted.
+   * Interrupts the mirror's watches, and then deletes many keys and compacts. Deleting and
+   * compacting is the usual remedy when etcd is full.
    */
   private void deleteAndCompact(SplittableRandom random) throws Exception {
     var kv = KVGrpc.newBlockingStub(history.source().client);
@@ -216,8 +213,8 @@ final class SimulatedOperator {
   }
 
   /**
-   * Renews many leases. As on a high-latency link, no response arrives until half of the renewals
-   * have reached the source.
+   * Renews many leases over a simulated high-latency link. No response arrives until half of the
+   * renewals have reached the source.
    */
   private void renewManyLeases(SplittableRandom random) throws InterruptedException {
     SimulatedInstance instance = history.anyInstance(random);
@@ -228,7 +225,7 @@ final class SimulatedOperator {
         var _ = direct.leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(3600).build());
       }
     } catch (StatusRuntimeException e) {
-      return; // The leases already exist, or a delayed fence request has arrived.
+      return; // Either the leases already exist, or a delayed request has fenced the source.
     }
     var awaited = new CountDownLatch(LEASES / 2);
     instance.link.renewalsAwaited = awaited;
@@ -248,8 +245,8 @@ final class SimulatedOperator {
   }
 
   /**
-   * Checks that a forced switch is refused while the source is running, whether its members respond
-   * or are merely unreachable.
+   * Checks that a forced switch is refused while the source is running, even if its members are
+   * unreachable.
    */
   private void forceByMistake(SplittableRandom random) {
     SimulatedInstance instance = history.anyInstance(random);
@@ -284,7 +281,7 @@ final class SimulatedOperator {
           "the fence",
           () -> source.store.alarms().stream().anyMatch(alarm -> alarm.getMemberID() == fence));
       var _ =
-          // This waits until the alarm's batch is published.
+          // Submitting a command waits until the batch that raised the alarm is visible.
           source.store.submit(new Command.ListLeases()).join();
       refenced.put(fence, source.store.view().revision());
     } finally {
@@ -294,9 +291,9 @@ final class SimulatedOperator {
   }
 
   /**
-   * Keeps two leases alive across a switch for longer than their TTL, one through the source and
-   * one through the mirror. Neither may expire on the new owner, or another client could acquire
-   * the lock that it protects.
+   * Keeps two leases alive across a switch, for longer than their TTL. One is renewed through the
+   * source and the other through the mirror. Neither may expire on the new owner, because another
+   * client could then acquire the lock that the lease protects.
    */
   void holdLocksAcross(SimulatedInstance instance, Callable<Boolean> switchOver) throws Exception {
     Served source = history.source();

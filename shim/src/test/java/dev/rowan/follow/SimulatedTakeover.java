@@ -115,8 +115,8 @@ final class SimulatedTakeover implements AutoCloseable {
   volatile boolean ended;
 
   /**
-   * The random generator for the current round. Each round has its own, so that the number of
-   * values that it consumes doesn't affect the next round.
+   * The random generator for the current round. Each round has its own generator, so that one
+   * round's choices don't affect the next round.
    */
   private SplittableRandom random;
 
@@ -140,10 +140,7 @@ final class SimulatedTakeover implements AutoCloseable {
   /** The ownership as currently stored in the database. */
   private volatile Ownership ownership = Ownership.newBuilder().setPhase(Phase.FOLLOWING).build();
 
-  /**
-   * Whether a competing mirror has found that its fence is the only one on the source, and
-   * therefore takes over.
-   */
+  /** Whether a competing mirror takes over, having found no fence on the source except its own. */
   private volatile boolean rivalOwns;
 
   private long forcedAt = Long.MAX_VALUE;
@@ -236,8 +233,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Returns the source that direct clients use. They move to a new source only after the mirror
-   * follows it.
+   * Returns the source that clients use when they bypass the mirror. They move to a new source only
+   * after the mirror has started following it.
    */
   Served source() {
     return sources.get(
@@ -250,7 +247,7 @@ final class SimulatedTakeover implements AutoCloseable {
 
   /**
    * Appends an instance's batch. If the batch completes a takeover, checks that the source is
-   * fenced and that the mirror has all of its writes.
+   * fenced and that the mirror has every write from the source.
    */
   void append(Batch batch) throws LogException {
     boolean known = database.head().token() == batch.token();
@@ -328,8 +325,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Resumes a cancelled watch at the compact revision, substituting the events recorded from the
-   * source for the missed ones.
+   * Resumes a cancelled watch at the compact revision. The missed events are filled in from the
+   * events recorded on the source.
    */
   private void resume(int number, WatchResponse cancellation) {
     long last = watched.get(number);
@@ -525,7 +522,7 @@ final class SimulatedTakeover implements AutoCloseable {
       recover();
     }
     SimulatedInstance instance = anyInstance(random);
-    // This picks up the other instance's batches.
+    // Submitting a command makes this instance catch up with the other instance's writes.
     instance.served.store.submit(new Command.ListLeases()).join();
     Path snapshot = folder.resolve("snapshot");
     try (OutputStream file = Files.newOutputStream(snapshot)) {
@@ -544,8 +541,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Cuts the mirror off from the source, lets direct clients keep writing briefly, and then stops
-   * the source and forces a switch.
+   * Disconnects the mirror from the source while clients briefly keep writing to the source. Then
+   * stops the source and forces a switch.
    */
   private void loseSource() {
     sourceLost = true;

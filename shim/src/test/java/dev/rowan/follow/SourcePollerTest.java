@@ -37,7 +37,7 @@ class SourcePollerTest {
   @TempDir Path folder;
 
   @Test
-  void sourceSlowerThanInitialTimeoutIsStillUsed() throws Exception {
+  void slowSourceIsStillUsedAfterExceedingInitialTimeout() throws Exception {
     var timing =
         new Timing(Clock.SYSTEM, LONG, Duration.ZERO, Duration.ofNanos(1), LONG, LONG, LONG);
     Host host = SmallStore.host();

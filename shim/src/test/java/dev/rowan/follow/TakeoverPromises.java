@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
  */
 final class TakeoverPromises {
   /**
-   * The acknowledgement of a write. It is direct if it came from the source rather than through the
+   * The acknowledgement of a write. A direct write went straight to the source, bypassing the
    * mirror.
    */
   record Ack(long revision, ByteString value, boolean direct) {}

@@ -41,7 +41,7 @@ class TakeoverSimulationTest {
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void noTwoStoresAreWritableAndNoAcknowledgedWriteIsLost() {
+  void atMostOneStoreIsWritableAndNoAcknowledgedWriteIsLost() {
     long first = Seed.get();
     Set<String> seen = ConcurrentHashMap.newKeySet();
     try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {

@@ -41,7 +41,7 @@ class BootstrapTest {
   private final List<String> asked = new ArrayList<>();
 
   @Test
-  void joinQueriesEachUrlOfUnnamedMembersWithItsOwnScheme() throws Exception {
+  void joiningMemberTriesEveryUrlOfUnnamedPeers() throws Exception {
     Member unnamed =
         new Member(7, "", List.of(C.peerUrls().getFirst(), PeerUrl.parse("https://d:3")));
     Member d = new Member(8, "d", List.of(PeerUrl.parse("https://d:3")));
@@ -89,7 +89,10 @@ class BootstrapTest {
     assertThat(bootstrap(Start.NEW, A, B).start()).isEqualTo(RaftConfig.Start.NEW);
   }
 
-  /** The member may have cast a vote that it doesn't remember. etcd rejects it too. */
+  /**
+   * The member may already have voted, and has lost the record of that vote. etcd also rejects such
+   * a member.
+   */
   @Test
   void memberThatLostItsDataCannotBootstrapAgain() {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
@@ -155,7 +158,7 @@ class BootstrapTest {
   }
 
   @Test
-  void founderKeepsItsIdsWhenInitialClusterLaterListsMoreMembers() throws Exception {
+  void firstMemberKeepsItsIdsWhenInitialClusterFlagIsExtended() throws Exception {
     long clusterId = MemberIds.cluster(List.of(3L));
     folderOf(clusterId, 3);
 

@@ -78,7 +78,7 @@ class FirstStartTest {
         .isNotEqualTo(restored.memberId());
   }
 
-  /** The member may have cast a vote that it doesn't remember. */
+  /** The member may already have voted, and the restore discarded the record of that vote. */
   @Test
   void restoredMemberCannotRejoinItsRunningCluster() throws Exception {
     SeededMember restored = restore(TWO);
@@ -91,7 +91,7 @@ class FirstStartTest {
 
   /** Earlier versions of Rowan restored only the data file. */
   @Test
-  void restoredFileWithoutRaftDirectoryNeedsRestoreFlagsOnFirstStart() throws Exception {
+  void restoredFileWithoutRaftDirectoryNeedsMatchingClusterFlags() throws Exception {
     SeededMember restored = restore(TWO);
     Files.delete(restored.folder().resolve("member"));
     Files.delete(restored.folder());
@@ -125,7 +125,10 @@ class FirstStartTest {
     assertThat(directory.resolve("raft")).doesNotExist();
   }
 
-  /** etcd does the same, but Rowan refuses if another member is already running. */
+  /**
+   * etcd also starts a one-member cluster in this case. Unlike etcd, Rowan refuses to start if
+   * another member is already running.
+   */
   @Test
   void storeRestoredWithoutMembersStartsAsOneMemberCluster() throws Exception {
     single(false);

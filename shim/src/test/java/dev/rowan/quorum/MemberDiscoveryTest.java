@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class MemberDiscoveryTest {
-  /** A generous response time for a busy member, which is still far below the discovery timeout. */
+  /** The response time of a busy member. It is long, but still far below the discovery timeout. */
   private static final long BUSY_MILLIS = 1500;
 
   private final CompletableFuture<Void> stopAsked = new CompletableFuture<>();

@@ -54,7 +54,8 @@ final class MemberFilesTest {
   }
 
   /**
-   * The outdated files date from when the first member was the only member, within the same term.
+   * The outdated files were copied earlier in the same Raft term, when the cluster had only one
+   * member.
    */
   @TestFactory
   @Suite.Quorum

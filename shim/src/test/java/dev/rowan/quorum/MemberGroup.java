@@ -46,9 +46,10 @@ public final class MemberGroup implements AutoCloseable {
   private static final Duration HEARTBEAT = Duration.ofMillis(50);
 
   /**
-   * The election timeout. A member counts as connected if it has responded within this time, so the
-   * tests tolerate pauses of this length on a busy machine. Without a leader, adding a member is
-   * rejected after three election timeouts, which must be less than {@link #REQUEST_TIMEOUT}.
+   * The election timeout. A member is considered connected if it has responded within this time, so
+   * the tests tolerate pauses of this length on a busy machine. Three election timeouts must be
+   * less than {@link #REQUEST_TIMEOUT}, because a leaderless cluster takes that long to reject the
+   * addition of a member.
    */
   private static final Duration ELECTION = Duration.ofMillis(1500);
 
@@ -105,8 +106,8 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   /**
-   * Starts a cluster with an election timeout of 10 s, so that the target of a leadership transfer
-   * collects its votes before the old leader campaigns again, even on a slow disk. The first
+   * Starts a cluster with an election timeout of 10 s. Even on a slow disk, the target of a
+   * leadership transfer can then win its election before the old leader campaigns again. The first
    * election doesn't wait for this timeout.
    */
   public static MemberGroup ofLongElections(int members, Path folder) throws Exception {

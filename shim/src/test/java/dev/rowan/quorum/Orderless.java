@@ -25,8 +25,8 @@ public final class Orderless implements RaftStateMachine {
   private static final long CLUSTER = 77;
 
   /**
-   * The election timeout is long enough for the target of a leadership transfer to collect its
-   * votes before the old leader campaigns again, even on a slow disk. The first election doesn't
+   * The election timeout. It is long so that, even on a slow disk, the target of a leadership
+   * transfer wins its election before the old leader campaigns again. The first election doesn't
    * wait for this timeout.
    */
   public static final Duration ELECTION = Duration.ofSeconds(10);

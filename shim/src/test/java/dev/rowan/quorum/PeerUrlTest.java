@@ -50,7 +50,7 @@ class PeerUrlTest {
   }
 
   @Test
-  void httpsIsSecure() {
+  void httpsUrlIsSecureButHttpUrlIsNot() {
     assertThat(PeerUrl.parse("https://h:1").secure()).isTrue();
     assertThat(PeerUrl.parse("http://h:1").secure()).isFalse();
   }

@@ -62,8 +62,8 @@ final class QuorumClient {
   private long lease;
 
   /**
-   * The earliest time at which the lock's lease may expire, measured from just before its last
-   * acknowledged renewal.
+   * The earliest time at which the lock's lease may expire. This is one TTL after the last
+   * acknowledged renewal was sent.
    */
   private Deadline leaseEnd = Clock.SYSTEM.after(Duration.ZERO);
 
@@ -103,8 +103,8 @@ final class QuorumClient {
   }
 
   /**
-   * Writes to an abandoned member without checking the response, because such a member provides no
-   * guarantees.
+   * Writes to a member that a forced recovery abandoned. The response isn't checked, because such a
+   * member provides no guarantees.
    */
   boolean writeUnchecked(@Nullable SimulatedMember member) {
     return put(member, "stray" + writes++, 0) != null;
@@ -136,8 +136,8 @@ final class QuorumClient {
   }
 
   /**
-   * Reads all keys. A learner rejects linearizable reads, so on a learner this waits for the store
-   * to catch up and then does a serializable read.
+   * Reads all keys. Learners reject linearizable reads, so on a learner this method waits for the
+   * store to catch up and then does a serializable read.
    */
   private static @Nullable RangeResponse range(@Nullable SimulatedMember member) {
     LocalServer serving = member == null ? null : member.serving();
@@ -208,8 +208,8 @@ final class QuorumClient {
   }
 
   /**
-   * Forgets the writes beyond the highest revision that the survivor has returned, because a forced
-   * recovery may lose them.
+   * Stops tracking the writes that a forced recovery may lose. These are the writes after the
+   * highest revision that the surviving member has returned.
    */
   void continueWith(SimulatedMember survivor) {
     newestRevision = shown.getOrDefault(survivor, 1L);

@@ -20,7 +20,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks how a member handles snapshots, and entries that don't match the state of its store. */
+/**
+ * Checks how a member handles snapshots, and how it handles entries that don't match its store's
+ * state.
+ */
 final class QuorumMachineTest {
   private static final long CLUSTER = 7;
 
@@ -80,7 +83,10 @@ final class QuorumMachineTest {
     }
   }
 
-  /** Reads of the old file fail, and callers that fetch the current log get the new file. */
+  /**
+   * After the installation, the old log can't be read, and callers that ask for the current log get
+   * the new one.
+   */
   @Test
   void installedSnapshotReplacesLocalState() throws Exception {
     Path copy = folder.resolve("received-1-1");

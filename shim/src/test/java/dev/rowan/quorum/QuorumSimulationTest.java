@@ -37,8 +37,8 @@ final class QuorumSimulationTest {
   @ValueSource(booleans = {false, true})
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void randomScenariosViolateNoGuarantee(boolean fillsDisks) throws InterruptedException {
-    // Initialize logging up front, because other threads would get a substitute logger while one
-    // thread initializes it.
+    // Initialize logging up front. Otherwise, while one thread initializes it, the other threads
+    // would get a substitute logger.
     new Runbooks().close();
     if (fillsDisks) {
       SmallDisk.mount(1).close();

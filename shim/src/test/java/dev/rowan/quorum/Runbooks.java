@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects the log lines in which leaderless members refer to the runbook, so that tests can act on
- * them as an operator would.
+ * Collects the log lines that point operators to the runbook when a member has no leader. Tests act
+ * on these lines as an operator would.
  */
 final class Runbooks extends AppenderBase<ILoggingEvent> implements AutoCloseable {
 

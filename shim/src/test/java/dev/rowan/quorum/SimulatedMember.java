@@ -30,7 +30,7 @@ final class SimulatedMember implements AutoCloseable {
   private static final RaftConfig.Timing TIMING =
       new RaftConfig.Timing(Duration.ofMillis(30), Duration.ofMillis(200), Duration.ofMillis(800));
 
-  /** These limits are so small that a member that misses ten writes needs a snapshot. */
+  /** Very small limits, so that a member needs a snapshot after missing only ten writes. */
   private static final RaftConfig.Limits LIMITS =
       new RaftConfig.Limits(1 << 16, 100, 1 << 20, 4, 1, 1 << 10);
 
@@ -114,8 +114,8 @@ final class SimulatedMember implements AutoCloseable {
   }
 
   /**
-   * Deletes the lock file, which Ratis keeps locked if it hangs while closing. A real process would
-   * release the lock on exit.
+   * Deletes the lock file, because Ratis doesn't release the lock if it hangs during shutdown. A
+   * real process would release the lock on exit.
    */
   private void deleteLock() throws IOException {
     Path log = folder.resolve("raft/log");

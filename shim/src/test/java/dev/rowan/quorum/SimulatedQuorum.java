@@ -101,8 +101,8 @@ final class SimulatedQuorum {
   private Map<SimulatedMember, Boolean> members = new LinkedHashMap<>();
 
   /**
-   * The members, assuming that the last change was applied. Differs from {@code members} while the
-   * outcome of that change is unknown.
+   * The members as they would be if the last membership change was applied. This differs from
+   * {@code members} while the outcome of that change is unknown.
    */
   private Map<SimulatedMember, Boolean> perhaps = members;
 
@@ -110,8 +110,8 @@ final class SimulatedQuorum {
   private final Set<SimulatedMember> lost = new HashSet<>();
 
   /**
-   * The archive's directory. Null if there is no backup, or once an abandoned member has run,
-   * because that member may have claimed the archive.
+   * The archive's directory, or null if there is no backup. It is set to null once an abandoned
+   * member has run, because that member may have claimed the archive.
    */
   private @Nullable Path archive;
 
@@ -123,8 +123,8 @@ final class SimulatedQuorum {
     disks = fillsDisks ? new HashMap<>() : null;
     flags.add("--initial-cluster-token=history-" + seed);
     flags.add("--max-learners=2");
-    // Without this check, a voter can miss a membership change, and recovery then requires the
-    // runbook.
+    // With the strict check off, a voter can miss a membership change, and recovery then requires
+    // the runbook.
     flags.add("--strict-reconfig-check=" + (random.nextInt(4) != 0));
     if (random.nextBoolean()) {
       archive = Files.createDirectories(folder.resolve("archive"));
@@ -447,8 +447,8 @@ final class SimulatedQuorum {
   }
 
   /**
-   * Crashes or partitions a random member once the leader's log has grown by {@code entries},
-   * provided that this happens within a second.
+   * Waits up to a second for the leader's log to grow by {@code entries}. If it does, crashes or
+   * partitions a random member.
    */
   private void disturbAfter(@Nullable SimulatedMember leader, int entries, Callable<Boolean> over)
       throws Exception {
@@ -530,8 +530,8 @@ final class SimulatedQuorum {
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
     perhaps = members;
-    // Wait for the archive before any restart, because the flag that lets the survivor continue the
-    // archive applies only to this run.
+    // Wait for the archive to catch up. The flag that lets the survivor continue the archive is in
+    // effect only until the next restart.
     until("the survivor takes a write", () -> client.write(survivor));
     awaitArchive();
     return true;
@@ -616,8 +616,8 @@ final class SimulatedQuorum {
   }
 
   /**
-   * Returns whether all members have logged the runbook message for the documented reason: one of
-   * them has missed a change to the set of voters, or that change is incomplete.
+   * Returns whether all members have logged the runbook message, and did so for the documented
+   * reason. That reason is a change of voters that is incomplete or that one member has missed.
    */
   private boolean needsRunbook(Runbooks logged, Collection<SimulatedMember> up) {
     List<Runbooks.Report> reports =
@@ -641,8 +641,8 @@ final class SimulatedQuorum {
   }
 
   /**
-   * Forces a new cluster from the member with the latest log entry. If that member refuses, tries
-   * the next one.
+   * Forces a new cluster from the member with the most up-to-date log. If that member refuses,
+   * tries the next one.
    */
   private void followRunbook(Runbooks logged, Collection<SimulatedMember> up) throws Exception {
     steps.add("runbook");

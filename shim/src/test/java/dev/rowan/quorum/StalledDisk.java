@@ -28,8 +28,8 @@ final class StalledDisk implements RaftMeasures.Observer, AutoCloseable {
   }
 
   /**
-   * Holds the file's monitor until the stall is released. Every change to the file needs that
-   * monitor, so it blocks as it would on a stalled disk.
+   * Holds the file's monitor until the stall ends. Every write to the file needs that monitor, so
+   * writes block as they would on a stalled disk.
    */
   private void hold(MemberFile file, CompletableFuture<Void> held) {
     synchronized (file) {

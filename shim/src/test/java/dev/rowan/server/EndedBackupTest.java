@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class EndedBackupTest {
-  /** During a rolling restart, every member starts as a follower. */
+  /**
+   * Checking only at startup isn't enough, because in a rolling restart every member starts as a
+   * follower.
+   */
   @Test
   void followerMarksBackupAsEndedOnceItBecomesLeader(@TempDir Path folder) throws Exception {
     try (var members = new TwoMembers(folder)) {

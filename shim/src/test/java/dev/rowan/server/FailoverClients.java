@@ -54,8 +54,7 @@ final class FailoverClients {
   private int values;
 
   /**
-   * The change that the servers reported for each revision. A revision that contains a put contains
-   * no other change.
+   * The change that the servers reported for each revision. Every put has a revision of its own.
    */
   @GuardedBy("this")
   private final Map<Long, String> meanings = new HashMap<>();
@@ -157,8 +156,8 @@ final class FailoverClients {
               .formatted(row.getModRevision(), before, meaning));
     }
     Long other = value.isEmpty() ? null : revisions.put(value, row.getModRevision());
-    // After writes were lost, a write with an unknown outcome may be applied again beyond the
-    // skipped revisions.
+    // When a failover loses writes, the revision is bumped. A write with an unknown outcome may
+    // then be applied again at a much higher revision.
     if (other != null
         && other != row.getModRevision()
         && Math.abs(other - row.getModRevision()) < 1_000_000) {

@@ -79,8 +79,8 @@ class FailoverSimulationTest {
   }
 
   /**
-   * A server without recovery exits when the database loses committed writes, and its supervisor
-   * restarts it.
+   * With recovery disabled, a server exits when the database loses committed writes, and its
+   * supervisor restarts it.
    */
   @Test
   void simulationDetectsReusedRevisionsWhenRecoveryIsDisabled() throws Exception {

@@ -46,7 +46,7 @@ final class FairQuotaTest {
 
   @TempDir Path folder;
 
-  /** The offset by which the server's clock is ahead of real time. */
+  /** How far the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
   private LocalServer start(String... flags) throws Exception {
@@ -71,8 +71,8 @@ final class FairQuotaTest {
   }
 
   /**
-   * Sends a flood of puts and then a node lease update while the sequencer is blocked. The last
-   * element of the result belongs to the lease update.
+   * Blocks the sequencer, and queues a flood of puts followed by a node lease update. The last
+   * future in the result is that of the lease update.
    */
   private static List<CompletableFuture<Long>> floodQueue(LocalServer server) {
     var blocked = new CompletableFuture<Boolean>();
@@ -114,7 +114,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void writeLoopIsReadmittedAfterFiveMinutesWithoutClientCompaction() throws Exception {
+  void storeCompactsAfterFiveMinutesAndAcceptsRefusedWriterAgain() throws Exception {
     try (LocalServer server = start("--quota-policy=fair", QUOTA)) {
       assertThatThrownBy(
               () -> IntStream.range(0, 100).forEach(_ -> put(server, REPORT, LARGE).join()))
@@ -147,7 +147,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void largestOwnerIsNotRefusedWhenThePolicyIsTurnedOnDuringAFlood() throws Exception {
+  void enablingPolicyDuringFloodDoesNotPenalizeLargestOwner() throws Exception {
     try (LocalServer server = start(QUOTA)) {
       fill(server, PODS, 0.54);
       fill(server, REPORT, 0.87);
@@ -208,7 +208,7 @@ final class FairQuotaTest {
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(ints = {500, 1_000})
-  void loopRewritingManySmallObjectsIsRefusedButOtherWritesSucceed(int valueBytes)
+  void floodOfSmallUpdatesIsRefusedButOtherWritesSucceed(int valueBytes)
       throws Exception {
     int quotaBytes = 2 << 20;
     String value = "x".repeat(valueBytes);
@@ -268,7 +268,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void leaseWritesSucceedWhileUnprunedDeletionExceedsQuota() throws Exception {
+  void leaseWritesSucceedWhileUnprunedRowsKeepStoreOverQuota() throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       String prefix = "/registry/events/" + "e".repeat(900);
       for (int i = 0; server.store().bytesInUse() < 0.7 * QUOTA_BYTES; i++) {
@@ -277,7 +277,7 @@ final class FairQuotaTest {
       try (var _ = server.store().backup().holdPruning("a slow disk", Duration.ofMinutes(5))) {
         delete(server, prefix);
 
-        // These renewals add up to 3 % of the quota, which is more than the remaining space.
+        // These renewals take up 3% of the quota, which is more than the remaining space.
         IntStream.range(0, 400).forEach(i -> put(server, LEASE + i % 20, "x".repeat(500)).join());
         assertThat(put(server, LEASE + "-new", "x").join()).isPositive();
         assertThat(
@@ -299,8 +299,8 @@ final class FairQuotaTest {
   void writeWaitsUntilPruningIsReflectedInStoreSize() throws Exception {
     try (LocalServer server = start()) {
       fill(server, PODS, 0.7);
-      // Pruning removes the large rows from the index first, but deletes them from the database
-      // last.
+      // The large rows are the first to be pruned from the index, but the last to be deleted from
+      // the database.
       IntStream.range(0, 300).forEach(i -> put(server, "/z/small/" + i, "").join());
       fill(server, "/z/large/", 0.98);
       delete(server, "/z/");

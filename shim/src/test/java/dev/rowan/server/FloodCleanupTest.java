@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the updates which a refused owner may still make never use up the space reserved for
- * other owners.
+ * An owner that is over its quota may still make some updates. Tests that these updates never use
+ * up the space reserved for other owners.
  */
 @Suite.Clients
 final class FloodCleanupTest {
@@ -58,7 +58,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void deletionStuckOnFinalizersSparesReserveAndResumesAfterTheirRemoval() throws Exception {
+  void objectsStuckOnFinalizersCannotUseUpReserve() throws Exception {
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(object(FINALIZER, 20), FILLED);
     List<String> terminating = new ArrayList<>();
@@ -119,7 +119,10 @@ final class FloodCleanupTest {
     }
   }
 
-  /** Creates objects until their owner is refused, and returns their keys in random order. */
+  /**
+   * Creates objects until the quota rejects their owner's writes, and returns the keys in random
+   * order.
+   */
   private List<String> flood(String value, String refusal) {
     List<String> keys = new ArrayList<>();
     try {

@@ -59,7 +59,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests every RPC that must go through the leader by sending it to a follower. */
+/** Sends a follower every RPC that must go through the leader, and checks that it is forwarded. */
 class ForwardedCallsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
@@ -84,8 +84,8 @@ class ForwardedCallsTest {
   }
 
   /**
-   * Asserts that the response has the follower's header and that it took exactly one call to the
-   * leader (C-5).
+   * Asserts that the response has the follower's header, and that the follower called the leader
+   * exactly once (C-5).
    */
   private <R extends Message> R here(R response) {
     Object header = response.getField(response.getDescriptorForType().findFieldByName("header"));
@@ -128,7 +128,7 @@ class ForwardedCallsTest {
         here(kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).setPrevKv(true).build()));
     assertThat(deleted.getPrevKvs(0).getValue().toStringUtf8()).isEqualTo("c");
     here(kv.compact(CompactionRequest.newBuilder().setRevision(3).build()));
-    // The response to a physical compaction also waits for the follower's own pruning.
+    // A physical compaction doesn't return until the follower has also pruned.
     here(kv.compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
     assertThat(members.other.instance.view().compactRevision()).isEqualTo(4);
   }

@@ -169,7 +169,7 @@ class ForwardingTest {
     assertThatThrownBy(() -> as("alice").put(put("alice's")))
         .hasMessage("PERMISSION_DENIED: etcdserver: permission denied");
     assertThat(as("root").put(put("root's")).getHeader().getRevision()).isGreaterThan(1);
-    // The follower appended only its term.
+    // The follower's only append is the batch that started its term.
     assertThat(members.other.access.appends.get()).isLessThanOrEqualTo(1);
   }
 
@@ -240,11 +240,11 @@ class ForwardingTest {
   }
 
   /**
-   * This applies both to commands from its own clients and to commands that the other member
-   * forwarded to it.
+   * The old leader forwards its own clients' commands as well as the commands that it received from
+   * the other member.
    */
   @Test
-  void aLeaderThatCannotAppendForwardsItsCommandsToTheNextLeader() throws Exception {
+  void leaderThatCannotAppendForwardsCommandsToNextLeader() throws Exception {
     members.one.access.leaderless = true;
     var own = KVGrpc.newFutureStub(members.one.channel()).put(put("own"));
     Future<PutResponse> forwarded = asked("forwarded");
@@ -381,7 +381,7 @@ class ForwardingTest {
   }
 
   @Test
-  void malformedCommandIsRejectedWithoutAffectingOthersInCall() throws Exception {
+  void malformedCommandDoesNotAffectOtherCommandsInSameCall() throws Exception {
     Call call =
         Call.newBuilder()
             .addCommands(dev.rowan.proto.rowanpb.Command.getDefaultInstance())

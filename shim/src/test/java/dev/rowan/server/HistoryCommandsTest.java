@@ -77,7 +77,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void deletedWithoutTimePrintsAllManifestsAndReportsEncryptedObjects() throws Exception {
+  void deletedCommandPrintsManifestsAndReportsEncryptedObjects() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
       URI url = server.clientUrl();
       ManagedChannel channel =
@@ -107,7 +107,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void excludedPrefixIsReportedFirstAndCountedAsLeftOut() throws Exception {
+  void deletedCommandReportsPrefixesExcludedFromHistory() throws Exception {
     withServer(
         (channel, at) -> {
           for (String name : List.of("settings", "kube-root-ca.crt")) {
@@ -182,7 +182,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void undeleteWritesAndOverwritesOnlyOnRequest() throws Exception {
+  void undeleteNeedsExplicitFlagsToWriteOrOverwriteKeys() throws Exception {
     withServer((channel, at) -> {
       put(channel, "/config/a", "one");
       put(channel, "/config/b", "two");
@@ -206,7 +206,7 @@ class HistoryCommandsTest {
   }
 
   @Test
-  void undeleteKeepsLeaseAndDropsRevokedLeaseOnlyOnRequest() throws Exception {
+  void undeleteKeepsLeaseUnlessAskedToDropIt() throws Exception {
     withServer((channel, at) -> {
       var leases = LeaseGrpc.newBlockingStub(channel);
       var _ = leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());

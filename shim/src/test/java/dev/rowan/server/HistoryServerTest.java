@@ -159,7 +159,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void queryFromBeforeHistoryStartShowsKnownChangesAndWarns() throws Exception {
+  void queryThatPredatesHistoryReturnsKnownChangesWithWarning() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "older", "");
@@ -242,7 +242,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void resourcesReportKeysBytesAndWritesPerPrefix() throws Exception {
+  void resourceStatisticsIncludeKeysBytesAndWritesPerPrefix() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(folder)) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/pods/default/a", "12345");

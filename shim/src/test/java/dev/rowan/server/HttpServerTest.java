@@ -104,8 +104,8 @@ class HttpServerTest {
   }
 
   /**
-   * Exceeds the three size limits in ascending order: for the request, the gRPC message and the
-   * HTTP body (C-9).
+   * Exceeds each of the three size limits, from smallest to largest: the request limit, the gRPC
+   * message limit and the HTTP body limit (C-9).
    */
   @Test
   void oversizedRequestsAreRejectedAndConnectionRemainsUsable() throws Exception {
@@ -189,8 +189,8 @@ class HttpServerTest {
   }
 
   /**
-   * The watcher falls behind instead of buffering events in memory, and eventually receives all of
-   * them.
+   * The server lets the watcher fall behind instead of buffering events in memory. The watcher
+   * still receives every event eventually.
    */
   @Test
   @Suite.Ci

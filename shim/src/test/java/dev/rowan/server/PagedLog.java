@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One instance's handle on a log that several instances in this process share. The instance sees
- * other instances' appends only when a request needs them, never by polling. A test controls the
- * size of the pages in which they are read, and when each page is returned.
+ * One instance's handle on a log that is shared within this process. Polling is disabled, so the
+ * instance reads other instances' appends only when a request needs them. The appends are read in
+ * pages, and the test controls the size and timing of each page.
  */
 final class PagedLog implements SharedLog, DatabaseLog {
   private final DatabaseLog log;

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that the member list contains peer URLs, because some tools identify etcd's members by them
+ * Tests that the member list contains peer URLs, which some tools use to identify etcd members
  * (CL-1).
  */
 class PeerUrlsTest {

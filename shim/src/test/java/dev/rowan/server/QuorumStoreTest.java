@@ -48,8 +48,8 @@ import org.junit.jupiter.api.io.TempDir;
 class QuorumStoreTest {
 
   /**
-   * These limits keep the log so short that it soon drops the entries that a stopped member has
-   * missed.
+   * These limits keep the Raft log short, so that it is soon truncated past the entries that a
+   * stopped member needs.
    */
   private static final RaftConfig.Limits LIMITS =
       new RaftConfig.Limits(1 << 20, 1000, 8 << 20, 20, 5, 16 << 10);
@@ -196,8 +196,7 @@ class QuorumStoreTest {
   }
 
   /**
-   * The clients of every member write continuously, including those of the member that has just
-   * lost leadership.
+   * Clients write continuously to every member, including the member that has just lost leadership.
    */
   @Test
   void everyWriteIsAppliedExactlyOnceAcrossLeadershipTransfers() throws Exception {
@@ -260,7 +259,7 @@ class QuorumStoreTest {
   }
 
   @Test
-  void memberTooFarBehindTheLogInstallsSnapshot() throws Exception {
+  void memberThatFallsTooFarBehindInstallsSnapshot() throws Exception {
     members.get(2).close();
     String value = "v".repeat(1000);
     for (int i = 0; i < 200; i++) {

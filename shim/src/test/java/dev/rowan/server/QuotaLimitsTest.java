@@ -68,7 +68,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void onlyPrefixAtItsLimitIsRefusedUntilCompaction() {
+  void limitBlocksOnlyItsOwnPrefixUntilCompactionFreesSpace() {
     assertThat(putsUntilRefused(KEY, "x".repeat(10_000))).isEqualTo(10);
     put("/b/report", "x".repeat(200_000));
     QuotaState state = server.store().resources(ByteString.EMPTY, _ -> true).getQuota();
@@ -133,7 +133,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void newLeaseIsAcceptedAfterCleanupDoubledTenantSize() {
+  void newLeaseIsAcceptedWhileTerminatingObjectsExceedLimit() {
     IntStream.range(0, 85).forEach(i -> put(KEY + i, object("")));
     IntStream.range(0, 85).forEach(i -> put(KEY + i, object(TERMINATING)));
 
@@ -142,7 +142,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void loopOverEncryptedObjectsIsRefusedAtThreeTimesTheLimit() {
+  void updatesOfEncryptedObjectsAreRefusedAtThreeTimesTheLimit() {
     String encrypted = "k8s:enc:aescbc:v1:key:" + "x".repeat(10_000);
     IntStream.range(0, 31).forEach(i -> put(KEY + i % 10, encrypted));
 

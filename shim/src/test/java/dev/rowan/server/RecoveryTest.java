@@ -55,9 +55,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests complete servers that grow into a quorum, lose the majority, and have their data recovered.
- */
+/** Tests data recovery after a single server has grown into a quorum and then lost its majority. */
 class RecoveryTest {
   private static final Duration SOON = Duration.ofSeconds(60);
 
@@ -81,7 +79,7 @@ class RecoveryTest {
   }
 
   @Test
-  void singleServerGrowsIntoQuorumAndSurvivorServesSnapshotToRoot() throws Exception {
+  void rootUserCanTakeSnapshotAfterExpandedClusterLosesQuorum() throws Exception {
     Running single = start("a");
     LeaseGrpc.newBlockingStub(single.channel)
         .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(3600).build());
@@ -111,8 +109,8 @@ class RecoveryTest {
     Channel root = as("root", a);
     Channel other = as("other", a);
     var status = MaintenanceGrpc.newBlockingStub(root);
-    // Moving leadership to the new member proves that it is a voter, so stopping it costs the
-    // quorum its majority.
+    // A successful leadership transfer proves that the new member is a voter. Stopping it then
+    // leaves the cluster without a majority.
     await().atMost(SOON).ignoreExceptions().until(() -> lead(root, atB));
     stop(b);
     await().atMost(SOON).until(() -> leader(status) == 0);

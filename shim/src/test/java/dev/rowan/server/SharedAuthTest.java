@@ -75,8 +75,8 @@ class SharedAuthTest {
   private AuthBlockingStub root;
 
   /**
-   * Limits how many pages the other instance may read, once a test has installed this semaphore in
-   * its log.
+   * Limits how many pages the other instance may read. It takes effect only after a test has
+   * installed it in that instance's log.
    */
   private final Semaphore pages = new Semaphore(1);
 
@@ -227,10 +227,11 @@ class SharedAuthTest {
   }
 
   /**
-   * Rows are read in pages, but the permission changes among them arrive only with the last page.
+   * An instance reads rows in pages, but receives the accompanying permission changes only with the
+   * last page.
    */
   @Test
-  void noReadSeesRowsThatAreNewerThanThePermissions() throws Exception {
+  void newRowsAreNeverServedUnderStalePermissions() throws Exception {
     put("k", "known");
     var alice = KVGrpc.newFutureStub(known("alice"));
     RangeRequest stale = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();

@@ -136,10 +136,10 @@ final class SimulatedDatabase {
     }
 
     /**
-     * Returns the states of a server that lags by up to the given number of commits. The first
-     * batch is always kept, because a store without an epoch looks like a store of an earlier
-     * version. The last revision skip is also kept, because only a surviving instance or a local
-     * record could compensate for its loss.
+     * Returns the states of a server that lags by up to the given number of commits, with two
+     * exceptions. The first batch is never lost, because a store without an epoch looks as if an
+     * earlier version had created it. The last revision skip is never lost, because recovering from
+     * that loss requires a surviving instance or a local record.
      */
     private synchronized List<Tables> lagging(int commits) {
       int kept = Math.max(2, states.size() - commits);
@@ -200,10 +200,10 @@ final class SimulatedDatabase {
     /** Whether the response to the next append is lost, along with all connections. */
     volatile boolean losesAnswer;
 
-    /** Whether all connections are lost after the next page that doesn't complete its read. */
+    /** Whether to drop all connections in the middle of the next read that spans several pages. */
     volatile boolean losesNextPage;
 
-    /** Delays the recovery of this process for as long as it returns false. */
+    /** The process can't start its recovery until this supplier returns true. */
     volatile BooleanSupplier mayInspect = () -> true;
 
     /** The number of recovery appends after which the process is killed. */

@@ -91,7 +91,7 @@ final class SimulatedFailovers implements AutoCloseable {
   private final List<Fault> faults = new ArrayList<>();
   private @Nullable Server former;
 
-  /** The number of commits at the last point when every server was known to be registered. */
+  /** The commit count when all servers were last known to be registered. */
   private int registeredCommits;
 
   private int polls;
@@ -131,8 +131,9 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Runs a scenario in which one server loads the log after the put of a deleted key has been
-   * pruned. The promoted standby still contains that put, and the server then prunes the deletion.
+   * Runs a scenario in which a standby misses a pruning step. A key is put and deleted, the put is
+   * pruned, and one server then loads the log. The standby, which still contains the put, is
+   * promoted, and that server prunes the tombstone.
    */
   void pruneDeletionAfterPromotion() {
     assertThat(servers).hasSizeGreaterThan(1);
@@ -218,8 +219,8 @@ final class SimulatedFailovers implements AutoCloseable {
     switch (fault) {
       case PROMOTION -> promoteSafely(lag);
       case PROMOTION_WITH_LOST_ANSWER -> {
-        // Let earlier requests finish, because no server could replay a longer batch that another
-        // server has read only in part.
+        // Let earlier requests finish, so that the next batch contains only one write. A longer
+        // batch can't be replayed if another server has read only part of it.
         until(clients::haveAnswers);
         victim.log().losesAnswer = true;
         clients.create(channel(victim));
@@ -307,8 +308,8 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Promotes a standby while one server has published some of another server's revisions but
-   * doesn't know their batches yet.
+   * Promotes a standby while one server is partway through reading another server's writes. The
+   * reader has published some of the revisions, but doesn't know their batches yet.
    */
   private void promoteDuringRead(SupervisedServer reader) {
     settle();
@@ -352,8 +353,8 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Promotes a standby while one server, which has seen more writes than the others, is
-   * partitioned. The others continue without it, and it reconnects later.
+   * Promotes a standby while the server that has seen the most writes is partitioned. The other
+   * servers continue without that server, which reconnects later.
    */
   private void promoteWithout(SupervisedServer victim, int lag) {
     until(clients::haveAnswers);
@@ -447,8 +448,8 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Waits for a condition, and in the meantime acts as the supervisor, drives the watch cache and
-   * advances the clock.
+   * Waits for a condition. While waiting, it restarts servers that have exited, drives the watch
+   * cache and advances the clock.
    */
   private void until(BooleanSupplier condition) {
     var waits = new Waits();

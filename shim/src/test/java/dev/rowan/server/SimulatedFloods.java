@@ -40,7 +40,9 @@ final class SimulatedFloods implements AutoCloseable {
   private static final String REPORTS = "/registry/example.com/reports/";
   private static final String SECRETS = "/registry/secrets/production/";
 
-  /** The kinds of runaway client, each with the owner that its errors must name. */
+  /**
+   * The kinds of runaway client. Each kind specifies the owner that the quota errors must mention.
+   */
   enum Flood {
     NEW_OBJECTS(REPORTS + "team-a/ "),
     ONE_OBJECT(REPORTS + "team-a/r0 "),
@@ -78,7 +80,7 @@ final class SimulatedFloods implements AutoCloseable {
   private final Set<String> flooded = new LinkedHashSet<>();
   private final int floodBytes;
 
-  /** The offset by which the server's clock is ahead of real time. */
+  /** How far the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
   private LocalServer server;

@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests a quorum of three complete members in which the leader's sequencer blocks on disk I/O
- * outside of Raft's log.
+ * Tests a quorum of three complete members whose leader is stalled. The leader's sequencer is
+ * blocked on disk I/O, but its Raft log still works.
  */
 @Suite.Ci
 class StalledLeaderTest {

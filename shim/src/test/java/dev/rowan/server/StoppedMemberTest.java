@@ -84,7 +84,7 @@ class StoppedMemberTest {
   }
 
   @Test
-  void pointInTimeAfterMembersLastChangeIsRejected() {
+  void pointInTimeAfterLastStoredChangeIsRejected() {
     String end =
         "ends at revision 3 (2025-06-01T12:01:00Z), and other members may have later revisions";
 

@@ -31,7 +31,8 @@ final class SupervisedServer implements AutoCloseable {
   private final boolean recovers;
 
   /**
-   * The path of the last-served record, or null to simulate a host without a writable directory.
+   * The path of the file that records the last served revision, or null to simulate a host without
+   * a writable directory.
    */
   private final @Nullable Path record;
 
@@ -132,7 +133,8 @@ final class SupervisedServer implements AutoCloseable {
   }
 
   /**
-   * Kills the process, so that it makes no final write to its database or its last-served record.
+   * Kills the process, so that it makes no final write to the database or to its record of the last
+   * served revision.
    */
   void kill() {
     log.killed = true;

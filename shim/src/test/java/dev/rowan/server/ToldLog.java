@@ -44,7 +44,10 @@ final class ToldLog {
     private boolean held;
     private long told;
 
-    /** Blocks this instance from reading the other instances' appends until it is released. */
+    /**
+     * Prevents this instance from reading the other instances' appends until the test releases the
+     * hold.
+     */
     void hold() {
       synchronized (ToldLog.this) {
         held = true;

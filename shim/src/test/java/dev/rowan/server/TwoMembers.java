@@ -54,7 +54,10 @@ final class TwoMembers implements AutoCloseable {
     await().atMost(Duration.ofSeconds(30)).until(this::settled);
   }
 
-  /** Returns whether each instance has appended its own term and has seen the other's. */
+  /**
+   * Returns whether each instance has appended the batch that starts its term, and has seen the
+   * other instance's batch.
+   */
   private boolean settled() {
     return one.access.appends.get() >= 1
         && other.access.appends.get() >= 1
@@ -87,7 +90,7 @@ final class TwoMembers implements AutoCloseable {
   /** How the simulated network treats a member's outgoing calls. */
   enum Way {
     CARRIES,
-    /** No call is delivered, and the sender knows that it wasn't. */
+    /** Every call is lost, and the sender knows that the call wasn't delivered. */
     LOSES_CALLS,
     /** Every call is delivered, but its reply is lost. */
     LOSES_REPLIES,

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the validation that needs only the request itself. */
+/** Tests the request validation that doesn't depend on the store's state. */
 class RequestChecksTest {
   private static final int OPS_MAX = 3;
 
@@ -127,7 +127,7 @@ class RequestChecksTest {
 
   /** Verifies contract rule KV-55. */
   @Test
-  void branchThatPutsAKeyTwiceOrPutsAndDeletesItIsRejected() {
+  void branchWithConflictingWritesToOneKeyIsRejected() {
     assertRejected(EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("a"), put("a")).build()));
     assertRejected(
         EtcdError.DUPLICATE_KEY, () -> checks.txn(then(put("b"), delete("a", "c")).build()));
@@ -145,8 +145,8 @@ class RequestChecksTest {
   }
 
   /**
-   * This reproduces a quirk of etcd: the range end 0x00 means all later keys, but the duplicate
-   * check ignores them (KV-55).
+   * This reproduces a quirk of etcd. A range end of 0x00 selects all later keys, but the duplicate
+   * check doesn't take those keys into account (KV-55).
    */
   @Test
   void duplicateKeyCheckIgnoresOpenEndedDeleteRange() {

@@ -212,7 +212,7 @@ final class StoreTest {
                 .filter(thread -> Set.of("rowan-sequencer", "rowan-hub").contains(thread.getName()))
                 .mapToLong(thread -> bean.getThreadInfo(thread.threadId()).getWaitedCount())
                 .sum();
-    // The sequencer waits without a timeout once the file needs no more maintenance.
+    // Once the file needs no more maintenance, the sequencer waits without a timeout.
     await()
         .until(() ->
             threads.stream()
@@ -260,7 +260,7 @@ final class StoreTest {
   }
 
   @Test
-  void pruningHoldRetainsLaterChangesUntilItIsAdvanced() throws Exception {
+  void changesAreNotPrunedUntilHoldAdvancesPastThem() throws Exception {
     Store store = open();
     for (int revision = 2; revision <= 6; revision++) {
       put(store, "a");

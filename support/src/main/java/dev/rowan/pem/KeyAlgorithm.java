@@ -137,7 +137,10 @@ public enum KeyAlgorithm {
     return generator.generateKeyPair().getPublic();
   }
 
-  /** Reads the public key from the end of the SEC1 key that is wrapped in a PKCS#8 key. */
+  /**
+   * Reads the public key from a PKCS#8 private key. PKCS#8 wraps a SEC1 key, whose last field is
+   * the public key.
+   */
   private PublicKey storedIn(byte[] pkcs8) throws GeneralSecurityException {
     try {
       ByteBuffer frame = Der.next(ByteBuffer.wrap(pkcs8), Der.SEQUENCE);

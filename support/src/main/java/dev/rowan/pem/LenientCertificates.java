@@ -48,7 +48,8 @@ public final class LenientCertificates extends CertificateFactorySpi {
   /** Reads a single DER certificate, or several certificates in PKCS#7 format. */
   static List<X509Certificate> read(byte[] der) throws CertificateException {
     if (der.length == 0 || der[0] != Der.SEQUENCE) {
-      // Java would treat the data as text and quote it in the error message.
+      // Reject the data here, because Java's parser would treat it as text and quote it in the
+      // error message.
       throw new CertificateException("the data is not DER-encoded");
     }
     try {

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A certificate with an empty subject or issuer, which Go accepts but Java's parser rejects.
- * cert-manager generates such a certificate if it is self-signed and has only DNS names. Java is
- * given a copy with placeholder names to parse, while the encoding, the names and the signature
- * come from the original. Immutable.
+ * cert-manager generates one when asked for a self-signed certificate with only DNS names. As a
+ * workaround, Java parses a copy with placeholder names. This class still returns the original
+ * encoding, names and signature. Immutable.
  */
 final class NamelessCertificate extends ForwardingCertificate {
   private static final String PSS = "RSASSA-PSS";

@@ -10,9 +10,9 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager that presents the certificates of a file unchanged, as etcd does. Java's key stores
- * would reject a chain that is out of order, and would withhold a chain whose issuer the peer
- * didn't list. Immutable.
+ * A key manager that presents a file's certificate chain unchanged, as etcd does. Java's key stores
+ * would reject a chain that is out of order. They would also not send a chain unless the peer lists
+ * its issuer as acceptable. Immutable.
  */
 final class OwnCertificate extends X509ExtendedKeyManager {
   private static final String ALIAS = "key";

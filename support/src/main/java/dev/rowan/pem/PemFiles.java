@@ -39,7 +39,8 @@ public final class PemFiles {
   private static final Logger LOG = LoggerFactory.getLogger(PemFiles.class);
 
   /**
-   * Data that is signed with a key and verified with a certificate, to check that the two match.
+   * Test data for checking that a private key matches a certificate. It is signed with the key and
+   * verified with the certificate.
    */
   private static final byte[] CHALLENGE = new byte[32];
 
@@ -100,8 +101,8 @@ public final class PemFiles {
    * block.
    */
   private static List<byte[]> decoded(byte[] content, String labels) {
-    // DER starts with the byte for "0", followed by a long-form length byte, which never follows a
-    // "0" in text.
+    // DER starts with 0x30 (ASCII "0") and a length byte whose high bit is set. Text never starts
+    // with these two bytes.
     if (content.length > 1 && content[0] == Der.SEQUENCE && content[1] < 0) {
       return List.of(content);
     }
@@ -110,7 +111,7 @@ public final class PemFiles {
       try {
         blocks.add(block.der());
       } catch (IllegalArgumentException e) {
-        // The caller detects skipped blocks by counting.
+        // Skip the damaged block. The caller detects this by counting the blocks.
       }
     }
     return blocks;
@@ -135,8 +136,8 @@ public final class PemFiles {
             CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(block)));
       }
     } catch (GeneralSecurityException e) {
-      // Java's message is dropped because it may quote the file, which may also contain a private
-      // key.
+      // Java's error message is dropped because it may quote the file, and the file may contain a
+      // private key.
       throw new CertificateException(file + " is not a certificate revocation list, or is damaged");
     }
     if (found.isEmpty()) {

@@ -13,9 +13,9 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Reads the private key from a PEM file, in PKCS#8 or in the older formats for RSA (PKCS#1) and
- * elliptic curves (SEC1). Java reads only PKCS#8, which wraps the older formats in a sequence of
- * version 0, the algorithm and the key.
+ * Reads the private key from a PEM file. The key may be in PKCS#8, or in the older formats for RSA
+ * (PKCS#1) and elliptic curves (SEC1). Java reads only PKCS#8, so a key in an older format is
+ * wrapped in a PKCS#8 sequence: version 0, the algorithm and the key.
  */
 public final class PemKey {
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA");
@@ -99,8 +99,8 @@ public final class PemKey {
   }
 
   /**
-   * Returns the curve that a SEC1 key specifies after its version and private value, or the given
-   * default if it specifies none.
+   * Returns the curve of a SEC1 key, or the given default if the key specifies none. The curve
+   * follows the version and the private value.
    */
   private static byte[] curve(byte[] sec1, byte[] otherwise) {
     ByteBuffer key = Der.next(ByteBuffer.wrap(sec1), Der.SEQUENCE);

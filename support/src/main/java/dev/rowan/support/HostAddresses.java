@@ -29,8 +29,8 @@ public final class HostAddresses {
   private HostAddresses() {}
 
   /**
-   * Returns the address to listen on, which is the first of the name's addresses that belongs to
-   * this host. The result is unresolved if the name is unknown.
+   * Returns the address to listen on. Of the addresses that the name resolves to, this is the first
+   * local one. The result is unresolved if the name is unknown.
    */
   public static InetSocketAddress local(String host, int port) {
     try {
@@ -42,7 +42,7 @@ public final class HostAddresses {
         }
       }
     } catch (UnknownHostException | SocketException e) {
-      // The caller reports why it cannot listen.
+      // The caller will report the error when it tries to listen.
     }
     return new InetSocketAddress(host, port);
   }
@@ -54,8 +54,9 @@ public final class HostAddresses {
   }
 
   /**
-   * Returns the first address that accepts a connection. If none accepts, prefers an address that
-   * didn't refuse, so that the caller's connection is refused only if no address has a listener.
+   * Returns the first address that accepts a connection. If none does, an address that didn't
+   * respond is preferred to one that refused. The caller therefore gets "connection refused" only
+   * if no address has a listener.
    */
   static InetSocketAddress answering(List<InetAddress> addresses, int port, Duration atMost)
       throws IOException {

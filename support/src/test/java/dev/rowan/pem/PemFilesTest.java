@@ -69,7 +69,10 @@ class PemFilesTest {
     assertThat(PemFiles.keyManagers(certificate, key)).isNotEmpty();
   }
 
-  /** Certificate authorities issue such files, and {@code openssl pkcs12 -nodes} writes them. */
+  /**
+   * Files that combine a key and certificates come from certificate authorities and from {@code
+   * openssl pkcs12 -nodes}.
+   */
   @Test
   void keyAndCertificatesAreReadFromCombinedFile() throws Exception {
     X509Bundle server = issued();
@@ -98,7 +101,7 @@ class PemFilesTest {
   }
 
   @Test
-  void commentedAndDamagedCertificatesAreSkipped() throws Exception {
+  void commentedOutAndDamagedCertificatesAreSkipped() throws Exception {
     String other = authority("other").getCertificatePEM();
     String commented = other.replaceAll("(?m)^", "#");
     String damaged = other.replaceFirst("\nM", "\n!");

@@ -211,8 +211,8 @@ public sealed interface Endpoint {
     }
 
     /**
-     * Returns whether the server denies this user access to the database, in which case the
-     * database may contain a store that Rowan can't see.
+     * Returns whether the server denies this user access to the database. If so, the database may
+     * contain a store that Rowan can't see.
      */
     default boolean deniesAccess() {
       return server().deniesAccess();
@@ -241,8 +241,8 @@ public sealed interface Endpoint {
     }
 
     /**
-     * Throws if another application uses a table name that a store with a history needs. Creates
-     * nothing.
+     * Throws if another application uses the name of any of Rowan's tables, including the history
+     * tables. Creates nothing.
      */
     default void checkNamesWithHistory() throws LogException {
       store().server().checkNamesWithHistory();

@@ -49,7 +49,7 @@ public final class KineEndpoint {
 
   /** Parses an endpoint, taking defaults from the given environment variables. */
   public static Endpoint parse(String endpoint, Path dataDir, Map<String, String> env) {
-    // Commands only read the file, so none of the SQLite options apply.
+    // The SQLite options are irrelevant, because kine's file is only read.
     String complete = withoutUnsupported(complete(endpoint), _ -> {});
     return of(complete, Endpoint.parse(complete, dataDir, OPTIONS, env));
   }
@@ -68,7 +68,7 @@ public final class KineEndpoint {
     String trimmed = TextFile.value(endpoint).strip();
     return switch (trimmed) {
       case "postgres://", "postgresql://" -> "postgres://postgres:postgres@localhost/";
-      // kine uses the Unix socket, but its earlier releases used TCP, so the endpoint lists both.
+      // Current kine releases use the Unix socket and earlier ones used TCP, so list both.
       case "mysql://" ->
           Files.exists(Path.of(MYSQL_SOCKET))
               ? "mysql://root@127.0.0.1," + MYSQL_SOCKET.replace("/", "%2F") + "/"

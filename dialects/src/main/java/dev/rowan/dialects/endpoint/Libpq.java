@@ -20,8 +20,8 @@ final class Libpq {
   private static final int SERVICE_BYTES_MAX = 1 << 20;
 
   /**
-   * The parameters whose environment variable is PG followed by the parameter name, in upper case
-   * and without underscores.
+   * The parameters whose environment variable has a regular name: PG plus the parameter name, in
+   * upper case and without underscores.
    */
   private static final List<String> REGULAR =
       List.of(

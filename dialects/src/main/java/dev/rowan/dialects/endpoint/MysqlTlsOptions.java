@@ -175,8 +175,8 @@ final class MysqlTlsOptions {
   }
 
   /**
-   * Emulates the Go driver's plaintext fallback, which verifies a server that offers TLS as usual
-   * but also accepts a server without TLS.
+   * Emulates the Go driver's plaintext fallback: a server without TLS is accepted, but a server
+   * with TLS is still verified.
    */
   private String withFallback(String result, boolean authority) {
     if (flagsMode != null || authority || result.equals("verify-ca")) {

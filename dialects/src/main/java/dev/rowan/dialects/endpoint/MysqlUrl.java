@@ -37,13 +37,13 @@ final class MysqlUrl {
               + "(?:/(?<rest>[^?]*))?(?:\\?(?<options>.*))?");
 
   /**
-   * Matches an endpoint whose options start at the first question mark, regardless of what they
-   * contain.
+   * Matches an endpoint whose first question mark clearly starts the options, and so isn't part of
+   * a password.
    */
   private static final Pattern OPTIONS =
       Pattern.compile("[^?]*([@/][^?]*\\?[A-Za-z_-]+=|\\?(.*&)?password=).*");
 
-  /** Matches an endpoint in which text that looks like an option name may be part of a password. */
+  /** Matches an endpoint in which part of a password could be mistaken for an option name. */
   private static final Pattern LOGIN = Pattern.compile("\\?.*@|[?&]password=");
 
   /**
@@ -174,7 +174,7 @@ final class MysqlUrl {
       case "compress" ->
           properties.put("useCompression", Boolean.toString(MysqlTlsOptions.isOn(setting)));
       case "maxAllowedPacket" -> {
-        // In the Go driver, 0 means using the server's limit, which Rowan always reads anyway.
+        // In the Go driver, 0 selects the server's limit, which Rowan always uses anyway.
         if (!value.matches("0+|-[0-9]+")) {
           properties.put(name, value);
         }

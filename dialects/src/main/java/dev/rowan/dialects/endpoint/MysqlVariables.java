@@ -9,16 +9,16 @@ import java.util.regex.Pattern;
 
 /**
  * Collects the MySQL system variables to set in Rowan's sessions. The server rejects unknown
- * variables. Variables that Rowan's guarantees depend on are dropped.
+ * variables. Assignments that could break Rowan's guarantees are dropped.
  */
 final class MysqlVariables {
   /** The driver option that carries the assignments. */
   static final String OPTION = "sessionVariables";
 
   /**
-   * Matches the name of a system variable, which with few exceptions contains an underscore. Other
-   * names are treated as mistyped options, as are names that start like a TLS option, because a
-   * session can't set those.
+   * Matches the name of a system variable, which almost always contains an underscore. Any other
+   * name is treated as a mistyped option. Names with a TLS prefix don't match, because a session
+   * can't set TLS variables.
    */
   private static final Pattern NAME =
       Pattern.compile("(?i)(?!ssl|tls|require)(@@)?[a-z][a-z0-9.]*_[\\w.]+|autocommit|profiling");

@@ -10,10 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The alternative locations that a PostgreSQL URL refers to if environment variables such as
- * PGDATABASE are ignored. Earlier releases ignored these variables, and an operator may have set
- * them only for psql. An existing store in an alternative location therefore takes precedence over
- * an empty location that the variables select. Thread safe.
+ * The locations that a PostgreSQL URL would refer to without environment variables such as
+ * PGDATABASE. Earlier releases ignored these variables, and an operator may have set them only for
+ * psql. So if the variables select a location without a store, an existing store in one of these
+ * alternative locations is used instead. Thread safe.
  */
 public final class OtherPlaces {
   /**

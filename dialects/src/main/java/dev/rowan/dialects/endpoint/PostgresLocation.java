@@ -23,7 +23,10 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
   /** Matches an IPv6 address without brackets, as it appears in libpq's lists. */
   private static final Pattern IPV6 = Pattern.compile("[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*");
 
-  /** The default Unix socket directories of packaged PostgreSQL and of a build from source. */
+  /**
+   * The default Unix socket directories: one for PostgreSQL packages and one for builds from
+   * source.
+   */
   private static final List<String> SOCKET_FOLDERS = List.of("/var/run/postgresql", "/tmp");
 
   /**

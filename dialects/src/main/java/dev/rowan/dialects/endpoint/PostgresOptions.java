@@ -17,7 +17,7 @@ import org.postgresql.PGProperty;
  * parameters are passed through. Any other name is treated as a server setting.
  */
 final class PostgresOptions {
-  /** The libpq parameters that have a direct equivalent in pgjdbc, mapped to that equivalent. */
+  /** Maps libpq parameters to their direct equivalents in pgjdbc. */
   private static final Map<String, PGProperty> SAME =
       Map.of(
           "user", PGProperty.USER,

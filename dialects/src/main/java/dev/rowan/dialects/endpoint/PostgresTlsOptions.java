@@ -62,7 +62,7 @@ final class PostgresTlsOptions {
 
   private final @Nullable Setting root;
 
-  /** The effective sslmode, whose origin is the setting that requires it. */
+  /** The effective sslmode. Its origin names the setting that determined the mode. */
   private final @Nullable Setting mode;
 
   /** A setting that only {@link PostgresTls} can apply, or null if there is none. */
@@ -101,7 +101,10 @@ final class PostgresTlsOptions {
     return setting != null && setting.value().equalsIgnoreCase(value);
   }
 
-  /** Returns the file that a setting names, or otherwise libpq's default file if that exists. */
+  /**
+   * Returns the file that a setting names. Without the setting, returns libpq's default file if it
+   * exists.
+   */
   private @Nullable Setting file(String name, String fallback) {
     if (settings.containsKey(name) || factory != null) {
       return given(name);
@@ -189,8 +192,8 @@ final class PostgresTlsOptions {
       throw gss.rejected("contradicts sslnegotiation=direct; remove one of them");
     }
     if (gss != null && gss.inherited() && is("gssencmode", "prefer")) {
-      // "prefer" is libpq's default, and libpq then uses GSSAPI only if it has a ticket. pgjdbc
-      // would always attempt it.
+      // "prefer" is libpq's default. In that mode libpq uses GSSAPI only if it has a Kerberos
+      // ticket, whereas pgjdbc would always try GSSAPI.
       properties.remove("gssEncMode");
     }
     properties.remove("requireAuth", "");
@@ -298,9 +301,9 @@ final class PostgresTlsOptions {
   }
 
   /**
-   * Chooses between Rowan's SSL factory and the driver's. Rowan's reads PEM keys. The driver's
-   * reads its own key formats, but supports none of the settings that only {@link PostgresTls} can
-   * apply.
+   * Chooses between Rowan's SSL factory ({@link PostgresTls}) and the driver's. Only Rowan's
+   * factory reads PEM keys and supports the additional libpq settings. Only the driver's factory
+   * reads the other key formats.
    */
   private void chooseFactory() {
     boolean driversKey = false;

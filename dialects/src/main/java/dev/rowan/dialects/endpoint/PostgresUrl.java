@@ -29,7 +29,7 @@ final class PostgresUrl {
   static final String ENCODE =
       "in a user name or password, write / as %2F, ? as %3F, # as %23 and @ as %40";
 
-  /** Matches an endpoint in which text that looks like an option name may be part of a password. */
+  /** Matches an endpoint in which part of a password could be mistaken for an option name. */
   private static final Pattern LOGIN = Pattern.compile("[?].*@|[?&](ssl)?password=");
 
   /** Matches the server settings that select the schema. */
@@ -66,8 +66,8 @@ final class PostgresUrl {
   /**
    * Records a query parameter of the URL.
    *
-   * @param located whether the text before the question mark contains an @ or a /, so that it can't
-   *     be just the first part of the credentials
+   * @param located whether an @ or a / precedes the question mark. If not, the question mark may be
+   *     part of the credentials
    */
   private void parameter(String name, String value, boolean located) {
     String known = PostgresOptions.libpqName(name);
@@ -100,8 +100,8 @@ final class PostgresUrl {
       fill("host", hosts.stream().map(PostgresHost::name).collect(Collectors.joining(",")));
       fill("port", ports);
     } else if (hosts.size() == 1 && !ports.isEmpty()) {
-      // Earlier releases ignored the port when host= replaced the host, so a store may exist at the
-      // default port.
+      // Earlier releases ignored the URL's port if the host= parameter was set, so a store may
+      // exist at the default port.
       boolean moves = !replacing.value().startsWith("/");
       own.putIfAbsent("port", new Setting(ports, "the URL's port (used with host=)", moves));
     }
@@ -169,8 +169,8 @@ final class PostgresUrl {
   }
 
   /**
-   * Returns the endpoint for the settings, or null if they are invalid, in which case no store can
-   * exist there.
+   * Returns the endpoint for the settings. Returns null if they are invalid, because no store can
+   * exist at an invalid endpoint.
    */
   private Endpoint.@Nullable Postgres usable(
       Map<String, Setting> settings, Libpq libpq, boolean jdbc) {

@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
  */
 final class PostgresVariables {
   /**
-   * Matches the name of a server setting, which with few exceptions contains an underscore or a
-   * dot. Other names are treated as mistyped parameters, as are names that start like an encryption
-   * parameter, because a session can't set those.
+   * Matches the name of a server setting, which almost always contains an underscore or a dot. Any
+   * other name is treated as a mistyped parameter. Names with an encryption-related prefix don't
+   * match, because a session can't change such settings.
    */
   private static final Pattern NAME =
       Pattern.compile(
@@ -33,7 +33,7 @@ final class PostgresVariables {
   private static final Set<String> OFF = Set.of("off", "false", "no", "0");
 
   /**
-   * The permitted values of settings that could otherwise lose acknowledged writes or hide
+   * The safe values of certain settings. Any other value could lose acknowledged writes or hide
    * corruption.
    */
   private static final Map<String, Set<String>> SAFE =

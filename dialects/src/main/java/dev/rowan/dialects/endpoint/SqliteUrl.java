@@ -45,8 +45,8 @@ final class SqliteUrl {
   private static final Pattern FILE = Pattern.compile("^file:(//(localhost)?(?=/))?");
 
   /**
-   * Matches kine's options that need no value. They can be ignored, because Rowan never rewrites
-   * the whole file at startup, and its checkpoints don't interfere with Litestream.
+   * Matches kine's options that take no value. They are safe to ignore, because Rowan never vacuums
+   * the file at startup, and its checkpoints don't interfere with Litestream.
    */
   private static final Pattern SWITCHES =
       Pattern.compile(

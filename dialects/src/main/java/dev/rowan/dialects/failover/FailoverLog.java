@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 /** A log on a database server that may fail over to another server. */
 public interface FailoverLog extends RewindableLog, SharedLog {
   /**
-   * The meta bucket for notices, which only inform running instances. A notice is written as a
-   * removed row with its content in the id, and is deleted after {@link #NOTICES_KEPT} batches.
+   * The meta bucket for notices, which are transient messages to running instances. A notice is
+   * stored as a tombstone whose id contains the message. It is deleted after {@link #NOTICES_KEPT}
+   * batches.
    */
   String NOTICE_BUCKET = "notice";
 
@@ -21,10 +22,10 @@ public interface FailoverLog extends RewindableLog, SharedLog {
 
   /**
    * Binds the log to one server. From then on, calls that reach a different server fail with {@link
-   * LogException.ServerChanged}, and batches that haven't reached a synchronous standby are not
-   * returned.
+   * LogException.ServerChanged}. Reads also omit batches that haven't reached a synchronous
+   * standby.
    *
-   * @param primary the server, or null to fail all such calls until the log is bound again
+   * @param primary the server, or null to reject every server until the log is bound again
    */
   void bind(@Nullable Primary primary);
 

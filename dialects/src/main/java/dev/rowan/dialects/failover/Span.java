@@ -29,8 +29,8 @@ public record Span(Head from, List<Head> heads, List<LogRow> rows, List<MetaRow>
   }
 
   /**
-   * Returns the batches of this span that follow a head. Returns null if the head isn't part of
-   * this span, or is its last head.
+   * Returns the batches that follow the given head, or null if that head is the last one or isn't
+   * in this span.
    */
   public @Nullable Span after(Head head) {
     long skipped = head.position() - from.position();

@@ -63,9 +63,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class HistoryWrites {
-  /**
-   * The number of bytes after which a step stops adding rows, whether it copies or deletes them.
-   */
+  /** The size limit in bytes for the rows that one step copies or deletes. */
   public static final long STEP_BYTES_MAX = 8 << 20;
 
   /**
@@ -91,8 +89,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * The pruned and compact revisions of the log before a transaction. If a caller passes null
-   * instead, the statements select these revisions themselves, which would take locks in MySQL.
+   * The log's pruned and compact revisions, read before a transaction. If the caller passes null
+   * instead, the statements use subqueries, which take locks in MySQL.
    */
   public record Known(long prunedRevision, long compactRevision) {}
 
@@ -109,8 +107,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * Returns statements that record a gap, because the rows are being pruned without a copy in the
-   * history. The statements record nothing if another instance has already moved the rows.
+   * Returns statements that record a gap in the history, for rows that are pruned without being
+   * copied. The statements have no effect if another instance has already moved the rows.
    */
   public List<String> recordGap(@Nullable Known known, long[] ids) {
     // The first statement waits for any concurrent transaction, so that the second statement sees
@@ -197,8 +195,7 @@ public final class HistoryWrites {
 
   /**
    * Returns the highest end revision among the rows that are missing from both the log and the
-   * history. Another instance may have moved a missing row into the history, but an older version
-   * of Rowan deletes it instead.
+   * history. Such rows exist if an older version of Rowan pruned them without copying them.
    */
   private long lostEnd(Connection connection, Map<Long, Long> missing) throws SQLException {
     if (!missing.isEmpty()) {
@@ -279,8 +276,8 @@ public final class HistoryWrites {
   }
 
   /**
-   * Returns statements that record that rows are moving into the history. They also record any
-   * earlier pruning by an instance that retains no history.
+   * Returns statements that update the history's state for the rows being moved. They also account
+   * for any earlier pruning by an instance that retains no history.
    *
    * @param lostEnd as in {@link Part}
    */
@@ -293,8 +290,8 @@ public final class HistoryWrites {
   private record Row(long id, long end) {}
 
   /**
-   * Returns an expression that maps a row's id to its end revision, nested so that the database
-   * performs a binary search.
+   * Returns an expression that maps a row's id to its end revision. The expression is nested so
+   * that the database evaluates it as a binary search.
    */
   private static Field<Long> endOf(List<Row> rows) {
     if (rows.size() == 1) {
@@ -357,13 +354,12 @@ public final class HistoryWrites {
   }
 
   /**
-   * Returns a step that deletes expired timestamps and invalidates those stored by an incorrect
-   * clock. The history then starts at a revision that has a timestamp, so that readers can report
-   * from what time it is complete.
+   * Returns a step that deletes expired timestamps and invalidates timestamps from an incorrect
+   * clock. The history then starts at a revision with a timestamp, so that readers can report its
+   * start time.
    */
   public Step expireTimes(Connection connection, long through, int timesMax) throws SQLException {
-    // A revision's timestamp also applies to later revisions, so the last one in the expired range
-    // is kept.
+    // Keep the last timestamp in the expired range, because it also applies to later revisions.
     long oldest =
         queries.number(
             connection,

@@ -56,8 +56,8 @@ public abstract class QueriedHistory implements History {
   private static final Logger LOG = LoggerFactory.getLogger(QueriedHistory.class);
 
   /**
-   * The maximum number of changes in a key range that a query sorts by id. Beyond that, it is
-   * faster to scan all changes, newest first, until enough are found in the range.
+   * The maximum number of changes that a query selects by key range and then sorts by id. For more
+   * changes, it is faster to scan in descending id order and filter by key.
    */
   private static final int SORTED_MAX = 10_000;
 
@@ -128,13 +128,12 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * The queries use an expression instead of a plain column wherever the database must not choose
-   * that column's index.
+   * These queries wrap some columns in expressions to stop the planner from using their indexes.
    */
   @Override
   public Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException {
-    // The database uses the index of deletions only if the version is compared with a literal.
+    // The version is inlined, because the planner uses the index of deletions only with a literal.
     Condition kind = deletionsOnly ? HISTORY.VERSION.eq(inline(0L)) : noCondition();
     Condition range = range(HISTORY.KEY, keys.from(), keys.to());
     Table<?> some = selectOne().from(HISTORY).where(range).limit(inline(SORTED_MAX)).asTable("n");
@@ -186,9 +185,9 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Reads the first rows whose keys contain the requested bytes.
+   * Reads the first page of rows whose keys contain the requested bytes.
    *
-   * @param end the position at which the condition cuts off the search; null if no rows follow
+   * @param end the position at which the search stops; null if no rows follow
    */
   private Page page(
       Keys keys, Condition rows, OrderField<?> order, int rowsMax, @Nullable Place end)

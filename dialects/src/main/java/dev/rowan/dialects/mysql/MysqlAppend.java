@@ -42,8 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 final class MysqlAppend {
   /**
-   * A condition that is false if {@code read_only} is set, because the server doesn't enforce that
-   * setting for every user. Servers format its value differently.
+   * A condition that is false if {@code read_only} is set. It is needed because the server doesn't
+   * enforce that setting for privileged users. Depending on the server, the value is a number or a
+   * word.
    */
   private static final String TAKES_WRITES = "CAST(@@global.read_only AS CHAR) IN ('0', 'OFF')";
 
@@ -60,7 +61,9 @@ final class MysqlAppend {
           + ", "
           + MysqlHosts.FINGERPRINT;
 
-  /** The idle time in the middle of a batch after which the server rolls the batch back. */
+  /**
+   * How long a transaction may be idle in the middle of a batch before the server rolls it back.
+   */
   private static final Duration HELD_MAX = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(MysqlAppend.class);
@@ -120,8 +123,8 @@ final class MysqlAppend {
   }
 
   /**
-   * Appends a batch that spans several packets. Between packets, the server holds locks that other
-   * instances wait for, so a short idle timeout makes it release them if this process stalls.
+   * Appends a batch that spans several packets. Its locks block other instances between packets. A
+   * short idle timeout therefore makes the server release them if this process stalls.
    */
   private boolean appendInSeveral(Connection connection, MysqlPackets packets, String doing)
       throws LogException {
@@ -138,8 +141,8 @@ final class MysqlAppend {
   }
 
   /**
-   * Rolls back any open transaction and resets the idle timeout. Returns whether the connection is
-   * back in its state from before the batch.
+   * Rolls back any open transaction and resets the idle timeout. Returns whether the connection was
+   * restored to its original state.
    */
   static boolean restored(Connection connection) {
     try {
@@ -208,9 +211,9 @@ final class MysqlAppend {
   }
 
   /**
-   * Returns statements that delete the given rows and the records of old batches. The position up
-   * to which batches are deleted is read beforehand, because a DELETE statement would take locks to
-   * read it, and appends would wait for those locks.
+   * Returns statements that delete the given rows and the records of old batches. The cutoff
+   * position is read beforehand, because a subquery in the DELETE would take locks that block
+   * appends.
    */
   static List<String> pruning(Snapshot now, long[] ids) {
     long forgotten =

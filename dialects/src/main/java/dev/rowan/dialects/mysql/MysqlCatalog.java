@@ -67,9 +67,9 @@ final class MysqlCatalog implements Catalog {
               HISTORY, "moment", "revision bigint primary key, time_ms bigint", "moment_time"));
 
   /**
-   * Selects each table's name, in the form that statements resolve, and one attribute of the table.
-   * The server's own name comparison may be case-insensitive even where {@code History} and {@code
-   * history} are different tables.
+   * Selects the name and one attribute of each table. Names are converted to lower case only if
+   * table names are case-insensitive. The server's own comparison can't be trusted, because it may
+   * ignore case even where {@code History} and {@code history} are different tables.
    */
   private static final String SELECT =
       "SELECT IF(@@lower_case_table_names = 0, table_name, LOWER(table_name)), %s"

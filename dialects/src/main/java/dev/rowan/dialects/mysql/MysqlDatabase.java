@@ -32,9 +32,9 @@ public final class MysqlDatabase extends ServerDatabase {
   static final Duration SILENCE_MAX = Duration.ofMinutes(5);
 
   /**
-   * The settings for every session, regardless of the server's defaults. They ensure that results
-   * aren't truncated, that overlong or missing values cause errors, and that a statement doesn't
-   * wait for locks longer than a request may take.
+   * The settings for every session, regardless of the server's defaults. They prevent truncated
+   * results, turn overlong or missing values into errors, and keep lock waits shorter than the
+   * request timeout.
    */
   private static final String SESSION =
       "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',"
@@ -65,8 +65,8 @@ public final class MysqlDatabase extends ServerDatabase {
           "connectTimeout", "5000",
           "socketTimeout", Long.toString(SLOW_ANSWER_MAX.toMillis()),
           "tcpKeepAlive", "true",
-          // kine's driver allows this too. Only verified TLS protects a password from an active
-          // attacker.
+          // kine's driver also allows public key retrieval. Disabling it wouldn't help, because
+          // only verified TLS protects a password from an active attacker.
           "allowPublicKeyRetrieval", "true",
           "connectionAttributes", "program_name:rowan");
 
@@ -89,7 +89,7 @@ public final class MysqlDatabase extends ServerDatabase {
   private final Hosts hosts;
   private final MysqlSource source;
 
-  /** Whether the endpoint sets its own timeout for the server's responses. */
+  /** Whether the endpoint sets its own response timeout. */
   private final boolean ownAnswerMax;
 
   private long packetBytesMax;

@@ -64,8 +64,8 @@ final class MysqlErrors implements ServerErrors {
   }
 
   /**
-   * Builds the error message, adding the name of the limit that may have been exceeded, because the
-   * server's message omits it.
+   * Builds the error message. If a limit may have been exceeded, the message names it, because the
+   * server's message doesn't.
    */
   private static String message(SQLException e, String doing) {
     String variable =

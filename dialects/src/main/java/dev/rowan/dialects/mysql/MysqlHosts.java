@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 /** Identifies MySQL and MariaDB servers, using queries that need no privileges. Thread safe. */
 final class MysqlHosts implements Hosts.Dialect {
   /**
-   * The expression for the server's fingerprint, based on the server id, which must differ between
-   * servers that replicate to each other.
+   * An SQL expression for the server's fingerprint. It is based on the server id, which must be
+   * unique within a replication topology.
    */
   static final String FINGERPRINT = "(@@global.server_id + 1)";
 
   /**
-   * Selects the fingerprint and the creation time of the instance table, which defragmentation
-   * doesn't rebuild.
+   * Selects the fingerprint and a table's creation time. It uses the instance table, because
+   * defragmentation doesn't rebuild that table.
    */
   private static final String SERVER =
       "SELECT "

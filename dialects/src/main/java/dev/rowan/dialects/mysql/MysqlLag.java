@@ -5,9 +5,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 
 /**
- * Distinguishes a server that is still applying writes from one that has lost them. After a
- * failover, both report an older head than this process has seen, but only the first catches up.
- * Such a server is therefore treated as unavailable for some time. Thread safe.
+ * Distinguishes a lagging server from one that has lost writes. After a failover, both report an
+ * outdated head, but only the lagging server catches up. A server with an outdated head is
+ * therefore treated as unavailable for some time. Thread safe.
  *
  * <p>For example, suppose that this process has seen position 90 and the server reports 70. Calls
  * fail while the server reports 75, 82 and 88, and succeed once it reaches 90. If it stays at 70
@@ -22,8 +22,8 @@ final class MysqlLag {
   static final Duration STANDSTILL_MAX = Duration.ofSeconds(10);
 
   /**
-   * How long an outdated head may keep advancing before it is accepted. The progress could also
-   * come from another instance that is appending to a log that has lost writes.
+   * How long an outdated head may keep advancing before it is accepted. The wait is limited because
+   * the head also advances if the log has lost writes and another instance is appending.
    */
   static final Duration LAG_MAX = Duration.ofMinutes(5);
 

@@ -70,14 +70,14 @@ final class MysqlLog extends ServerLog {
   public void append(Batch batch) throws LogException {
     long expected = batch.expectedPosition();
     if (lag.newest() > expected) {
-      // Reading the head rejects a server that hasn't applied the latest writes yet, and that would
-      // otherwise accept the batch.
+      // Read the head first, because that fails on a lagging server. Such a server would otherwise
+      // accept the batch.
       var _ = head();
     }
     Verdict rejected = tryToAppend(batch);
     if (rejected != null && rejected.expects(batch)) {
-      // The expected head was missing during the append but exists now, so a lagging server has
-      // applied it in the meantime.
+      // Retry, because the server was lagging: the expected head was missing during the append, but
+      // has since been applied.
       rejected = tryToAppend(batch);
     }
     if (rejected != null) {

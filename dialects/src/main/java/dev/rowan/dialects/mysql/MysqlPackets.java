@@ -121,7 +121,8 @@ final class MysqlPackets {
       rowBytes = ROW_BYTES + escapedBytes(id) + escapedBytes(value);
     }
     if (rowBytes > rowBytesMax) {
-      // The server would close the connection without returning an error.
+      // Reject the row here, because the server would close the connection without returning an
+      // error.
       throw rejected(rowBytes);
     }
     if (bytes > 0 && bytes + rowBytes > rowBytesMax) {

@@ -87,11 +87,12 @@ record MysqlSettings(Map<String, String> variables) {
 
   /**
    * Returns the Group Replication consistency level that Rowan needs, or null if the server's level
-   * is at least as strict.
+   * is already strict enough.
    */
   @Nullable String groupConsistency() {
     String level = variables.getOrDefault("group_replication_consistency", "");
-    // In multi-primary mode there is no election that a transaction could wait for.
+    // BEFORE_ON_PRIMARY_FAILOVER is too weak in multi-primary mode, because no primary is ever
+    // elected.
     boolean elects = isOn(variables.getOrDefault("group_replication_single_primary_mode", "ON"));
     boolean weak =
         level.equalsIgnoreCase("EVENTUAL")

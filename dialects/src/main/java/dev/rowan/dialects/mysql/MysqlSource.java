@@ -79,8 +79,8 @@ final class MysqlSource extends ServerSource {
   }
 
   /**
-   * Logs in, and retries once if a password that was read from a file is rejected. The file may
-   * have changed since it was read, or may end with spaces that aren't part of the password.
+   * Logs in. If the server rejects a password from a file, retries once, because the file may have
+   * changed or may contain trailing spaces.
    */
   private Connection login(Hosts.Address address) throws SQLException {
     String first = password();
@@ -132,7 +132,8 @@ final class MysqlSource extends ServerSource {
     try {
       Configuration config = Objects.requireNonNull(Configuration.parse(url, all));
       if (socket) {
-        // Otherwise the driver would open the socket itself, without timeouts.
+        // Replace the addresses, because the driver would otherwise open the socket itself, without
+        // timeouts.
         config.addresses().replaceAll(each -> HostAddress.from("localhost", each.port, true));
       }
       return Driver.connect(config);
@@ -142,8 +143,8 @@ final class MysqlSource extends ServerSource {
   }
 
   /**
-   * Adds the responsible endpoint option to a driver error, because the driver's message doesn't
-   * name it. The new exception has no cause, so that it isn't mistaken for a transient outage.
+   * Extends a driver error with the name of the connection parameter that caused it. The new
+   * exception has no cause, so that it isn't mistaken for a transient outage.
    */
   private SQLException explain(SQLException e) {
     String message = String.valueOf(e.getMessage());

@@ -13,16 +13,16 @@ import java.util.stream.Stream;
  * read, because that is how Kubernetes mounts Secrets. Thread safe.
  */
 public record PassFile(Path path) {
-  /** The endpoint option that specifies the file. */
+  /** The connection parameter that specifies the file. */
   public static final String OPTION = "passfile";
 
   private static final int BYTES_MAX = 1 << 20;
   private static final int FIELDS = 5;
 
   /**
-   * Finds the password for a host, database and user. If no line matches the database, a line for
-   * another database is used, because Rowan also connects to other databases on the server, for
-   * example to create its own.
+   * Finds the password for a host, database and user. If no line matches the database, falls back
+   * to a line for another database. This is needed because Rowan also connects to other databases,
+   * for example to run CREATE DATABASE.
    *
    * @throws IOException if no line matches; the message never includes the file's content
    */

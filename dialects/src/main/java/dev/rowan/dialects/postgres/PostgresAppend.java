@@ -26,7 +26,7 @@ import java.util.stream.Collectors;
  */
 final class PostgresAppend {
   /**
-   * Enables warnings, which a role may have turned off, because only a warning reveals that the
+   * Enables warnings, in case they are turned off for the role. Only a warning reveals that the
    * wait for standbys was cancelled.
    */
   private static final String WARN = "set_config('client_min_messages', 'warning', true)";
@@ -101,8 +101,8 @@ final class PostgresAppend {
   private static final String COUNT = " SELECT count(*), " + WARN + " FROM moved";
 
   /**
-   * Locking a row writes to the WAL, so the commit waits for the standbys, but it leaves no dead
-   * row. A second attempt waits for the row lock, so that sessions don't pile up while a standby is
+   * Locks a row so that the commit waits for the standbys. A row lock writes to the WAL but leaves
+   * no dead row. It also blocks further attempts, so that sessions don't pile up while a standby is
    * down.
    */
   private static final String AWAIT_STANDBYS =
@@ -194,8 +194,8 @@ final class PostgresAppend {
   }
 
   /**
-   * Prepares a statement that also commits. Holding the write lock keeps a transaction open, so
-   * COMMIT is then sent in the same round trip.
+   * Prepares a statement that also commits. If the write lock is held, a transaction is open, so
+   * COMMIT is sent in the same round trip.
    */
   private static PreparedStatement committing(
       Connection connection, PostgresSchema schema, String sql) throws SQLException {
@@ -216,9 +216,9 @@ final class PostgresAppend {
   }
 
   /**
-   * Waits until the synchronous standbys have received every visible commit. A crash or a
-   * cancellation can cut short a commit's own wait for the standbys, and the commit is then visible
-   * anyway. A later commit waits for both commits to be replicated.
+   * Waits until the synchronous standbys have received every visible commit. A commit can be
+   * visible but not replicated if a crash or a cancellation interrupted its wait. This method makes
+   * a new commit, whose wait also covers all earlier commits.
    *
    * @return the server's fingerprint
    */

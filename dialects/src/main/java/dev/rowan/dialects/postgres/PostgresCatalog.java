@@ -54,9 +54,8 @@ final class PostgresCatalog implements Catalog {
           Table.of(HISTORY, "moment", "revision int8, time_ms int8", "moment_time"));
 
   /**
-   * Selects the name, kind, columns and indexes of each object. Other kinds of object are included
-   * because tables share a namespace with views, sequences and indexes, and because each table also
-   * defines a type.
+   * Selects the name, kind, columns and indexes of each object. The query isn't limited to tables,
+   * because a table's name can also conflict with a view, sequence, index or type.
    */
   private static final String OBJECTS =
       """

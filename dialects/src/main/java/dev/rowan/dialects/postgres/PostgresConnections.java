@@ -9,8 +9,8 @@ import java.util.Set;
 /** The connections to a PostgreSQL server. Thread-safe. */
 final class PostgresConnections extends ServerConnections {
   /**
-   * The maximum time that shutdown spends cancelling statements on the server. The last
-   * cancellation may run over by the same amount.
+   * The time limit for cancelling statements during shutdown. A cancellation that starts just
+   * before the limit can double the total time.
    */
   private static final Duration CANCELLING_MAX = Duration.ofSeconds(1);
 

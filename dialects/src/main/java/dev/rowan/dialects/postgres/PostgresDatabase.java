@@ -39,12 +39,12 @@ public final class PostgresDatabase extends ServerDatabase {
   /** Rowan's tables use storage parameters that were introduced in PostgreSQL 13. */
   private static final int SERVER_VERSION_MIN = 13;
 
-  /** The endpoint option (true or false) that states whether connections go through a pooler. */
+  /** The boolean connection parameter that states whether connections go through a pooler. */
   static final String POOLER = "pooler";
 
   /**
-   * The minimum connection limit for using LISTEN. Below it, all connections are needed for
-   * requests, so the instance polls instead.
+   * The lowest connection limit at which the instance uses LISTEN. With a lower limit, requests
+   * need all the connections, so the instance polls instead.
    */
   private static final int CONNECTIONS_TO_LISTEN = 4;
 
@@ -61,7 +61,7 @@ public final class PostgresDatabase extends ServerDatabase {
           PGProperty.CONNECT_TIMEOUT, "2",
           // This limits how long Rowan tries to cancel a statement during shutdown.
           PGProperty.CANCEL_SIGNAL_TIMEOUT, "1",
-          // An error's detail field can contain keys and values.
+          // The detail field is omitted from errors, because it can contain keys and values.
           PGProperty.LOG_SERVER_ERROR_DETAIL, "false");
 
   /** The time limit in seconds for logging in once a host has accepted the connection. */
@@ -78,7 +78,8 @@ public final class PostgresDatabase extends ServerDatabase {
 
   /**
    * Disables any timeouts that the operator has configured, since they are meant for short
-   * statements. The second setting requires PostgreSQL 17, and the third requires PostgreSQL 14.
+   * statements. transaction_timeout requires PostgreSQL 17, and idle_session_timeout requires
+   * PostgreSQL 14.
    */
   private static final String NO_LIMITS =
       "SELECT set_config(name, '0', %s) FROM pg_settings"
@@ -218,8 +219,8 @@ public final class PostgresDatabase extends ServerDatabase {
   @Override
   protected void prepareLongWork(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      // A pooler would leak a session setting to other clients, so behind one the query only tests
-      // the connection.
+      // Behind a pooler, only test the connection, because a session setting would leak to other
+      // clients.
       PostgresSource.set(statement, pooled ? "SELECT 1" : NO_LIMITS_IN_SESSION);
     }
   }
@@ -290,7 +291,7 @@ public final class PostgresDatabase extends ServerDatabase {
   /**
    * Detects a pooler by comparing the backend process ID reported at login with the actual one. A
    * pooler doesn't know which of its connections a client will get, so it reports a made-up ID.
-   * Some proxies do the same without pooling, so an endpoint option can override the detection.
+   * Some proxies do the same without pooling, so a connection parameter can override the detection.
    */
   private void detectPooler(Connection connection) throws SQLException {
     String known = properties.get(POOLER);
@@ -364,8 +365,8 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   /**
-   * Returns the endpoint's schema, folded to lower case as the server does, or null unless the
-   * endpoint names exactly one.
+   * Returns the schema that the endpoint names, folded to lower case as on the server. Returns null
+   * if it names none or several.
    */
   private @Nullable String namedSchema() {
     String named = searchPath();

@@ -79,9 +79,9 @@ final class PostgresErrors implements ServerErrors {
   }
 
   /**
-   * Returns whether the server can't store a value, which it reports with error class 22, or with
-   * class 54 and a table name. Class 54 without a table name indicates a server-wide limit, for
-   * example that the server must be vacuumed first.
+   * Returns whether the error means that the server can't store a value. This is the case for error
+   * class 22, and for class 54 if the error names a table. Otherwise class 54 indicates a
+   * server-wide limit, such as an overdue vacuum.
    */
   private static boolean rejectsContent(SQLException e) {
     return state(e).startsWith("22") || (state(e).startsWith("54") && !table(e).isEmpty());
@@ -160,8 +160,8 @@ final class PostgresErrors implements ServerErrors {
   }
 
   /**
-   * Throws if the server committed a statement without waiting for its synchronous standbys because
-   * the wait was cancelled. The server reports this only as a warning.
+   * Throws if a commit's wait for the synchronous standbys was cancelled. The server commits
+   * anyway, and reports only a warning.
    */
   static void checkReplicated(Statement statement) throws SQLException {
     for (SQLWarning each = statement.getWarnings(); each != null; each = each.getNextWarning()) {

@@ -40,8 +40,8 @@ final class PostgresHosts implements Hosts.Dialect {
   private static final String SYSTEM = "SELECT system_identifier FROM pg_control_system()";
 
   /**
-   * Reads the timeline ID from the start of the current WAL file's name, because the control file
-   * is updated only later.
+   * Reads the timeline ID from the name of the current WAL file, because the control file is
+   * updated with a delay.
    */
   private static final String TIMELINE = "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)";
 

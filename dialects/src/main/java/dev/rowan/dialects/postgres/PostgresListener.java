@@ -64,14 +64,14 @@ final class PostgresListener implements AutoCloseable {
   }
 
   /**
-   * Returns whether other instances may be listening. This is assumed if LISTEN has succeeded at
-   * least once on this instance, or if this instance deliberately polls.
+   * Returns whether other instances may be listening. They are assumed to be if this instance has
+   * ever run LISTEN successfully, or deliberately polls instead.
    */
   boolean notifies() {
     return polls || served;
   }
 
-  /** Returns the ID that this instance puts in its notifications so that it can ignore its own. */
+  /** Returns the sender ID, which lets this instance recognize and ignore its own notifications. */
   long sender() {
     return sender;
   }

@@ -106,7 +106,7 @@ final class PostgresLog extends ServerLog {
   }
 
   /**
-   * Rolls back the explicit transaction, which exists only for a large append or one that holds the
+   * Rolls back the explicit transaction, which exists only if the append is large or holds the
    * write lock. The retry runs without the write lock.
    */
   @Override
@@ -167,8 +167,8 @@ final class PostgresLog extends ServerLog {
   @Override
   protected void prune(Connection connection, long[] ids, HistoryStatements before)
       throws SQLException, LogException {
-    // Reading the head verifies that this is still the same server. On a different one, the rows
-    // might still be needed.
+    // Read the head to verify that the server hasn't changed, because a different server might
+    // still need these rows.
     var _ = reads.head(connection);
     List<String> all = new ArrayList<>(before.of(null));
     if (all.isEmpty()) {

@@ -27,8 +27,8 @@ final class PostgresLogin {
   private static final String WRONG_PASSWORD = "28P01";
 
   /**
-   * The SQLSTATE with which the driver itself rejects a connection, for example to a server without
-   * TLS.
+   * The SQLSTATE that the driver reports when it refuses to connect, for example because the server
+   * has no TLS.
    */
   private static final String REJECTED = "08004";
 
@@ -48,9 +48,8 @@ final class PostgresLogin {
   }
 
   /**
-   * Connects to the address. If the server rejects a password that came from a file, retries once,
-   * because the file may have changed since it was read, or the line may have trailing spaces that
-   * aren't part of the password.
+   * Connects to the address. If the server rejects a password from a file, retries once, because
+   * the file may have changed or may contain trailing spaces.
    */
   Connection at(Hosts.Address address) throws SQLException {
     PostgresHost host = PostgresHost.parse(address.host());

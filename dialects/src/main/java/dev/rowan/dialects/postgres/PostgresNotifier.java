@@ -7,10 +7,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies other instances of appends, using separate transactions. A transaction that sends a
- * notification holds a server-wide lock until its commit is flushed, so if appends sent the
- * notifications themselves, the commits of all stores on the server would be serialized. Nothing
- * blocks on a notification, and a lost one is covered by the next. Thread-safe.
+ * Notifies other instances of appends. Notifications use separate transactions, because a notifying
+ * transaction holds a server-wide lock until its commit is flushed. Notifying from within an append
+ * would therefore serialize the commits of all stores on the server. Nothing blocks on a
+ * notification, and a lost one is covered by the next. Thread-safe.
  */
 final class PostgresNotifier {
   private static final Logger LOG = LoggerFactory.getLogger(PostgresNotifier.class);

@@ -27,9 +27,9 @@ final class PostgresReads extends ServerReads {
       "SELECT id, key, create_revision, version, lease, value FROM {log} WHERE id = ANY (?)";
 
   /**
-   * Selects rows up to and including the first one that exceeds a byte limit, because the driver
-   * buffers the entire result in memory. The server can determine a value's length without reading
-   * the value.
+   * Selects rows until their total size exceeds a limit, including the row that exceeds it. The
+   * limit is needed because the driver buffers the entire result in memory. The server can
+   * determine a value's length without reading the value.
    */
   private static final String ROWS_UP_TO_BYTES =
       "SELECT * FROM (SELECT *, sum(octet_length(value)) OVER"

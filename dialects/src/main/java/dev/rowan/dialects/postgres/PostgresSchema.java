@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PostgresSchema {
   /**
-   * A store in this schema uses the same channel and lock ID as the first releases, which didn't
-   * support schemas.
+   * The default schema. A store in it keeps the notification channel and lock ID of early releases,
+   * which didn't support schemas.
    */
   private static final String DEFAULT = "public";
 
@@ -49,8 +49,8 @@ final class PostgresSchema {
       """;
 
   /**
-   * Selects the schemas that contain a store, unless the given schema contains one. Requires no
-   * privileges on those schemas.
+   * Selects the other schemas that contain a store, but only if the given schema contains none.
+   * Requires no privileges on those schemas.
    */
   private static final String ELSEWHERE =
       """
@@ -66,7 +66,9 @@ final class PostgresSchema {
   private final String name;
   private final Sql sql;
 
-  /** Caches the qualified statements, keyed by their form with braces. There are about thirty. */
+  /**
+   * Maps each statement template to its schema-qualified form. There are about thirty templates.
+   */
   private final Map<String, String> statements = new ConcurrentHashMap<>();
 
   PostgresSchema(String name) throws SQLException {

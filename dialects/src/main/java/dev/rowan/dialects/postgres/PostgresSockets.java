@@ -12,13 +12,16 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGProperty;
 
 /**
- * A socket factory that connects to a Unix socket or to a specific address of a host. On its own
- * the driver would always use the host's first address, and it can't be given an IP address because
- * it needs the host name to verify the server's certificate. The driver loads this class by name
- * and creates an instance for each connection.
+ * A socket factory that connects to a Unix socket or to a specific address of a host. On its own,
+ * the driver always uses the host's first address. Passing it an IP address isn't an option,
+ * because it needs the host name to verify the server's certificate. The driver loads this class by
+ * name and creates an instance for each connection.
  */
 public final class PostgresSockets extends SocketFactory {
-  /** The option that names the user who must own the server process behind a Unix socket. */
+  /**
+   * The option that specifies which user the server must run as, for connections over a Unix
+   * socket.
+   */
   public static final String PEER = "requirepeer";
 
   /**

@@ -24,7 +24,7 @@ final class PostgresSource extends ServerSource {
   static final String PRIMARY = "primary";
 
   /**
-   * The endpoint option for the session's time zone. At login, the driver sends the JVM's time
+   * The connection parameter for the session's time zone. At login, the driver sends the JVM's time
    * zone.
    */
   private static final String TIME_ZONE = "timezone";

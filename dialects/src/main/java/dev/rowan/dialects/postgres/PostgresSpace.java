@@ -45,8 +45,8 @@ final class PostgresSpace {
    * stored inline, and the bytes stored in TOAST chunks.
    *
    * <p>The server keeps two row counts: one is updated on each commit, the other by VACUUM. The
-   * larger one is the right one to use, because the first is lost in a crash or failover, and
-   * because deleted rows occupy space until the next VACUUM.
+   * query uses the larger one. The per-commit count alone would be too low, because a crash or
+   * failover resets it, and because deleted rows occupy space until the next VACUUM.
    */
   private static final String SIZE =
       """
@@ -85,7 +85,7 @@ final class PostgresSpace {
   /**
    * Estimates the size of the log. The average row size is taken from the sample, because values
    * may have grown since the server last analyzed the table. The number of rows is the larger of
-   * the server's count and the sample's estimate, since a crash doesn't reset the latter.
+   * the server's count and the sample's estimate, because a crash can reset the server's count.
    */
   static LogSize size(Connection connection, PostgresSchema schema) throws SQLException {
     try (PreparedStatement select = connection.prepareStatement(schema.qualify(SIZE));

@@ -60,8 +60,8 @@ public final class PostgresTls extends WrappedFactory {
   private final Properties info;
 
   /**
-   * An error from the constructor. It is thrown when a socket is created, because the driver hides
-   * exceptions that the constructor throws.
+   * An error that occurred in the constructor. It is deferred until a socket is created, because
+   * the driver hides exceptions from constructors.
    */
   private final @Nullable IOException failure;
 
@@ -125,7 +125,8 @@ public final class PostgresTls extends WrappedFactory {
     if (info.getProperty(CRL) == null && info.getProperty(CRL_FOLDER) == null) {
       return new TrustManager[] {issuers};
     }
-    // As in libpq, every CA in the chain must then have a current revocation list.
+    // As in libpq, once revocation checking is enabled, every CA in the chain must have a current
+    // revocation list.
     var parameters =
         new PKIXBuilderParameters(
             Stream.of(issuers.getAcceptedIssuers())

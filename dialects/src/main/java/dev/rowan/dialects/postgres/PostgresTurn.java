@@ -37,13 +37,13 @@ final class PostgresTurn {
             "SET LOCAL lock_timeout = " + SharedLog.TURN_WAIT_MAX.toMillis(),
             "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
             "SELECT pg_advisory_xact_lock(" + schema.turnLock() + ")",
-            // Reset the timeout so that the append waits for locks as long as any other append.
+            // Reset the lock timeout, so that the append itself runs with the usual one.
             "SET LOCAL lock_timeout TO DEFAULT");
   }
 
   /**
-   * Acquires the lock and returns the changes after the known head as of that point, or returns
-   * null if the lock could not be acquired.
+   * Acquires the lock and returns the changes after the known head. Returns null if the lock could
+   * not be acquired.
    */
   PostgresChanges.@Nullable Found take(Head known, int rowsMax) {
     try {

@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * A socket that connects to a given IP address, regardless of which address the driver resolved.
  * The driver still knows the host name, and verifies the server's certificate against it.
  *
- * <p>If the server hangs, a plain socket can block in two operations that no driver puts a timeout
- * on: writing, and closing a TLS connection. This socket doesn't block indefinitely in either, and
- * any thread can close all sockets of a group.
+ * <p>If the server hangs, a plain socket can block indefinitely while writing or while closing a
+ * TLS connection, because no driver sets a timeout for these operations. This socket avoids both
+ * problems. Any thread can close all sockets of a group.
  */
 public final class AddressedSocket extends Socket {
   /** The driver property that names a socket's group. */
@@ -117,8 +117,8 @@ public final class AddressedSocket extends Socket {
   }
 
   /**
-   * Shuts down the input as well. The output is only shut down when the connection is closed, and
-   * TLS would then wait for the server's closing message.
+   * Shuts down both the output and the input. This is called only while the connection is being
+   * closed, and TLS would otherwise wait for the server's close_notify message.
    */
   @Override
   public void shutdownOutput() throws IOException {

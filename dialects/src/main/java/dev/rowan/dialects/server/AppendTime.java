@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Extends an append's timeout for each key that it deletes. No request limit bounds the size of a
- * range deletion or a lease expiry, and the server sends nothing while it is storing one. If the
- * timeout expires, it is doubled for the next large deletion, so that every deletion eventually
- * commits.
+ * Extends an append's timeout in proportion to the number of keys that it deletes. A range deletion
+ * or a lease expiry can be arbitrarily large, and the server sends nothing while it processes the
+ * append. If the timeout expires, it is doubled for the next large deletion, so that every deletion
+ * eventually commits.
  *
  * <p>Used only by the appending thread.
  */

@@ -95,7 +95,8 @@ public record Candidate(
       return Order.EQUAL;
     }
     if (holdsOtherStore(other.clusterId)) {
-      return Order.UNKNOWN; // A restore creates a new store, whose epochs start over.
+      // Epochs of different stores aren't comparable, because a restore resets them.
+      return Order.UNKNOWN;
     }
     // A server at an earlier epoch is missing the later epoch's writes, no matter how often it has
     // been promoted.

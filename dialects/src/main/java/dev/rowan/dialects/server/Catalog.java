@@ -46,14 +46,14 @@ public interface Catalog {
   List<Table> tables();
 
   /**
-   * Returns the existing objects whose names a migration or Flyway needs, keyed by name. Doesn't
-   * modify the database.
+   * Returns the existing objects that have a name required by a migration or by Flyway. The map is
+   * keyed by name. Doesn't modify the database.
    */
   Map<String, Found> read(Connection connection) throws SQLException;
 
   /**
-   * Returns whether a migration runs in a single transaction. If not, a migration can be
-   * interrupted halfway, so it skips creating any table whose name already exists.
+   * Returns whether a migration runs in a single transaction. A non-atomic migration can be
+   * interrupted halfway, so it skips tables that already exist.
    */
   boolean migratesAtomically();
 }

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * bootstraps a second cluster.
  *
  * <p>This class reads the latest head of every server, and then checks that each server has the
- * heads of all the others. It remembers which commits a server was missing, so that the server
- * isn't used while the others are unreachable. Only one thread at a time may call it.
+ * heads of all the others. It remembers the missing commits, so that a stale server isn't used even
+ * if the others become unreachable. Only one thread at a time may call it.
  *
  * @param <S> the type that identifies a server
  */
@@ -45,7 +45,7 @@ public final class ClusterMembers<S> {
   private final Sql sql;
   private final ServerErrors errors;
 
-  /** For each server that was lagging, the latest commits of a server that was up to date. */
+  /** Maps each lagging server to the commits that it must catch up with. */
   private final Map<S, Newest> lacked = new HashMap<>();
 
   /**
@@ -60,8 +60,8 @@ public final class ClusterMembers<S> {
   }
 
   /**
-   * Returns the servers that are missing a commit that another server has. If the servers have
-   * diverged, returns all of them.
+   * Returns the servers that are missing commits. If the servers have diverged, returns all of
+   * them.
    */
   public Set<S> behind(Map<S, Connection> servers) throws SQLException {
     if (servers.size() == 1 && Collections.disjoint(servers.keySet(), lacked.keySet())) {
@@ -107,8 +107,8 @@ public final class ClusterMembers<S> {
   }
 
   /**
-   * Returns whether the other server's head is one of this server's earlier heads. A position that
-   * this server no longer retains is far behind its head, and is assumed to match.
+   * Returns whether the other server's head is one of this server's earlier heads. If this server
+   * has already deleted the head at that position, the two are assumed to match.
    */
   private boolean hasEarlier(Connection server, Newest own, Newest other) throws SQLException {
     if (own.position <= other.position) {

@@ -14,9 +14,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Compares the number of rows that a read received with the server's own count in the same
- * snapshot, because a server setting or a proxy can truncate results without reporting an error.
- * Not thread-safe.
+ * Detects truncated results, which a server setting or a proxy can cause without an error. It
+ * compares the number of rows received with the server's own count in the same snapshot. Not
+ * thread-safe.
  */
 final class CountedRows {
 

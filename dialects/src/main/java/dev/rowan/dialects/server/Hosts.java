@@ -43,7 +43,9 @@ public final class Hosts implements AutoCloseable {
   /** The interval between checks of the other addresses. */
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 
-  /** The interval between elections while a server that lost an election still accepts writes. */
+  /**
+   * The interval between repeated elections, which run as long as a second server accepts writes.
+   */
   private static final Duration RIVAL_PERIOD = Duration.ofSeconds(5);
 
   /**
@@ -146,10 +148,7 @@ public final class Hosts implements AutoCloseable {
 
     Candidate examine(Connection connection) throws SQLException;
 
-    /**
-     * Given servers with the same cluster ID, returns those that are missing commits that the
-     * others have.
-     */
+    /** Returns the members of a cluster that are missing commits. */
     default Set<Address> behind(Map<Address, Connection> members) throws SQLException {
       return Set.of();
     }
@@ -232,9 +231,8 @@ public final class Hosts implements AutoCloseable {
   }
 
   /**
-   * Records that the chosen address leads to a different server than the one the log has been
-   * using. Calls that are still waiting for the previous server are aborted, because they would
-   * prevent the instance from recovering.
+   * Records that the server behind the chosen address has changed. Calls that are still waiting for
+   * the previous server are aborted, because they would prevent the instance from recovering.
    */
   synchronized void serverChanged() {
     left.stream()
@@ -269,8 +267,8 @@ public final class Hosts implements AutoCloseable {
               .forEach(ip -> all.add(new Address(host, ip, id)));
         }
       } catch (UnknownHostException e) {
-        // A failed lookup doesn't mean that the address has changed, so keep the current one. If
-        // there is none, the driver will report the error.
+        // Keep the current address, because a failed lookup doesn't mean that it has changed. If
+        // there is no current address, the driver will report the error.
         Address current = chosen;
         all.add(
             current != null && current.host.equals(host) ? current : new Address(host, null, id));
@@ -475,7 +473,7 @@ public final class Hosts implements AutoCloseable {
         .filter(address -> address.equals(current) || !all.contains(address))
         .forEach(address -> close(probes.remove(address)));
     if (current != null && !all.contains(current)) {
-      // The previous server must not be used, even if the new one is unreachable.
+      // The chosen address is stale, so stop using it even if the new address is unreachable.
       choose(all.size() == 1 ? all.getFirst() : null);
       return;
     }
@@ -488,8 +486,8 @@ public final class Hosts implements AutoCloseable {
                 probing.computeIfAbsent(address, _ -> start(() -> probe(login, address))))
             .toList();
     boolean found = anyTrue(others);
-    // Unfinished probes are kept, so that an unresponsive host doesn't delay the next check. That
-    // check uses the probe's result if it has arrived by then.
+    // Keep unfinished probes instead of waiting for them, so that an unresponsive host doesn't
+    // delay the next check. That check uses any results that have arrived by then.
     probing.values().removeIf(probe -> probe.isDone() && (found || !isTrue(probe)));
     if (found) {
       close(elect(login, all, new LinkedHashMap<>()).connection());

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Ownership {
   /**
-   * The maximum number of inspections of a database that other instances keep changing. The result
-   * of the last one is final.
+   * The maximum number of inspections if other instances keep changing the database. The last
+   * result is final.
    */
   private static final int LOOKS_MAX = 5;
 
@@ -46,9 +46,7 @@ final class Ownership {
   private static final List<String> RECORD_COLUMNS =
       List.of("installed_rank", "version", "type", "script", "checksum", "success");
 
-  /**
-   * An SQL condition that matches the rows that Flyway wrote for another application's migrations.
-   */
+  /** An SQL condition that matches Flyway's records of another application's migrations. */
   private static final String FOREIGN_RECORD =
       "NOT (type = 'SCHEMA' OR type = 'BASELINE' AND version = '0' OR script IN ('%s'))"
           .formatted(String.join("', '", Schema.MIGRATIONS));
@@ -94,8 +92,8 @@ final class Ownership {
 
   /**
    * Examines the tables of all migrations up to the given version. An inspection takes several
-   * queries, and another instance may run a migration between them, so a rejection is final only
-   * once the next inspection confirms it.
+   * queries, and another instance may run a migration between them. A rejection is therefore final
+   * only if the next inspection confirms it.
    */
   static Finding examine(ServerDatabase database, Connection connection, int wanted)
       throws SQLException {
@@ -151,8 +149,8 @@ final class Ownership {
   }
 
   /**
-   * Describes the objects that have the name of one of the store's tables but don't match its
-   * definition, and any missing history tables.
+   * Describes any missing history tables, and any objects that have the name of a store table but a
+   * different definition.
    */
   private List<String> strangersInUse(int migration) {
     List<String> strangers = new ArrayList<>();
@@ -203,8 +201,8 @@ final class Ownership {
 
   /**
    * Returns whether the tables are left over from an abandoned history. On PostgreSQL all four must
-   * exist, because the migration drops them all and would look for a missing one in the other
-   * schemas on the search path.
+   * exist, because the migration drops all four. If one were missing, DROP would search the other
+   * schemas on the search path for it.
    */
   private boolean isAbandoned(List<String> alike) throws SQLException {
     return alike.contains(HISTORY_STATE)
@@ -213,8 +211,8 @@ final class Ownership {
   }
 
   /**
-   * Returns whether these tables were left by an unfinished migration. If there is only one, it
-   * must be the first table that the migration creates.
+   * Returns whether these tables were left by an unfinished migration. A single table qualifies
+   * only if the migration creates it first.
    */
   private boolean isUnfinished(int migration, List<String> alike) throws SQLException {
     if (catalog.migratesAtomically()) {

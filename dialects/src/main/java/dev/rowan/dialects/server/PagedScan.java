@@ -28,7 +28,8 @@ final class PagedScan {
   private final ScanVisitor visitor;
 
   /**
-   * Both queries select the rows after one ID and up to another, in ID order.
+   * Creates a scan from two queries. Each selects a range of IDs in order, excluding the lower
+   * bound and including the upper bound.
    *
    * @param lengths selects the ID and the combined length of key and value for the first {@link
    *     Rendered#LOAD_ROWS} rows

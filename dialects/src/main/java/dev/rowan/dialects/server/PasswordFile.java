@@ -10,7 +10,7 @@ import java.nio.file.Path;
  * the file is read again for each new connection. Thread-safe.
  */
 public record PasswordFile(Path path) {
-  /** The endpoint option that names the file. */
+  /** The connection parameter that specifies the file. */
   public static final String OPTION = "password_file";
 
   /**

@@ -14,7 +14,7 @@ final class Pool {
    */
   static final int RESERVED = 3;
 
-  /** The base size of the pool. Each long call temporarily adds a connection. */
+  /** The base size of the pool. Each long-running call temporarily adds a connection. */
   static final int CONNECTIONS = RESERVED + CommitLog.READERS_MAX;
 
   /** The extra connections for the two threads that read the history, if the store keeps one. */
@@ -33,7 +33,7 @@ final class Pool {
   private static final String UNTESTED_MILLIS = "com.zaxxer.hikari.aliveBypassWindowMs";
 
   /**
-   * How long after its last use a connection is handed out without being validated. With HikariCP's
+   * How long a connection may be idle before the pool validates it on checkout. With HikariCP's
    * default of 500 ms, an idle instance would query the server twice as often.
    */
   private static final Duration UNTESTED = Duration.ofSeconds(5);
@@ -57,8 +57,8 @@ final class Pool {
   }
 
   /**
-   * Starts the pool with the system property set temporarily. HikariCP reads this setting only from
-   * the system properties, which are shared with any application that embeds Rowan.
+   * Starts the pool, setting the system property only temporarily. HikariCP offers no other way to
+   * configure the setting, but system properties are shared with any application that embeds Rowan.
    */
   private static synchronized HikariDataSource start(HikariConfig config) {
     String before = System.setProperty(UNTESTED_MILLIS, Long.toString(UNTESTED.toMillis()));

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Determines, for one election, which of the servers that accept writes has the current data. */
+/** Determines which of the writable servers in an election has the current data. */
 final class Ranking {
   private final Hosts.Dialect dialect;
   private final Map<Address, Hosts.Session> sessions;
@@ -99,8 +99,8 @@ final class Ranking {
 
   /**
    * Removes the candidates that contain a different store, and returns the {@link
-   * Result#clusterId}. This keeps an instance on its own store, such as a restored one, when the
-   * server of the abandoned store becomes reachable again.
+   * Result#clusterId}. After a restore, for example, this keeps the instance on the restored store
+   * even if the old server becomes reachable again.
    */
   private long removeOtherStores(Map<Address, Candidate> candidates) throws Undecided {
     Candidate used = candidates.get(incumbent.address);
@@ -160,7 +160,7 @@ final class Ranking {
     return candidates;
   }
 
-  /** Given the members of one cluster, returns those that have all commits. */
+  /** Returns the cluster members that aren't missing any commits. */
   private List<Address> current(List<Address> same) throws SQLException {
     Map<Address, Connection> members = new HashMap<>();
     same.forEach(address -> members.put(address, connection(address)));
@@ -206,8 +206,8 @@ final class Ranking {
   }
 
   /**
-   * Returns a sort key, lowest first, so that the incumbent is preferred among equivalent servers
-   * unless it has stalled.
+   * Returns the sort key that breaks ties between equivalent servers; lower is better. The
+   * incumbent is preferred unless it has stalled.
    */
   private int preference(Address address) {
     return !address.equals(incumbent.address) ? 0 : incumbent.stalled ? 1 : -1;

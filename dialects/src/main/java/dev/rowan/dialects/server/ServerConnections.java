@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The small connection pool of one instance. A long call takes a connection from the pool and never
- * returns it, and the pool may grow by one for the duration of the call. This way a long call can
- * use an idle connection even if the server accepts no new ones. Thread-safe.
+ * The small connection pool of one instance. A long-running call takes its connection from the
+ * pool, so that it can start even if the server accepts no new connections. The connection is never
+ * returned, and the pool may grow by one while the call runs. Thread-safe.
  */
 public abstract class ServerConnections implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ServerConnections.class);
 
   /**
-   * The minimum interval between renewals of the connections after failures, since a database may
-   * reject writes for hours.
+   * The minimum interval between reconnects after failures. Reconnects are rate-limited because a
+   * database may reject writes for hours.
    */
   private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(2);
 
@@ -82,8 +82,8 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   /**
-   * Renews the connections if the failure suggests that another server may be the primary, because
-   * the pool may be full of connections to the previous one.
+   * Reopens the connections if the failure suggests a failover, because the pool may be full of
+   * connections to the previous primary.
    */
   public final void failed(LogException failure) {
     failed(failure, failure instanceof LogException.UnknownOutcome);
@@ -191,8 +191,8 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   private static void waitLonger(Connection connection) throws SQLException {
-    // Any other timeout was set by the endpoint and is left alone. The pool restores the timeout
-    // afterwards.
+    // Extend only the default timeout, not one that the endpoint sets. The pool restores the
+    // timeout afterwards.
     if (connection.getNetworkTimeout() == ServerDatabase.ANSWER_MAX.toMillis()) {
       connection.setNetworkTimeout(Runnable::run, (int) ServerDatabase.SLOW_ANSWER_MAX.toMillis());
     }
@@ -208,7 +208,7 @@ public abstract class ServerConnections implements AutoCloseable {
     pool.setMaximumPoolSize(Math.min(wanted, database.poolMax()));
   }
 
-  /** Closes the idle connections, to make room for work that opens its own. */
+  /** Closes the idle connections, to make room for operations that connect outside the pool. */
   final void closeIdle() {
     pool.getHikariPoolMXBean().softEvictConnections();
   }

@@ -27,9 +27,8 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class ServerDatabase {
   /**
-   * How long a database call for a client request may go without receiving data before it fails.
-   * The client gets a response after 7 s, so this leaves time for a retry if the server has become
-   * unreachable.
+   * The read timeout for database calls that serve client requests. A request times out after 7 s,
+   * so this leaves time for a retry if the server has become unreachable.
    */
   public static final Duration ANSWER_MAX = Duration.ofSeconds(5);
 
@@ -37,8 +36,8 @@ public abstract class ServerDatabase {
   public static final Duration SLOW_ANSWER_MAX = Duration.ofSeconds(30);
 
   /**
-   * The endpoint option for the maximum number of connections per instance. The name comes from
-   * pgx.
+   * The connection parameter for the maximum number of connections per instance. The name comes
+   * from pgx.
    */
   public static final String CONNECTIONS_MAX = "pool_max_conns";
 
@@ -89,7 +88,8 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Returns the SQL statements for this server, for the tables that {@link #findTables} located.
+   * Returns the SQL statements for this server. They refer to the tables that {@link #findTables}
+   * located.
    */
   public abstract Sql sql();
 
@@ -115,8 +115,8 @@ public abstract class ServerDatabase {
   public abstract Hosts hosts();
 
   /**
-   * Returns a login that connects as {@link #requestSource} does, but to any address, whether or
-   * not it is the primary.
+   * Returns a login that uses the same settings as {@link #requestSource}, but can connect to any
+   * address, not just the primary.
    */
   protected abstract Hosts.Login login();
 
@@ -127,8 +127,8 @@ public abstract class ServerDatabase {
   protected abstract void prepareLongWork(Connection connection) throws SQLException;
 
   /**
-   * Returns a source of unpooled connections without the server's timeouts. The caller must close
-   * them.
+   * Returns a source of unpooled connections that have the server's timeouts disabled. The caller
+   * must close the connections.
    */
   public abstract DataSource source();
 
@@ -138,12 +138,18 @@ public abstract class ServerDatabase {
    */
   protected abstract DataSource requestSource();
 
-  /** Returns the source of connections to use before anything is known about the server. */
+  /**
+   * Returns the source for the first connections, which are opened before the server has been
+   * inspected.
+   */
   protected DataSource openingSource() {
     return source();
   }
 
-  /** Returns a source of connections for a database that only needs to contain kine's table. */
+  /**
+   * Returns a source of connections for reading kine's table. The database doesn't have to contain
+   * a store.
+   */
   protected DataSource kineSource() {
     return source();
   }
@@ -152,8 +158,8 @@ public abstract class ServerDatabase {
   protected void beginKine(Connection connection) throws SQLException {}
 
   /**
-   * Rejects a server that the log can't use, and collects the information about the server that the
-   * log needs.
+   * Checks that the log can use the server, and reads the server properties that the log depends
+   * on.
    */
   protected abstract void check(Connection connection) throws SQLException, LogException;
 
@@ -161,7 +167,8 @@ public abstract class ServerDatabase {
   protected abstract Catalog catalog();
 
   /**
-   * Describes a location that Rowan wouldn't share with other applications, for use in messages.
+   * Describes a dedicated location for Rowan's tables, such as "its own database", for use in
+   * messages.
    */
   protected String placeOfItsOwn() {
     return "its own database";
@@ -242,7 +249,7 @@ public abstract class ServerDatabase {
 
   /**
    * Migrates the tables to the given version. No connection is held while Flyway runs, because
-   * Flyway may need all the connections that the user is allowed.
+   * Flyway may need the user's entire connection limit.
    */
   private void migrateTo(int wanted) throws SQLException, LogException {
     for (int attempt = 1; Schema.behind(version, wanted, name); attempt++) {
@@ -260,9 +267,9 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Returns whether the store's history tables belong to Rowan. An older release may have adopted
-   * another application's table. In that case the log runs without the history and doesn't touch
-   * any of the history tables.
+   * Returns whether the store's history tables belong to Rowan. They may not, because an older
+   * release may have adopted another application's table. The log then runs without the history and
+   * leaves those tables alone.
    */
   final boolean ownsHistory(Connection connection) throws SQLException {
     if (historyRejected) {
@@ -325,8 +332,8 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Marks or unmarks the store as a mirror by adding {@link Schema#FOLLOWER} to the stored schema
-   * version or subtracting it. Does nothing if the store is already in that state.
+   * Marks or unmarks the store as a mirror, by adding or subtracting {@link Schema#FOLLOWER} in the
+   * stored schema version. Does nothing if the store is already in that state.
    */
   final void markFollower(Connection connection, boolean follows) throws SQLException {
     int from = follows ? 0 : Schema.FOLLOWER;
@@ -338,7 +345,7 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Runs one migration attempt. Only a failure of the last attempt is thrown, because Flyway can
+   * Runs one migration attempt. Failures are ignored except on the last attempt, because Flyway can
    * fail when several instances start concurrently.
    */
   private void migrate(int version, int attempt) throws LogException {
@@ -471,8 +478,8 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Returns whether the error means that this user has no data in the database. A user without
-   * privileges can't have written any.
+   * Returns whether the error means that this user has no data in the database. This includes
+   * permission errors, because a user without privileges can't have written data.
    */
   private boolean isNothingThere(SQLException e) {
     return errors.isTableMissing(e)

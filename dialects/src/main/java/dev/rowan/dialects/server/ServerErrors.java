@@ -27,8 +27,8 @@ public interface ServerErrors {
   boolean isReadOnly(SQLException e);
 
   /**
-   * Returns whether a statement timed out waiting for a lock that may not be held on other cluster
-   * members.
+   * Returns whether a statement timed out waiting for a lock that may be local to this cluster
+   * member.
    */
   default boolean isLockedOut(SQLException e) {
     return false;

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class ServerFilling implements Filling {
   /**
-   * The idle timeout for a bulk load that continues an existing store. Its rows block other
-   * instances' bulk loads, even if this process is frozen. The timeout is enabled only at the first
-   * row, because finding that row in a large snapshot can take a long time.
+   * The idle timeout for a bulk load that continues an existing store. Without it, the uncommitted
+   * rows of a frozen process would block other instances' bulk loads. The timeout starts only at
+   * the first row, because finding that row in a large snapshot can take a long time.
    */
   private static final Duration SILENCE_MAX = Duration.ofSeconds(20);
 
@@ -81,7 +81,9 @@ public abstract class ServerFilling implements Filling {
     return new LogException.Conflict("a Rowan instance started serving the store in the meantime");
   }
 
-  /** Keeps the existing history across the missing revisions, whose timestamps are unknown. */
+  /**
+   * Continues the existing history. The timestamps of the loaded revisions are recorded as unknown.
+   */
   final void continueHistory(ServerDatabase database, long firstRevision) {
     history = new Continued(database, firstRevision);
   }

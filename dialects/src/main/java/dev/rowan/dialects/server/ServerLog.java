@@ -52,21 +52,18 @@ public abstract class ServerLog implements FailoverLog {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
 
   /**
-   * The interval between trims, in positions. The instance that appends at a multiple of this
-   * number deletes that many of the oldest heads.
+   * The number of batches between trims. Whenever the position reaches a multiple of this number,
+   * the appending instance deletes that many of the oldest heads.
    */
   private static final long TRIM_EVERY = 1024;
 
   /**
-   * The number of positions whose notices a single trim deletes. The range is wider than the
-   * interval in order to cover missed trims.
+   * The range of positions from which one trim deletes notices. It is wider than the trim interval,
+   * to cover missed trims.
    */
   private static final long NOTICES_TRIMMED = 8 * TRIM_EVERY;
 
-  /**
-   * The maximum number of attempts for an append that the server rolls back because of a conflict
-   * with another transaction.
-   */
+  /** The maximum number of attempts for an append that keeps failing with transaction conflicts. */
   private static final int ATTEMPTS = 5;
 
   private final ServerDatabase database;
@@ -99,7 +96,7 @@ public abstract class ServerLog implements FailoverLog {
     return Math.clamp(database.poolMax() - Pool.RESERVED, READERS_MIN, READERS_MAX);
   }
 
-  /** Rejects a head that is older than a head that was already known before the read started. */
+  /** Rejects a stale head, meaning one older than the latest head known when the read started. */
   protected interface HeadCheck {
     void accept(Head head) throws LogException.Unavailable;
   }
@@ -151,7 +148,7 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   /**
-   * Returns the changes, after waiting until a failover to a synchronous standby can no longer undo
+   * Waits until the changes would survive a failover to a synchronous standby, and then returns
    * them.
    */
   protected final Changes confirmed(Head known, Changes changes) throws LogException {
@@ -225,7 +222,8 @@ public abstract class ServerLog implements FailoverLog {
     connections.call(
         "reporting to",
         connection -> {
-          // Reading the head rejects a replica, which might otherwise let a privileged user write.
+          // Read the head first, because that fails on a replica. A replica might otherwise accept
+          // writes from a privileged user.
           var _ = reads.headOfAnyServer(connection, null);
           try (PreparedStatement put = database.sql().prepare(connection, Rendered.PUT_META)) {
             put.setString(1, row.bucket());
@@ -384,8 +382,8 @@ public abstract class ServerLog implements FailoverLog {
       return;
     }
     long upTo = position - BATCHES_REMEMBERED;
-    // Without the lower bound, PostgreSQL would have to scan the heads that have been deleted but
-    // not yet vacuumed.
+    // The deletion has a lower bound, because PostgreSQL would otherwise scan heads that are
+    // deleted but not yet vacuumed.
     try {
       connection.setAutoCommit(true);
       database.sql().update(connection, Rendered.DELETE_HEADS, upTo - TRIM_EVERY, upTo);
@@ -441,8 +439,8 @@ public abstract class ServerLog implements FailoverLog {
       throws SQLException, LogException;
 
   /**
-   * Runs statements in a single transaction and a single round trip, so that no lock is held while
-   * the server waits for the network, which may fail, or for this process, which may stall.
+   * Runs statements in a single transaction and a single round trip. A network failure or a stall
+   * of this process therefore can't leave locks held.
    */
   protected abstract void transact(Connection connection, List<String> statements)
       throws SQLException;
@@ -465,7 +463,7 @@ public abstract class ServerLog implements FailoverLog {
     connections.call(
         "setting up the history of",
         connection -> {
-          // Reading the head rejects a replica and detects the new tables.
+          // Reading the head fails on a replica, and also detects the new history tables.
           var _ = reads.head(connection);
           Exclusions.begin(connection, database.sql(), without);
           return connection;

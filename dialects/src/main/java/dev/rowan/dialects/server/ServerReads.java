@@ -60,7 +60,7 @@ public abstract class ServerReads {
     this.fingerprint = fingerprint;
   }
 
-  /** Rejects a result that came from a server other than the one to which the log is bound. */
+  /** Throws unless the result came from the bound server. */
   public final void checkServer(long answered) throws LogException.ServerChanged {
     checkServer(fingerprint, answered);
   }
@@ -103,8 +103,8 @@ public abstract class ServerReads {
       @Nullable Long tokenThere,
       long fingerprint) {
     /**
-     * Starts a page of the changes after the known head, after checking that the log still contains
-     * that head.
+     * Checks that the log still contains the known head, and starts a page of the changes that
+     * follow it.
      */
     public ChangesPage pageAfter(Head known, int rowsMax) throws LogException {
       ChangesPage.checkContinues(known, head, tokenThere);
@@ -161,7 +161,7 @@ public abstract class ServerReads {
       throws SQLException, LogException;
 
   final Inspected inspect(Connection connection) throws SQLException, LogException {
-    // This runs outside the transaction, because a query that the server rejects would abort the
+    // Identify the server outside the transaction, because a rejected query would abort the
     // transaction.
     Primary primary = database.primary(connection);
     beginSnapshot(connection);

@@ -19,15 +19,15 @@ public abstract class ServerSource implements DataSource {
   }
 
   /**
-   * Ignores the timeout, because the pool chooses it for trying a single host, whereas a login may
-   * have to try all hosts.
+   * Ignores the pool's timeout, which is meant for a single host, because a login may have to try
+   * all hosts.
    */
   @Override
   public final void setLoginTimeout(int seconds) {}
 
   /**
-   * Returns 0, because closing the pool would otherwise wait this long for a pending login, even if
-   * the server hangs.
+   * Returns 0, because on closing, the pool waits for a pending login for up to the returned time,
+   * even if the server hangs.
    */
   @Override
   public final int getLoginTimeout() {

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the log at the position where a rejected batch would have been appended.
  *
- * @param expectedToken the token at the position that the batch expects; null if the log has none,
- *     or if the server never rejects a batch that follows the head
+ * @param expectedToken the token at the batch's expected position; null if the log has none. Always
+ *     null on PostgreSQL, which never rejects a batch that follows the head
  * @param token the token at the next position, or null if the log has none
  * @param fingerprint the fingerprint of the server that responded
  */

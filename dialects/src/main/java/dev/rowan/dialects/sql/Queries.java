@@ -114,16 +114,15 @@ public final class Queries {
   }
 
   /**
-   * Records in the history's state that rows up to a revision are being removed from the log. If
-   * the log has been pruned further than the state records, the history restarts at the compact
-   * revision.
+   * Updates the history's state when rows up to a revision are removed from the log. If the state
+   * doesn't reflect all earlier pruning, the history restarts at the compact revision.
    *
    * @param pruned the log's pruned revision before this removal
    */
   public static Query settleHistory(Field<Long> pruned, Field<Long> compacted, long newest) {
     var state = HISTORY_STATE;
-    // MySQL evaluates assignments from left to right, so the column that both assignments read is
-    // set last.
+    // The pruned revision is set last, because both assignments read it and MySQL evaluates them
+    // from left to right.
     return update(state)
         .set(
             state.COMPLETE_FROM,

@@ -3,9 +3,9 @@ package dev.rowan.dialects.sql;
 import java.time.Duration;
 
 /**
- * The statements that are rendered at build time, because Rowan runs them before its first request
- * or even when it keeps no history. {@link StatementRenderer} defines them. Each comment mentions
- * the statement's parameters in order.
+ * The statements that are rendered at build time, so that running them doesn't load jOOQ. Rowan
+ * needs them before its first request, or even without a history. {@link StatementRenderer} defines
+ * them. Each comment mentions the statement's parameters in order.
  */
 public enum Rendered {
   /** Selects the meta rows that haven't been deleted, ordered bytewise by bucket and ID. */
@@ -13,17 +13,18 @@ public enum Rendered {
   /** Selects the meta rows that changed after a position. */
   META_AFTER,
   /**
-   * Selects up to {@link #LOAD_ROWS} rows after an ID, with the lengths of their values instead of
-   * the values.
+   * Selects up to {@link #LOAD_ROWS} rows after a given ID, with each value replaced by its length.
    */
   KEYS_AFTER,
   /** Selects up to {@link #VALUE_ROWS} rows after an ID. */
   ROWS_AFTER,
-  /** Selects the rows after one ID and up to another. */
+  /** Selects the rows in the ID range (after, through]. */
   ROWS_BETWEEN,
-  /** Selects the ID and size of at most {@link #LOAD_ROWS} rows after one ID and up to another. */
+  /**
+   * Selects the ID and size of at most {@link #LOAD_ROWS} rows in the ID range (after, through].
+   */
   LENGTHS_BETWEEN,
-  /** Counts the rows after one ID and up to another. */
+  /** Counts the rows in the ID range (after, through]. */
   COUNT_BETWEEN,
 
   /** Counts the rows that {@link #LIVE_META} selects. */
@@ -33,8 +34,8 @@ public enum Rendered {
   COUNT_META_AFTER,
 
   /**
-   * Selects rows with the lengths of their values instead of the values. The caller replaces the
-   * only parameter with a list of IDs.
+   * Selects rows with each value replaced by its length. The caller replaces the only parameter
+   * with a list of IDs.
    */
   BARE_ROWS,
 
@@ -51,18 +52,21 @@ public enum Rendered {
 
   /** Selects the highest position in the head table on a database server. */
   NEWEST_POSITION,
-  /** Deletes the heads after one position and up to another, on a database server. */
+  /** Deletes the heads in the position range (after, through], on a database server. */
   DELETE_HEADS,
   /**
    * Selects up to {@link #HEADS} heads after a position on a database server, with the same columns
    * as {@link #NEWEST_HEAD}.
    */
   HEADS_AFTER,
-  /** Deletes the meta rows that changed after one position and up to another, in one bucket. */
+  /**
+   * Deletes the meta rows that changed in the position range (after, through] and belong to a given
+   * bucket.
+   */
   DELETE_META_BETWEEN,
   /**
    * Inserts or updates a meta row at the log's first position. The parameters are the bucket, the
-   * ID, and the content twice.
+   * ID and the content, which is passed twice.
    */
   PUT_META,
   /**
@@ -75,18 +79,17 @@ public enum Rendered {
   /** Selects the schema version of a store on a database server. */
   SCHEMA_VERSION,
   /**
-   * Adds a number to the schema version, provided that the version is above a lower bound and at
-   * most an upper bound.
+   * Adds a number to the schema version, provided that the version is in the range (lower, upper].
    */
   MOVE_SCHEMA_VERSION,
   /**
-   * Inserts an instance or renews its heartbeat. The parameters are the ID, the member ID, the
-   * name, and the client URLs twice.
+   * Inserts an instance or renews its heartbeat. The parameters are the ID, the member ID, the name
+   * and the client URLs. The URLs are passed twice.
    */
   ANNOUNCE,
   /**
-   * Deletes instances that were last seen over a day ago, or in the future, which means that the
-   * clock was set back.
+   * Deletes instances whose last heartbeat is over a day old or in the future. A future heartbeat
+   * means that the clock was set back.
    */
   FORGET_INSTANCES,
   /**
@@ -99,12 +102,9 @@ public enum Rendered {
 
   /** Selects the highest row ID in the log. */
   NEWEST_ID,
-  /**
-   * Selects the last ID among the rows after one ID and up to another, considering at most a given
-   * number of rows.
-   */
+  /** Selects the last ID of the next page in the ID range (after, through], given the page size. */
   LAST_OF_NEXT_IDS,
-  /** Selects the rows with small values after one ID and up to another. */
+  /** Selects the rows in the ID range (after, through] that have small values. */
   SMALL_ROWS,
   /** Deletes the rows that {@link #SMALL_ROWS} selects. */
   DELETE_SMALL_ROWS,
@@ -138,20 +138,20 @@ public enum Rendered {
   KINE_NEWEST_PUT;
 
   /**
-   * The maximum number of heads per query. An instance that lags further behind cannot replay the
-   * batches that it reads.
+   * The maximum number of heads per query. An instance that lags by more batches can still read
+   * them, but cannot replay them.
    */
   public static final int HEADS = 10_000;
 
-  /** The maximum number of rows per query that doesn't read values. */
+  /** The maximum number of rows for a query that doesn't read values. */
   public static final int LOAD_ROWS = 10_000;
 
   /**
-   * The maximum number of rows per query that reads values. This is up to 96 MB, since etcd's
-   * default limit allows 1.5 MiB per row.
+   * The maximum number of rows for a query that reads values. A result can reach 96 MB, since
+   * etcd's default limit allows 1.5 MiB per row.
    */
   public static final int VALUE_ROWS = 64;
 
-  /** The time after its last heartbeat at which an instance is considered dead. */
+  /** How long an instance is considered alive after its last heartbeat. */
   public static final Duration INSTANCE_LIVES = Duration.ofSeconds(10);
 }

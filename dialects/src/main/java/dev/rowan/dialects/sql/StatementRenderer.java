@@ -91,7 +91,8 @@ public final class StatementRenderer {
   private String render(Rendered statement) {
     if ((statement == Rendered.ANNOUNCE || statement == Rendered.PUT_META)
         && dialect == Sql.Dialect.MYSQL) {
-      // For MySQL, jOOQ gives the new row an alias, which MariaDB and MySQL before 8.0.19 reject.
+      // Render for MariaDB, because jOOQ's MySQL dialect gives the inserted row an alias. MariaDB
+      // rejects that alias, as does MySQL before 8.0.19.
       return DSL.using(SQLDialect.MARIADB).render(query(statement));
     }
     return queries.text(query(statement));
@@ -264,8 +265,8 @@ public final class StatementRenderer {
   }
 
   /**
-   * Matches the meta rows that haven't been deleted. A row at position 0 is a quorum member's own
-   * note, which belongs to that member's file rather than to the store.
+   * Matches the meta rows that haven't been deleted. Rows at position 0 are excluded, because they
+   * contain a quorum member's local state and aren't part of the store.
    */
   private static Condition liveMeta() {
     return META.BLOB.isNotNull().and(META.POSITION.gt(inline(0L)));

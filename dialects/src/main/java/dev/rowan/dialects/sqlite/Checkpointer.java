@@ -87,8 +87,8 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Starts a checkpointer. It must be closed after all other connections to the file, because
-   * closing its file channel releases their POSIX locks.
+   * Starts a checkpointer. It must be closed last, because closing its file channel releases the
+   * POSIX locks of all other connections to the file.
    */
   static Checkpointer start(DatabaseFile file) throws SQLException, LogException {
     Connection connection = file.config().createConnection("jdbc:sqlite:" + file.path());
@@ -141,10 +141,10 @@ final class Checkpointer implements AutoCloseable {
   private boolean copy(Wal before) throws SQLException, IOException {
     Wal copied = Wal.after(statement, "PASSIVE");
     if (file.syncs() && copied.copied() > before.copied()) {
-      data.force(false); // SQLite syncs only if there were no concurrent writes.
+      data.force(false); // SQLite's own checkpoint skips the sync after concurrent writes.
     }
     if (copied.copied() < before.pages()) {
-      return false; // A reader still needs the current contents of the file.
+      return false; // A reader's snapshot is blocking the rest of the checkpoint.
     }
     Wal after = Wal.after(statement, "NOOP");
     if (after.remaining() < FEW_PAGES || after.pages() >= PAGES_MAX) {
@@ -154,11 +154,11 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Records a failed checkpoint or any other failed sync. May be called from any thread.
+   * Records a failed checkpoint or sync. May be called from any thread.
    *
-   * <p>After a failed sync, the kernel treats pages that never reached the disk as written, and
-   * SQLite doesn't write them again. The WAL still contains them, though, and SQLite copies them
-   * again at the next startup unless the file has been closed first.
+   * <p>After a failed sync, the kernel treats the unwritten pages as clean, and SQLite doesn't
+   * write them again. They remain in the WAL, however. As long as the file isn't closed, SQLite
+   * recovers them at the next startup.
    */
   void failed(Exception e) {
     log.atWarn().addKeyValue("error", e.toString()).log("a checkpoint or sync failed");

@@ -50,8 +50,8 @@ final class DatabaseFile implements AutoCloseable {
   private static final int READER_CACHE_PAGES = 100;
 
   /**
-   * The maximum combined size of the file and its WAL for a full integrity check at startup after
-   * an unclean shutdown. Checking 587 MB (a million rows of 512 B) took 1.0 s on two busy cores. A
+   * The size limit for the integrity check after an unclean shutdown. It applies to the file and
+   * its WAL combined. Checking 587 MB (a million rows of 512 B) took 1.0 s on two busy cores. A
    * larger file is checked only by loading the log, which reads all rows and detects missing
    * revisions.
    */
@@ -80,7 +80,7 @@ final class DatabaseFile implements AutoCloseable {
    */
   private @Nullable Object served;
 
-  /** When data is synced to disk. */
+  /** Determines when data is synced to disk. */
   enum Sync {
     /** Every commit is synced before it returns. */
     COMMITS(SQLiteConfig.SynchronousMode.FULL),
@@ -138,7 +138,7 @@ final class DatabaseFile implements AutoCloseable {
       Files.deleteIfExists(path.resolveSibling(path.getFileName() + "-shm"));
       Files.move(copy, name, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       if (!realPath(name).equals(path)) {
-        close(); // The name was a symlink, and the lock belongs to its old target.
+        close(); // The path was a symlink, so the lock is on its former target.
         return claim(name, sync);
       }
       DatabaseFile file = new DatabaseFile(path, lock, sync);
@@ -228,7 +228,7 @@ final class DatabaseFile implements AutoCloseable {
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
         Statement statement = connection.createStatement()) {
       boolean copied = !isWal(statement);
-      // A copy made with VACUUM INTO isn't in WAL mode.
+      // Enable WAL mode, because a copy made with VACUUM INTO doesn't have it.
       statement.execute("PRAGMA journal_mode = WAL");
       int stored = number(statement, "PRAGMA user_version");
       version = Schema.ofTables(stored);
@@ -318,18 +318,20 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Opens the write connection, with autocommit disabled. The driver starts the next transaction
-   * after each commit, but SQLite acquires its write lock only at the first statement, so other
-   * programs can write and checkpoint between batches. A write transaction must start with a write
-   * statement, which waits for the lock; SQLite can't wait for the lock once the transaction has
-   * read something.
+   * Opens the write connection, with autocommit disabled. The driver starts a new transaction after
+   * each commit, but SQLite acquires its write lock only at the first statement. Other programs can
+   * therefore write and checkpoint between batches.
+   *
+   * <p>A write transaction must start with a write statement, because SQLite can't wait for the
+   * write lock once the transaction has read data.
    */
   Connection openWriter() throws SQLException, LogException.Unavailable {
     checkInPlace();
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
     config.setWalAutocheckpoint(0); // Checkpointer runs the checkpoints.
-    // SQLite saves a copy of each page that a statement changes, by default in a temporary file.
+    // Keep the statement journal in memory. By default, SQLite copies each changed page to a
+    // temporary file.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     Connection connection = config.createConnection("jdbc:sqlite:" + path);
     connection.setAutoCommit(false);
@@ -342,8 +344,8 @@ final class DatabaseFile implements AutoCloseable {
     SQLiteConfig config = config();
     config.setReadOnly(true);
     config.setCacheSize(READER_CACHE_PAGES);
-    // The driver already serializes the calls on a connection, and SQLite would take its own mutex
-    // again for each column.
+    // Disable SQLite's mutex, which it would lock for each column. The driver already serializes
+    // the calls on a connection.
     config.setOpenMode(SQLiteOpenMode.NOMUTEX);
     return config.createConnection("jdbc:sqlite:" + path);
   }
@@ -354,7 +356,8 @@ final class DatabaseFile implements AutoCloseable {
     config.setSynchronous(sync.mode);
     // On macOS, a plain fsync leaves the data in the drive's cache. Linux ignores this.
     config.enableFullSync(true);
-    // Otherwise the driver runs an extra query after each insert.
+    // Disable generated keys, because the driver would fetch them with an extra query after each
+    // insert.
     config.setGetGeneratedKeys(false);
     return config;
   }

@@ -15,9 +15,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Prevents a database file from being opened by another process, or a second time by this one,
- * using a lock file next to it. The kernel releases the lock when the process exits, even if it
- * crashes.
+ * A lock file that prevents a database from being opened twice, whether by this process or by
+ * another. The kernel releases the lock when the process exits, even if it crashes.
  */
 final class FileLock implements AutoCloseable {
   /**
@@ -69,8 +68,8 @@ final class FileLock implements AutoCloseable {
       }
       FileOwner.checkLockFile(database);
       Path file = database.resolveSibling(database.getFileName() + SUFFIX);
-      // An existing lock file keeps its permissions, because only its owner could change them, and
-      // the volume may have been written by another user.
+      // Leave the permissions of an existing lock file unchanged, because it may belong to another
+      // user and only the owner can change them.
       channel =
           FileChannel.open(
               file, OPTIONS, PosixFilePermissions.asFileAttribute(DatabaseFile.FILE_MODE));

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Verifies that a database file and its companion files belong to Rowan. The check is read-only,
- * and runs before SQLite opens the file, because merely opening it could roll back or checkpoint
- * another program's database, or delete a journal that SQLite can't read.
+ * Verifies that a database file and its companion files belong to Rowan. The check is read-only and
+ * runs before SQLite opens the file. Merely opening another program's database could roll it back,
+ * checkpoint it, or delete a journal that SQLite can't read.
  */
 final class FileOwner {
   /** "Rown" in ASCII. Every database file that Rowan creates has this ID in its header. */
@@ -64,8 +64,8 @@ final class FileOwner {
     // the file again.
     boolean blank = journal && ByteBuffer.wrap(header).equals(ByteBuffer.allocate(HEADER_BYTES));
     if (header.length == 0 || blank) {
-      // These two files are checked only if there is no store. Next to a store they belong to it,
-      // whatever a power failure has left in them.
+      // Check the WAL and its index only if there is no store. If a store exists, they belong to
+      // it, even if a power failure has garbled them.
       checkNeighbour(database, "-wal", WAL);
       checkNeighbour(database, "-shm", WAL_INDEX);
       return true;
@@ -79,8 +79,8 @@ final class FileOwner {
           null);
     }
     int application = ByteBuffer.wrap(header).getInt(APPLICATION_ID_OFFSET);
-    // Open the file only if it has no journal or WAL, because even a reader would modify those
-    // files of another program's database.
+    // Open the file only if it has no journal or WAL. They may belong to another program, and even
+    // a read-only connection would modify them.
     if (application == 0 && !journal && Files.notExists(Path.of(database + "-wal"))) {
       ReadOnlyFile.rejectDump(database);
     }
@@ -89,7 +89,7 @@ final class FileOwner {
   }
 
   /**
-   * Rejects another program's file that has the lock file's name. Called before the lock is
+   * Throws if another program's file is at the lock file's path. Called before the lock is
    * acquired.
    */
   static void checkLockFile(Path database) throws LogException.Corrupt, IOException {
@@ -108,8 +108,8 @@ final class FileOwner {
   }
 
   /**
-   * Throws if another program has created an object with a name that the history needs. Used for a
-   * store that has no history yet.
+   * Throws if another program has created an object whose name conflicts with the history tables.
+   * Used for a store that has no history yet.
    */
   static void checkNamesOfHistory(Path database, Statement statement)
       throws SQLException, LogException.Corrupt {
@@ -134,8 +134,8 @@ final class FileOwner {
   }
 
   /**
-   * Rejects another program's file that Rowan or SQLite would overwrite or delete. Returns whether
-   * the file exists.
+   * Throws if a companion file belongs to another program, because Rowan or SQLite would overwrite
+   * or delete it. Returns whether the file exists.
    */
   private static boolean checkNeighbour(Path database, String suffix, Pattern own)
       throws LogException.Corrupt, IOException {

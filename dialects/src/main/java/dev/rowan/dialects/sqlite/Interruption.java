@@ -34,8 +34,8 @@ final class Interruption {
   }
 
   /**
-   * Runs statements, making them fail if the flag is set before or while they run. A single step of
-   * SQLite's virtual machine can't be interrupted, even if it copies pages.
+   * Runs statements that fail as soon as the flag is set. A single step of SQLite's virtual machine
+   * can't be interrupted, even a long one that copies pages.
    */
   <T> T during(Connection connection, Work<T> work) throws SQLException {
     ProgressHandler.setHandler(

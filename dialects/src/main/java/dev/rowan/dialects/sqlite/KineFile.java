@@ -29,12 +29,12 @@ import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteOpenMode;
 
 /**
- * Replaces kine's SQLite file with a Rowan store, so that the file that existing backup jobs copy
- * contains the current data. Used by a single thread.
+ * Replaces kine's SQLite file with a Rowan store, so that existing backup jobs continue to copy the
+ * current data. Used by a single thread.
  *
- * <p>The store is built in a staging file, which is also the file from which earlier versions
- * served it. Each step is a single atomic change to the directory, so after a crash the next
- * startup can resume:
+ * <p>The store is built in a staging file. Earlier versions served the store directly from that
+ * file. Each step is a single atomic change to the directory, so after a crash the next startup can
+ * resume:
  *
  * <pre>
  *                 state.db  state.db.kine  state.db.rowan  state.db.rowan.link
@@ -58,8 +58,8 @@ public final class KineFile {
   private static final int BUSY_TIMEOUT_MILLIS = 2_000;
 
   /**
-   * The time within which a running kine server reads its file at least once. It polls every
-   * second.
+   * An upper bound on the time between two reads by a running kine server, which polls its file
+   * every second.
    */
   private static final Duration KINE_POLLS = Duration.ofMillis(2_500);
 
@@ -72,8 +72,8 @@ public final class KineFile {
   private final Runnable afterStep;
 
   /**
-   * Confirms that a change is still appropriate, at a point when no other Rowan process can use the
-   * files.
+   * Confirms that a change should still go ahead. Runs once other Rowan processes are locked out of
+   * the files.
    */
   public interface Check {
     boolean passes() throws LogException;
@@ -94,8 +94,7 @@ public final class KineFile {
   }
 
   /**
-   * Returns the kine file that a staging file belongs to, or null if the name isn't that of a
-   * staging file.
+   * Returns the kine file that a staging file belongs to, or null if the path isn't a staging file.
    */
   public static @Nullable Path ofStaging(Path file) {
     String name = String.valueOf(file.getFileName());
@@ -116,14 +115,12 @@ public final class KineFile {
     return staging;
   }
 
-  /** Returns whether the staging path is just a symbolic link to the named file. */
+  /** Returns whether the staging path is just a symbolic link to the configured database file. */
   public boolean isLinked() {
     return Files.isSymbolicLink(staging) && target(staging).equals(target(named));
   }
 
-  /**
-   * Returns the file in which kine's data was most recently preserved, or null if there is none.
-   */
+  /** Returns the latest preserved copy of kine's file, or null if there is none. */
   public @Nullable Path kept() {
     int number = newestKept();
     return number == 0 ? null : kept(number);
@@ -246,8 +243,8 @@ public final class KineFile {
         exposeRunningKine(file);
       }
       try (Connection kine = exclusive(file)) {
-        // A process that has opened the file but not read it yet holds no lock, and would later use
-        // the store's WAL as its own.
+        // Locks don't reveal a process that has opened the file but not read it yet. Such a process
+        // would later mistake the store's WAL for its own.
         if (OpenFiles.isOpenElsewhere(file)) {
           throw inUse(file, new FileSystemException(file.toString()));
         }
@@ -272,7 +269,7 @@ public final class KineFile {
     if (keep) {
       keep(file);
     }
-    // SQLite would apply a leftover WAL to the store.
+    // Delete any leftover WAL, because SQLite would apply it to the store.
     deleteCompanions(file);
     moveStaging(file);
     publishLink();
@@ -300,7 +297,7 @@ public final class KineFile {
   private void moveStaging(Path file) throws IOException {
     Path next = with(file, ".new");
     if (Files.isSymbolicLink(staging)) {
-      // The staging file is a link, so keep the store on the volume that the operator chose.
+      // The staging file is a symlink, so leave the store on the volume that the operator chose.
       Files.deleteIfExists(next);
       rename(Files.createSymbolicLink(next, target(staging)), file);
       return;
@@ -308,7 +305,7 @@ public final class KineFile {
     try {
       rename(staging, file);
     } catch (AtomicMoveNotSupportedException e) {
-      // The named file is a link to another file system.
+      // Copy instead of renaming, because the destination is on another file system.
       Files.copy(staging, next, StandardCopyOption.REPLACE_EXISTING);
       try (FileChannel channel = FileChannel.open(next, StandardOpenOption.WRITE)) {
         channel.force(true);
@@ -325,8 +322,8 @@ public final class KineFile {
   }
 
   /**
-   * Maintains a link to the WAL next to the staging link, because Litestream and tools that copy a
-   * running store derive the WAL's name from the link's name.
+   * Maintains a symlink to the WAL next to the staging symlink. Litestream and other online backup
+   * tools need it, because they derive the WAL's path from the database's path.
    */
   private void linkWal() throws IOException {
     Path wal = with(staging, WAL);
@@ -339,9 +336,9 @@ public final class KineFile {
   }
 
   /**
-   * Switches the file to WAL mode and waits for kine to poll it, because an idle connection holds a
-   * lock only in WAL mode. In any other mode a running kine server would go undetected, and would
-   * later use the store's WAL as its own.
+   * Makes a running kine server detectable, by switching the file to WAL mode and waiting for kine
+   * to poll it. An idle connection holds a lock only in WAL mode. An undetected kine server would
+   * later mistake the store's WAL for its own.
    */
   private static void exposeRunningKine(Path file) throws SQLException, IOException {
     try (Connection connection = connect(file);
@@ -360,8 +357,8 @@ public final class KineFile {
   }
 
   /**
-   * Locks a file against all other connections, and merges its WAL into it. This relies on SQLite
-   * leaving WAL mode only if no other connection has the file open.
+   * Locks a file exclusively and merges its WAL. This works because SQLite can leave WAL mode only
+   * if no other connection has the file open.
    */
   private static Connection exclusive(Path file) throws SQLException, LogException {
     Connection connection = connect(file);

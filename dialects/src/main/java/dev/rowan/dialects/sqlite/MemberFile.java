@@ -44,7 +44,7 @@ public final class MemberFile implements AutoCloseable {
   @GuardedBy("itself")
   private final List<Batch> unwritten = new ArrayList<>();
 
-  /** The note to store with the last unwritten batch. */
+  /** The progress note to store with the last unwritten batch. */
   @GuardedBy("unwritten")
   private ByteString unwrittenNote = ByteString.EMPTY;
 
@@ -75,13 +75,13 @@ public final class MemberFile implements AutoCloseable {
    */
   public static MemberFile open(Path path, long clusterId) throws LogException {
     if (Files.exists(path) && DatabaseFile.diskLacksSpace(path)) {
-      openLog(path, clusterId).close(); // Closing frees the WAL's disk space.
+      openLog(path, clusterId).close(); // Opening and closing the file frees the WAL's disk space.
     }
     return new MemberFile(path, clusterId, openLog(path, clusterId));
   }
 
   /**
-   * Opens an existing file regardless of its cluster id. The file may also be that of a single
+   * Opens an existing file regardless of its cluster id. The file may also belong to a standalone
    * server.
    *
    * @throws LogException.Unavailable if the file is missing or in use
@@ -104,7 +104,7 @@ public final class MemberFile implements AutoCloseable {
     return log;
   }
 
-  /** Returns whether the file belongs to a single server that mirrors another store. */
+  /** Returns whether the file belongs to a standalone server that mirrors another store. */
   public boolean isFollower() {
     return log.isFollower();
   }
@@ -130,12 +130,12 @@ public final class MemberFile implements AutoCloseable {
     return log;
   }
 
-  /** Returns the latest note, which is empty in a new file. */
+  /** Returns this member's latest progress note, which is empty in a new file. */
   public ByteString note() throws LogException {
     return log.note();
   }
 
-  /** Returns the note stored in a copy that {@link #copyTo} created. */
+  /** Returns the progress note from a copy that {@link #copyTo} created. */
   public static ByteString noteOf(Path copy) throws LogException {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + copy);
         Statement statement = connection.createStatement()) {
@@ -220,7 +220,7 @@ public final class MemberFile implements AutoCloseable {
   }
 
   public synchronized void prune(long[] ids) throws LogException {
-    write(); // The compaction that permits this pruning may still be buffered.
+    write(); // Write first, because the compaction that permits this pruning may still be buffered.
     log.prune(ids);
   }
 

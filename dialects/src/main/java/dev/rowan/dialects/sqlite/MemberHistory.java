@@ -5,8 +5,8 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.history.QueriedHistory;
 
 /**
- * The history stored in this member's file. Each member moves and expires its own rows. If the file
- * is replaced with a copy from another member, the copy's history replaces this one too.
+ * The history stored in this member's file. Each member moves and expires its own rows. Replacing
+ * the file with a copy from another member also replaces the history.
  */
 public final class MemberHistory extends QueriedHistory {
   private final MemberFile file;

@@ -71,7 +71,7 @@ final class NetworkFileSystem {
     try {
       type = Files.getFileStore(file.resolveSibling("")).type();
     } catch (IOException e) {
-      // This happens in a chroot, for example, where the process can't see the mount points.
+      // The lookup fails if the process can't see the mount points, for example in a chroot.
       LOG.atDebug().setCause(e).log("cannot determine the type of the file system");
       return;
     }

@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Detects other processes that have a file open, even if they hold no lock on it. Only the
- * processes that Linux shows in /proc are detected: those in the same container and, unless this
- * process runs as root, of the same user.
+ * Detects other processes that have a file open, even if they hold no lock on it. Detection relies
+ * on Linux's /proc, so it is limited to processes in the same container. Unless Rowan runs as root,
+ * it is also limited to processes of the same user.
  */
 final class OpenFiles {
   private OpenFiles() {}

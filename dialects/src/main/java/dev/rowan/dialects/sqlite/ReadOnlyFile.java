@@ -69,8 +69,8 @@ public final class ReadOnlyFile {
   }
 
   /**
-   * Throws an exception that explains the remedy if the store was restored from an SQL dump, which
-   * omits the file header.
+   * Rejects a store that was restored from an SQL dump, because a dump omits the file header. The
+   * exception explains how to repair the file.
    */
   static void rejectDump(Path file) throws LogException.Corrupt {
     try (Connection connection = untouched(file).getConnection();
@@ -150,9 +150,10 @@ public final class ReadOnlyFile {
   }
 
   /**
-   * Returns a data source that creates no files next to the database if that can be avoided. In WAL
-   * mode, even a reader leaves two files behind, unless it opens the database as immutable. That is
-   * safe if there is no journal, because the main file then contains all the data.
+   * Returns a data source that avoids creating files next to the database where possible. In WAL
+   * mode, even a reader leaves two files behind, unless it opens the database as immutable.
+   * Immutable mode is safe if there is no journal, because the main file then contains all the
+   * data.
    */
   private static SQLiteDataSource untouched(Path file) throws IOException {
     Path real = file.toRealPath();
@@ -166,7 +167,7 @@ public final class ReadOnlyFile {
   private static SQLiteDataSource source(Path file) {
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
-    // A temporary directory may not exist. Memory is sufficient, because the queries sort only
+    // The host may have no temporary directory. Memory is sufficient, because the queries sort only
     // keys.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
@@ -176,8 +177,8 @@ public final class ReadOnlyFile {
   }
 
   /**
-   * Translates an error without reporting corruption, because a missing table doesn't mean that
-   * another program's file is damaged.
+   * Translates an error, but never reports it as corruption. The file may belong to another
+   * program, so a missing table doesn't imply damage.
    */
   static LogException translate(SQLException e, String doing) {
     boolean notOpened = SqliteErrors.primary(e) == SQLiteErrorCode.SQLITE_CANTOPEN.code;

@@ -30,8 +30,8 @@ import java.util.List;
  */
 final class SqliteDefragmentation {
   /**
-   * The limits that keep a step to about 10 ms: the number of rows of any size, and the total bytes
-   * of the small rows.
+   * These limits keep a step to about 10 ms. The row limit covers all rows, while the byte limit
+   * covers only small rows.
    */
   private static final int STEP_ROWS = 1_000;
 
@@ -112,8 +112,8 @@ final class SqliteDefragmentation {
   }
 
   /**
-   * Returns some free pages to the file system. The result is false if none are left, or if their
-   * number has stopped falling because other writes free pages just as fast.
+   * Releases some free pages to the file system. Returns false if no free pages are left, or if
+   * other writes free pages as fast as this method releases them.
    */
   private boolean free(Statement statement) throws SQLException {
     long before = freePages;

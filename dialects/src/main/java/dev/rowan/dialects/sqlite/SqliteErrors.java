@@ -16,8 +16,8 @@ import org.sqlite.SQLiteException;
 /** Interprets SQLite's result codes and translates them into {@link LogException}s. */
 final class SqliteErrors {
   /**
-   * The size of the file that probes for a quota: 8 MiB, which is twice the usual maximum size of a
-   * batch.
+   * The size of the probe file used to detect an exceeded quota: 8 MiB, or twice the usual maximum
+   * batch size.
    */
   private static final int TRY_BYTES = 8 << 20;
 
@@ -82,8 +82,8 @@ final class SqliteErrors {
 
   /**
    * Returns whether a statement failed because of a disk quota. SQLite reports EDQUOT like any
-   * other I/O error, so this method writes a probe file in the same directory to find out. A failed
-   * write happens before its commit completes, so nothing was committed.
+   * other I/O error, so this method checks by writing a probe file in the same directory. Such a
+   * write error occurs before the commit completes, so nothing was committed.
    */
   private static boolean rejectedByQuota(SQLException e, Path database) {
     boolean write =

@@ -15,9 +15,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Writes the history on the writer's connection, leaving commits to the caller. It tracks the
- * number of pages that the history occupies, because they don't count towards the store's size. Not
- * thread safe.
+ * Writes the history on the writer's connection, leaving commits to the caller. It also tracks the
+ * history's page count, because the store's size excludes those pages. Not thread safe.
  */
 final class SqliteHistoryWriter {
 
@@ -107,9 +106,9 @@ final class SqliteHistoryWriter {
   }
 
   /**
-   * Deletes the oldest history rows or, if no row has expired, the oldest timestamps. Deleting
-   * timestamps doesn't change the page count, because their pages aren't counted when they are
-   * stored.
+   * Deletes the oldest history rows. If no row has expired, deletes the oldest timestamps instead.
+   * Timestamps aren't included in the history's page count, so deleting them leaves the count
+   * unchanged.
    */
   int expire(long throughEnd, int rowsMax) throws SQLException {
     try (Statement statement = connection.createStatement()) {

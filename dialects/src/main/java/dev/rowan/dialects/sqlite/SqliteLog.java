@@ -267,8 +267,8 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Appends consecutive batches, the first of which follows the current head, together with a note
-   * in one transaction. The log must be reopened after an error.
+   * Appends consecutive batches and a note in one transaction. The first batch must follow the
+   * current head. The log must be reopened after an error.
    */
   void append(List<Batch> batches, ByteString note) throws LogException {
     file.checkInPlace();
@@ -294,8 +294,8 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Returns the maximum size of a copy in bytes, which is the size of all pages in use, including
-   * the history's.
+   * Returns an upper bound on the size of a copy in bytes: the size of all pages in use, including
+   * history pages.
    */
   long copyBytes() throws LogException {
     checkOpen();
@@ -315,9 +315,10 @@ public final class SqliteLog implements RewindableLog {
 
   /**
    * Determines whether a batch was committed despite an error. The driver's commit also starts the
-   * next transaction, so it can fail after the batch is durable. After an I/O error, the batch may
-   * be on disk even though it isn't visible, and crash recovery would restore it. In that case the
-   * outcome is treated as unknown until the batch is appended again, which overwrites the first
+   * next transaction, so it can fail after the batch is durable.
+   *
+   * <p>After an I/O error, the batch may be invisible but still on disk, where crash recovery would
+   * restore it. The outcome is then unknown until a retry of the append overwrites the first
    * attempt.
    */
   private void resolveOutcome(Batch batch, SQLException e) throws LogException {

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
  */
 final class SqliteReader implements AutoCloseable {
   /**
-   * The numbers of ids that a query can look up, in ascending order. The list is short so that
-   * every statement can be prepared up front.
+   * The supported sizes of a lookup query's id list, in ascending order. There are only a few, so
+   * that every statement can be prepared up front.
    */
   private static final int[] WIDTHS = {1, 16, 128};
 

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SqliteReaders {
   /**
-   * The number of concurrent reads, not counting scans: one for each reader thread, plus one so
-   * that watch events and pruning don't wait for those threads. In WAL mode, readers don't block
-   * other connections.
+   * The maximum number of concurrent reads, excluding scans. Each reader thread gets one
+   * connection, and an extra one keeps watch events and pruning from waiting for those threads. In
+   * WAL mode, readers don't block other connections.
    */
   private static final int CONNECTIONS = CommitLog.READERS_MAX + 1;
 

@@ -10,9 +10,9 @@ import java.sql.SQLException;
 /**
  * Copies rows from the log to the history, leaving commits to the caller. Not thread safe.
  *
- * <p>The statements used for database servers contain their numbers as literals, and SQLite takes
- * as long to compile those statements as to run them. This class therefore uses prepared
- * statements, which accept the rows as a single JSON object that maps ids to end revisions.
+ * <p>The SQL for database servers inlines numbers as literals, but SQLite would take as long to
+ * compile that SQL as to run it. This class therefore uses prepared statements. The rows are passed
+ * as a single JSON object that maps ids to end revisions.
  */
 final class SqliteRowCopy {
   /** The size reported for a row that is in neither the log nor the history. */

@@ -33,8 +33,9 @@ final class SqliteWriter implements AutoCloseable {
   private static final int ROW_COLUMNS = 6;
 
   /**
-   * The number of free pages (1 MB) that stay in the file for upcoming writes. Releasing a page and
-   * then allocating it again would move another page each time.
+   * The number of free pages (1 MB) that stay in the file for upcoming writes. Without this
+   * reserve, pages would be released and reallocated repeatedly, and each release moves another
+   * page.
    */
   private static final long FREE_PAGES_KEPT = 256;
 
@@ -303,21 +304,21 @@ final class SqliteWriter implements AutoCloseable {
   }
 
   /**
-   * Returns free pages to the file system and truncates the WAL. The result is true if there is
-   * more to do.
+   * Releases free pages to the file system and truncates the WAL. Returns whether there is more to
+   * do.
    */
   boolean releaseSpace() throws SQLException {
     connection.setAutoCommit(true);
     try (Statement statement = connection.createStatement()) {
       if (Checkpointer.Wal.after(statement, "NOOP").remaining() >= Checkpointer.FEW_PAGES) {
-        return true; // Checkpointing that many pages would stall requests.
+        return true; // Checkpointing a large backlog here would stall requests.
       }
       long surplus = pragma(statement, "freelist_count") - FREE_PAGES_KEPT;
       if (surplus > 0) {
         statement.executeUpdate(
             "PRAGMA incremental_vacuum(" + Math.min(surplus, VACUUM_PAGES_MAX) + ")");
       }
-      // The checkpoint doesn't wait for readers, because the next call retries it.
+      // The checkpoint needn't wait for readers, because the next call retries it.
       long timeout = pragma(statement, "busy_timeout");
       statement.execute("PRAGMA busy_timeout = 0");
       boolean hindered = pragma(statement, "wal_checkpoint(TRUNCATE)") != 0;

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class SqliteWrites implements AutoCloseable {
   /**
-   * How long after an append the WAL is left untruncated. Truncating it takes several fsyncs, and
-   * subsequent commits wait twice as long for the disk, because they have to grow the WAL again.
+   * The delay between an append and truncating the WAL. Truncation takes several fsyncs. It also
+   * doubles the disk wait of subsequent commits, which have to grow the WAL again.
    */
   private static final Duration WAL_STAYS = Duration.ofSeconds(5);
 
@@ -27,7 +27,7 @@ final class SqliteWrites implements AutoCloseable {
   private final DatabaseFile file;
   private final Checkpointer checkpointer;
 
-  /** The write connection, which is null from an error until the next write. */
+  /** The write connection. After an error, it is null until the next write. */
   private @Nullable SqliteWriter writer;
 
   private volatile @Nullable Head head;
@@ -36,8 +36,8 @@ final class SqliteWrites implements AutoCloseable {
   private boolean dirty = true;
 
   /**
-   * Whether anything other than an append has happened since the WAL was last empty, in which case
-   * a caller may be waiting for space to be freed.
+   * Whether a caller may be waiting for space to be freed. True if any operation other than an
+   * append has occurred since the WAL was last empty.
    */
   private boolean spaceWanted = true;
 

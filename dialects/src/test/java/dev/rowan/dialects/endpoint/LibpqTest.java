@@ -134,7 +134,7 @@ final class LibpqTest {
   }
 
   @Test
-  void caFileWithoutVerifyingModeProducesWarning() {
+  void caFileWithoutCertificateVerificationProducesWarning() {
     assertThat(parse("postgres://h/d", "PGSSLROOTCERT=/dev/null").warnings())
         .singleElement()
         .asString()
@@ -162,7 +162,7 @@ final class LibpqTest {
   }
 
   @Test
-  void kineIgnoresPgdatabase() {
+  void kineEndpointIgnoresPgDatabaseVariable() {
     Map<String, String> env = env("PGDATABASE=d;PGHOST=h");
 
     assertThat(KineEndpoint.parse("postgres:///", home, env))

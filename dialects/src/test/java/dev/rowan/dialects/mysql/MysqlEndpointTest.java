@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests endpoints in the Go driver's format against a server with a self-signed certificate. */
+/** Tests endpoints written in the Go driver's format. The server has a self-signed certificate. */
 @Suite.Ci
 final class MysqlEndpointTest {
   @BeforeAll

@@ -18,7 +18,7 @@ final class MysqlErrorsTest {
     return new SQLException("why", "HY000", code);
   }
 
-  /** Nothing was appended, and an immediate retry may succeed. */
+  /** After these errors, nothing has been appended, and an immediate retry may succeed. */
   @ParameterizedTest
   @ValueSource(ints = {1213, 1020, 8002, 9007})
   void deadlockOrWriteConflictIsRetryable(int code) {
@@ -67,7 +67,7 @@ final class MysqlErrorsTest {
   }
 
   @Test
-  void errorMessageNamesTransactionSizeLimit() {
+  void errorMessageMentionsTransactionSizeLimit() {
     assertThat(ERRORS.translateAppend(said(3100), "appending"))
         .hasMessageContaining("group_replication_transaction_size_limit");
   }

@@ -40,11 +40,11 @@ final class MysqlKineTest extends KineTableContract {
   }
 
   /**
-   * If the table were overlooked, a Rowan user without access to it would create an empty store
-   * next to kine's data.
+   * If Rowan ignored a kine table that it can't read, it would create an empty store next to kine's
+   * data.
    */
   @Test
-  void findKineFailsWithoutSelectPrivilegeOnKineTable() throws SQLException {
+  void kineDetectionFailsWithoutSelectPrivilege() throws SQLException {
     Server.execute(database, table());
     Server.execute("", "CREATE USER IF NOT EXISTS rowan_new IDENTIFIED BY 'p-1-New'");
     Server.execute("", "GRANT CREATE ON " + database + ".* TO rowan_new");

@@ -26,7 +26,7 @@ final class MysqlLagTest {
   }
 
   @Test
-  void stalledOldHeadIsAcceptedAfterTimeout() {
+  void staleHeadIsAcceptedAfterTimeoutIfServerMakesNoProgress() {
     for (long nanos = 0; nanos < STANDSTILL; nanos += SECOND) {
       assertAwaited(70, nanos);
     }
@@ -40,7 +40,7 @@ final class MysqlLagTest {
   }
 
   @Test
-  void advancingOldHeadIsAcceptedOnlyAfterLongerTimeout() {
+  void longerTimeoutAppliesWhileServerIsCatchingUp() {
     for (long nanos = 0; nanos < LAG; nanos += SECOND) {
       assertAwaited(nanos / (STANDSTILL - SECOND), nanos);
     }

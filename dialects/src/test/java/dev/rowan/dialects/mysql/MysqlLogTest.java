@@ -91,7 +91,7 @@ final class MysqlLogTest extends ServerLogContract {
     return Server.isOwn();
   }
 
-  /** A quote is escaped as two bytes, so these rows need several packets. */
+  /** Escaping turns each quote character into two bytes, so these rows need several packets. */
   @Test
   void multiPacketBatchIsAppendedAtomically() throws LogException {
     byte[] escaped = new byte[3 << 19];
@@ -110,7 +110,7 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(Scanned.from(log).rows()).isEqualTo(rows);
   }
 
-  /** W: a key may be as long as a request. */
+  /** A key may be as large as an entire request (contract section W). */
   @Test
   void keyOfMaximumEtcdRequestSizeIsStored() throws LogException {
     byte[] key = new byte[3 << 19];
@@ -122,7 +122,7 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(log.rows(new long[] {row.id()})).containsExactly(row);
   }
 
-  /** Another application's transaction has inserted the next head and doesn't commit. */
+  /** Another application has inserted the next head row in a transaction that it leaves open. */
   @Test
   void appendBlockedByLockTimesOutAsUnavailable() throws Exception {
     Batch batch = batches.next(batches.put("a", "1"));
@@ -146,8 +146,8 @@ final class MysqlLogTest extends ServerLogContract {
     try (Connection other = Server.connect(database);
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       other.setAutoCommit(false);
-      // The server resolves a deadlock by rolling back the smaller transaction, so this one must be
-      // larger.
+      // The server resolves a deadlock by rolling back the smaller transaction, so the competing
+      // transaction must be larger than the append.
       other
           .createStatement()
           .execute(
@@ -173,8 +173,8 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   /**
-   * The server doesn't enforce read_only for the test user, whose writes to a replica would be
-   * lost.
+   * The server doesn't enforce read_only for the test user. Rowan must check the setting itself,
+   * because writes to a replica would be lost.
    */
   @Test
   void readOnlyDatabaseIsReportedAsUnavailable() throws Exception {
@@ -194,7 +194,10 @@ final class MysqlLogTest extends ServerLogContract {
     assertThat(log.head().revision()).isEqualTo(1);
   }
 
-  /** Without the wait, the new primary could briefly return stale data after a failover. */
+  /**
+   * Unless sessions wait for cluster commits, a new primary could briefly return stale data after a
+   * failover.
+   */
   @Test
   void galeraSessionsWaitForClusterCommits() throws Exception {
     Assumptions.assumeTrue(Server.isOwnMariaDb(), "MySQL lacks the variable");
@@ -210,7 +213,7 @@ final class MysqlLogTest extends ServerLogContract {
   }
 
   /**
-   * An open transaction blocks the rebuild, which simulates the time that a large table would take.
+   * An open transaction blocks the table rebuild, to simulate the slow rebuild of a large table.
    */
   @Test
   void defragmentationIgnoresServerStatementTimeout() throws Exception {

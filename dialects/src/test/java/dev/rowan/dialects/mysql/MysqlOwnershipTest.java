@@ -41,7 +41,7 @@ final class MysqlOwnershipTest extends OwnershipContract {
   }
 
   @Test
-  void preexistingEmptyTableWithRowansColumnsIsRejected() throws Exception {
+  void existingEmptyTableIsRejectedEvenIfItsColumnsMatch() throws Exception {
     open();
     execute("CREATE TABLE history_value (id bigint PRIMARY KEY, value longblob NOT NULL)");
     assertRejected(this::keepHistory, "the table history_value has Rowan's columns");
@@ -54,7 +54,7 @@ final class MysqlOwnershipTest extends OwnershipContract {
    * The server commits each statement of a migration separately, so a migration can stop halfway.
    */
   @Test
-  void migrationInterruptedAfterAnyTableIsCompleted() throws Exception {
+  void interruptedMigrationResumesFromAnyTable() throws Exception {
     keepHistory();
     for (String missing :
         List.of("moment", "history_state, moment", "history_value, history_state, moment")) {

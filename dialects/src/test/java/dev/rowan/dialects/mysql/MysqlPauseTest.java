@@ -76,9 +76,9 @@ final class MysqlPauseTest {
   }
 
   /**
-   * Builds a batch that needs two packets, because each byte counts twice towards the packet size
-   * limit. The first packet is small, so that the server runs it and rolls it back quickly even on
-   * a slow machine.
+   * Builds a batch that needs two packets, because Rowan budgets two bytes for each byte of data to
+   * allow for escaping. The first packet is small, so that the server can run it and roll it back
+   * quickly even on a slow machine.
    */
   private static Batch largeBatch(Batches batches) {
     byte[] large = new byte[8 << 20];
@@ -88,7 +88,10 @@ final class MysqlPauseTest {
         batches.put(ByteString.copyFromUtf8("k1"), ByteString.copyFrom(large)));
   }
 
-  /** A proxy that forwards a limited number of bytes, and the rest after {@link #open}. */
+  /**
+   * A proxy that stalls after forwarding a given number of bytes, and resumes when {@link #open} is
+   * called.
+   */
   private static final class Valve implements AutoCloseable {
     private final String target;
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());

@@ -18,11 +18,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the database server for the tests in this JVM, and databases on it. The server is a new
- * MariaDB by default, a new MySQL with {@code -Drowan.mysql}, or the server that the environment
- * variable {@code ROWAN_TEST_MYSQL_URL} names, such as {@code mysql://root:secret@127.0.0.1:3306/}.
- * The user in that URL needs all privileges. The tests create and drop databases whose names start
- * with {@code rowan_test}.
+ * Provides the database server and the databases for the tests in this JVM. By default it starts a
+ * new MariaDB server, or a MySQL server with {@code -Drowan.mysql}.
+ *
+ * <p>To use an existing server, set the environment variable {@code ROWAN_TEST_MYSQL_URL} to a URL
+ * such as {@code mysql://root:secret@127.0.0.1:3306/}. The user in that URL needs all privileges.
+ * The tests create and drop databases whose names start with {@code rowan_test}.
  */
 final class Server {
   private static final @Nullable String GIVEN = System.getenv("ROWAN_TEST_MYSQL_URL");

@@ -121,7 +121,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void errorNamesPassfileThatHasNoMatchingLine() throws Exception {
+  void errorMentionsPassfileIfNoLineMatches() throws Exception {
     Path file = Files.writeString(folder.resolve("passfile"), "elsewhere:*:*:*:s3cret\n");
     String url = "postgres://" + USER + "@" + Server.host() + "/postgres?passfile=" + file;
 
@@ -159,7 +159,7 @@ final class PostgresEndpointTest {
   }
 
   @Test
-  void missingSocketIsTransientErrorThatNamesThePath() {
+  void missingSocketCausesTransientErrorWithItsPath() {
     assertThatThrownBy(() -> parse("postgres:///d?host=" + folder, Map.of()).open(false))
         .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isTrue())
         .hasMessageContaining(folder + "/.s.PGSQL.5432");

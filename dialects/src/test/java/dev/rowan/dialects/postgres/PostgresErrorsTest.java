@@ -27,7 +27,7 @@ final class PostgresErrorsTest {
     return new PSQLException(new ServerErrorMessage("S" + severity + "\0C" + state + "\0Mwhy\0"));
   }
 
-  /** Nothing was appended, and an immediate retry may succeed. */
+  /** After these errors, nothing has been appended, and an immediate retry may succeed. */
   @ParameterizedTest
   @ValueSource(strings = {"40001", "40P01"})
   void serializationFailureAndDeadlockAreRetryable(String state) {
@@ -69,8 +69,8 @@ final class PostgresErrorsTest {
   }
 
   /**
-   * The driver chains the connection failure to the earlier error. The severity isn't enough to go
-   * by, because it may be localized.
+   * The driver chains the connection failure to the earlier error. Rowan can't rely on the error's
+   * severity alone, because the severity may be localized.
    */
   @Test
   void errorFollowedByLostConnectionMeansUnknownOutcome() {
@@ -98,7 +98,7 @@ final class PostgresErrorsTest {
   }
 
   @Test
-  void serversBefore13AreRejected() {
+  void serversOlderThanVersion13AreRejected() {
     assertThatCode(() -> PostgresDatabase.checkVersion(13, "postgres://h/db"))
         .doesNotThrowAnyException();
     assertThatThrownBy(() -> PostgresDatabase.checkVersion(12, "postgres://h/db"))
@@ -112,7 +112,10 @@ final class PostgresErrorsTest {
         .isInstanceOf(LogException.Full.class);
   }
 
-  /** Concurrent appends can fail this way while an operator runs REINDEX CONCURRENTLY. */
+  /**
+   * Concurrent appends can fail with a duplicate key error while an operator runs REINDEX
+   * CONCURRENTLY.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"head", "meta"})
   void duplicateKeyInUpsertIsRetryable(String table) {

@@ -93,8 +93,7 @@ final class PostgresFailoverTest {
 
   @Test
   void unresponsiveHostIsSkipped() throws Exception {
-    // Create the database first, because doing so later would cost another attempt on the
-    // unresponsive host.
+    // Create the database first, so that the test waits for the unresponsive host only once.
     open(Server.host()).close();
     try (Relay silent = Relay.silent();
         RevisionLog log = open(silent.host() + "," + Server.host())) {
@@ -106,7 +105,7 @@ final class PostgresFailoverTest {
   }
 
   @Test
-  void failsOverWithinSecondsWhenHostBecomesUnreachable() throws Exception {
+  void logFailsOverWithinSecondsWhenHostBecomesUnreachable() throws Exception {
     try (Relay first = Relay.open();
         RevisionLog log = open(first.host() + "," + Server.host())) {
       Batches batches = new Batches(log.head());

@@ -37,8 +37,8 @@ final class PostgresKineTest extends KineTableContract {
   }
 
   /**
-   * If the table were ignored, Rowan running under its own user would create an empty store next to
-   * kine's data.
+   * Rowan may connect as a different user than kine. If it ignored the unreadable table, it would
+   * create an empty store next to kine's data.
    */
   @Test
   void unreadableKineTableOfAnotherUserIsReported() throws SQLException {

@@ -89,7 +89,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void appendNotifiesOtherInstancesButNotItself() throws Exception {
+  void appendNotifiesOnlyOtherInstances() throws Exception {
     Duration soon = Duration.ofMillis(100);
     Duration atLast = Duration.ofSeconds(20);
     try (SharedLog other = open()) {
@@ -185,7 +185,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void appendCommitsAfterWriteLockReturnedManyRows() throws Exception {
+  void appendSucceedsAfterLargeCatchUpUnderWriteLock() throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
       for (int i = 0; i <= Rendered.VALUE_ROWS; i++) {

@@ -66,7 +66,7 @@ final class PostgresPasswordTest {
   }
 
   @Test
-  void errorNamesMissingPasswordFile() {
+  void errorMentionsMissingPasswordFile() {
     assertThatThrownBy(() -> open("?password_file=/nowhere/password"))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("password_file=/nowhere/password cannot be read");

@@ -64,7 +64,7 @@ final class PostgresSchemaTest {
    * an empty path.
    */
   @Test
-  void openLogKeepsWorkingWithEmptySearchPath() throws Exception {
+  void logKeepsWorkingAfterSearchPathIsCleared() throws Exception {
     try (SharedLog log = open()) {
       Batches batches = new Batches(log.head());
       Server.execute("postgres", "ALTER DATABASE " + database + " SET search_path = ''");
@@ -72,7 +72,7 @@ final class PostgresSchemaTest {
       try (SharedLog named = open("public")) {
         named.append(batches.next(batches.put("a", "1")));
 
-        // The first attempts get connections that the server has closed.
+        // The first attempts may fail, because the server has closed the pooled connections.
         await().ignoreExceptions().until(() -> log.head().equals(batches.head()));
       }
     }
@@ -95,8 +95,8 @@ final class PostgresSchemaTest {
   }
 
   /**
-   * The store is still found in its original schema after a schema named after the user is created,
-   * although that schema comes first in the search path.
+   * A schema named after the user comes first in the search path. Creating such a schema must not
+   * hide the existing store.
    */
   @Test
   void storeIsStillFoundAfterUserSchemaIsCreated() throws Exception {
@@ -112,8 +112,8 @@ final class PostgresSchemaTest {
   }
 
   /**
-   * The credentials are rotated to a member of the original role, and the member's search path
-   * doesn't include that role's schema.
+   * Credential rotation switches to a member of the original role. The new role's search path
+   * doesn't include the schema that contains the store.
    */
   @Test
   void roleWithDifferentSearchPathDoesNotCreateEmptyStore() throws Exception {
@@ -148,7 +148,7 @@ final class PostgresSchemaTest {
   }
 
   /**
-   * Instances of the first releases, which didn't support schemas, must share the write lock with
+   * The first releases didn't support schemas, but their instances must share the write lock with
    * newer instances.
    */
   @Test

@@ -36,8 +36,8 @@ final class PostgresStandbyTest {
   private Repeating notifying;
 
   /**
-   * Throughout each test, another application's commit, which includes a notification, is blocked
-   * waiting for the standby.
+   * Another application sends a notification and commits. That commit waits for the standby
+   * throughout each test.
    */
   @BeforeEach
   void loseStandby() throws Exception {

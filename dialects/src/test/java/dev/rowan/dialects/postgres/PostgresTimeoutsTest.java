@@ -58,8 +58,8 @@ final class PostgresTimeoutsTest {
   }
 
   /**
-   * Asserts that the call succeeds even though another session's table lock blocks it for twice as
-   * long as the timeouts.
+   * Asserts that the call succeeds even though a table lock blocks it for twice the configured
+   * timeout.
    */
   private void outlastsTimeouts(String table, Callable<?> call) throws Exception {
     String waiting =

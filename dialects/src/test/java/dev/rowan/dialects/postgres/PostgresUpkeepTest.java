@@ -70,11 +70,11 @@ final class PostgresUpkeepTest {
   }
 
   /**
-   * Pruning steps must be fast because writers wait for each one, and a busy store has a quarter of
-   * a million heads.
+   * Pruning steps must be fast, because writers wait for each step. A busy store has a quarter of a
+   * million rows in the head table.
    */
   @Test
-  void pruningDoesNotScanTheHeadsOrTheMetaRows() throws Exception {
+  void pruningDoesNotScanHeadOrMetaTables() throws Exception {
     Server.execute(
         database,
         "INSERT INTO head SELECT p, 1, -1, p FROM generate_series(2, 20000) p;"
@@ -95,7 +95,8 @@ final class PostgresUpkeepTest {
   }
 
   /**
-   * Each attempt leaves a blocked session behind until the server notices the closed connection.
+   * Each timed-out append leaves a blocked session behind until the server notices the closed
+   * connection.
    */
   @Test
   void appendBlockedOnLockLeavesNoSessionBehind() throws Exception {

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Uses a server socket whose connection the kernel accepts, but which never reads or responds. */
+/**
+ * Uses a server socket that never reads or responds, although the kernel accepts connections to it.
+ */
 final class AddressedSocketTest {
   private final String group = UUID.randomUUID().toString();
   private ServerSocket server;
@@ -57,7 +59,7 @@ final class AddressedSocketTest {
     assertThat(socket.isClosed()).isTrue();
   }
 
-  /** When it closes a connection, TLS shuts down the output and then reads. */
+  /** To close a connection, TLS shuts down the output and then reads from the socket. */
   @Test
   void readAfterShutdownOutputDoesNotBlock() throws IOException {
     InputStream in = socket.getInputStream();

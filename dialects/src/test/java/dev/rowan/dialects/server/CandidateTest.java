@@ -16,8 +16,8 @@ class CandidateTest {
   /**
    * Parses the description of a server.
    *
-   * @param text the server's fingerprint, lineage and branch; if it has a store, these are followed
-   *     by the number and branch of the store's epoch and the time of the last heartbeat in seconds
+   * @param text the server's fingerprint, lineage and branch. A server with a store has three more
+   *     fields: the epoch number, the epoch's branch, and the time of the last heartbeat in seconds
    */
   private static Candidate server(String text) {
     String[] parts = text.split(" ", -1);

@@ -128,7 +128,7 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void historyTableNameConflictRejectsOnlyTheHistory() throws Exception {
+  void conflictWithHistoryTableBlocksHistoryButNotStartup() throws Exception {
     try (RevisionLog log = database().openLog()) {
       assertEachRejected(HISTORY_NAMES, () -> log.keepHistory(List.of()));
     }
@@ -141,7 +141,7 @@ public abstract class OwnershipContract {
   }
 
   @Test
-  void matchingTableOutsideAStoreIsRejected() throws Exception {
+  void unownedTableIsRejectedEvenIfItsColumnsMatch() throws Exception {
     keepHistory();
     execute(FORGET_HISTORY);
     execute("DROP TABLE history_value, history_state, moment");
@@ -178,8 +178,8 @@ public abstract class OwnershipContract {
   }
 
   /**
-   * Simulates an older release having adopted another application's table, either before an
-   * instance started or while it was running.
+   * Simulates an older release that adopted another application's table. The adoption happens
+   * either before an instance starts or while it is running.
    */
   @Test
   void historyTableWithWrongDefinitionIsNeverWritten() throws Exception {

@@ -51,7 +51,7 @@ final class PasswordFileTest {
   }
 
   @Test
-  void errorNamesMissingFile() {
+  void errorMentionsMissingFile() {
     assertThatThrownBy(file::read)
         .isInstanceOf(IOException.class)
         .hasMessage("password_file=" + path + " cannot be read: NoSuchFileException");

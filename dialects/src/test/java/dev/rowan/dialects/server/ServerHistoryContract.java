@@ -74,9 +74,9 @@ public interface ServerHistoryContract extends LogFixture {
     assertThat(history.rows(ids)).containsExactly(row);
   }
 
-  /** The instance that prunes was opened before the store had a history. */
+  /** The pruning instance opened the store before the history was enabled. */
   @Test
-  default void historyRecordsGapWhenAnotherInstancePrunes() throws Exception {
+  default void pruningByAnotherInstanceLeavesGapInHistory() throws Exception {
     LogRow first = batches().put("a", "1");
     LogRow second = batches().put("a", "2");
     try (RevisionLog other = open()) {
@@ -115,9 +115,12 @@ public interface ServerHistoryContract extends LogFixture {
     assertThat(history.state().completeFrom()).isEqualTo(4);
   }
 
-  /** The obsolete rows of a key that rarely changes are older than those of other keys. */
+  /**
+   * Rows aren't pruned in id order, because a rarely changed key can have an obsolete row that is
+   * older than the rows already moved.
+   */
   @Test
-  default void historyDetectsEarlierRowPrunedByOlderVersion() throws Exception {
+  default void historyDetectsRowPrunedOutOfOrderByOlderVersion() throws Exception {
     LogRow first = batches().put("a", "1");
     LogRow second = batches().put("b", "1");
     log().append(batches().next(first, second, batches().put("b", "2"), batches().put("a", "2")));

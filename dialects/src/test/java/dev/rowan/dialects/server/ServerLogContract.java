@@ -131,9 +131,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     assertThat(loaded.head().position()).isEqualTo(2 * each + 1);
   }
 
-  /**
-   * Asserts that a batch that the server can't store is rejected, and that the next batch succeeds.
-   */
+  /** Asserts that an unstorable batch is rejected and that the next batch succeeds. */
   public static void assertRejectedAlone(RevisionLog log, Batch rejected, String why)
       throws LogException {
     assertThatThrownBy(() -> log.append(rejected))
@@ -213,7 +211,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     }
   }
 
-  /** New batches were written after the loss, so revisions and positions alone don't reveal it. */
+  /** New batches replace the lost ones, so revisions and positions alone don't reveal the loss. */
   @Test
   void lostBatchesAreDetectedEvenAfterNewWrites() throws LogException {
     log.append(batches.next(batches.put("a", "1")));
@@ -242,7 +240,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   }
 
   @Test
-  void failureToCreateDatabaseNamesRequiredPrivilege() throws Exception {
+  void databaseCreationErrorMentionsRequiredPrivilege() throws Exception {
     createUser("rowan_poor", "p-1-Poor");
 
     assertThatThrownBy(() -> database("missing", "rowan_poor", "p-1-Poor").openLog())
@@ -259,7 +257,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     try (FailoverLog opened = database(shared).openLog()) {
       assertThat(opened.head().revision()).isEqualTo(1);
     }
-    // This fails if the table was dropped or altered.
+    // This statement fails if the table was dropped or altered.
     execute(shared, "UPDATE theirs SET x = 2");
   }
 
@@ -279,7 +277,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   }
 
   @Test
-  void bulkLoadIsRejectedIfAnotherLoadedTheSameRowsFirst() throws Exception {
+  void bulkLoadIsRejectedIfConcurrentLoadFinishesFirst() throws Exception {
     LogRow row = batches.put("a", "1");
     List<LogRow> rows = List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0));
     try (FailoverLog other = open();
@@ -307,7 +305,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
 
   /** Releases that don't support mirrors reject any schema version above 2. */
   @Test
-  void mirrorHasDistinctSchemaVersionUntilUnmarked() throws Exception {
+  void schemaVersionDiffersWhileStoreIsMarkedAsMirror() throws Exception {
     log.markFollower(true);
     log.markFollower(true);
     reopen();

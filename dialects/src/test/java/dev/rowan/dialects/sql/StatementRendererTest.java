@@ -11,7 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class StatementRendererTest {
   @Test
-  void writesOnlyTheFilesThatDiffer(@TempDir Path classes) throws IOException {
+  void onlyOutdatedFilesAreRewritten(@TempDir Path classes) throws IOException {
     Path folder = Files.createDirectories(classes.resolve("dev/rowan/dialects/sql"));
     String[] arguments = {classes.toString()};
     StatementRenderer.main(arguments);

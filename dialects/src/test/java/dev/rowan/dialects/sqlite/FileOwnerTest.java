@@ -102,7 +102,7 @@ final class FileOwnerTest {
   }
 
   @Test
-  void conflictingForeignTableBlocksHistoryButNotOpen() throws Exception {
+  void conflictingForeignTableBlocksHistoryButNotStartup() throws Exception {
     SqliteLog.open(file(), true).close();
     execute("CREATE TABLE Moment (x)");
 

@@ -46,7 +46,7 @@ final class InterruptionTest {
   }
 
   @Test
-  void checkFailsOnlyAfterInterrupt() throws LogException {
+  void interruptionCheckThrowsOnlyAfterInterrupt() throws LogException {
     interruption.check();
     interruption.set();
 

@@ -193,7 +193,7 @@ final class KineFileTest {
   }
 
   @Test
-  void secondReplacementKeepsTheEarlierData() throws Exception {
+  void secondReplacementPreservesFirstRetainedKineFile() throws Exception {
     var file = new KineFile(named);
     writeKine(named);
     var _ = writeStore(staging);
@@ -212,7 +212,7 @@ final class KineFileTest {
   }
 
   @Test
-  void retainedKineFileGetsNextNumberEvenIfLowerOneIsFree() throws Exception {
+  void retainedKineFileIsNumberedAfterHighestExistingOne() throws Exception {
     writeKine(folder.resolve("state.db.kine.2"));
     writeKine(named);
     var _ = writeStore(staging);
@@ -257,7 +257,7 @@ final class KineFileTest {
   }
 
   @Test
-  void guardRenamesATableThatKineAddedToAStore() throws Exception {
+  void installingGuardRenamesExistingKineTable() throws Exception {
     var _ = writeStore(named);
     try (Connection kine = connect(named)) {
       execute(kine, "DROP VIEW kine");

@@ -57,8 +57,8 @@ final class MemberFileTest {
   }
 
   /**
-   * Otherwise a command such as {@code rowan show --data-dir} could acquire the lock and make the
-   * member exit.
+   * If the lock were released, a command such as {@code rowan show --data-dir} could acquire it and
+   * make the member exit.
    */
   @Test
   void fileStaysLockedWhileACopyReplacesIt() throws Exception {
@@ -102,8 +102,8 @@ final class MemberFileTest {
   }
 
   /**
-   * Otherwise the buffered row would be written to the file after its deletion, and remain there
-   * permanently.
+   * If the row stayed in the buffer, it would be written to the file after its deletion and remain
+   * there permanently.
    */
   @Test
   void rowThatWasJustAppendedCanBePruned() throws LogException {
@@ -122,7 +122,7 @@ final class MemberFileTest {
 
   /** The lost batches are still in the Raft log, and the note records where to resume. */
   @Test
-  void exitDiscardsUnwrittenBatchesTogetherWithTheirNote() throws LogException {
+  void closingDiscardsBufferedBatchesAndTheirNote() throws LogException {
     Batches batches;
     try (MemberFile file = MemberFile.open(path, CLUSTER)) {
       batches = new Batches(file.head());

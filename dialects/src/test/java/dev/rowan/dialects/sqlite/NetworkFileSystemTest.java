@@ -9,13 +9,13 @@ final class NetworkFileSystemTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"nfs", "nfs4", "cifs", "smb3", "9p", "ceph", "fuse.sshfs", "fuse.juicefs"})
-  void thoseThatDamageFilesAreKnown(String type) {
+  void networkFileSystemsAreRecognized(String type) {
     assertThat(NetworkFileSystem.is(type)).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs", "btrfs", "zfs", "overlay", "tmpfs", "fuse.fuse-overlayfs"})
-  void localOnesAreServedWithoutAWarning(String type) {
+  void localFileSystemsAreNotFlagged(String type) {
     assertThat(NetworkFileSystem.is(type)).isFalse();
   }
 }

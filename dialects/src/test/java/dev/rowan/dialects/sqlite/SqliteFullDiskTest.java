@@ -124,7 +124,7 @@ final class SqliteFullDiskTest {
     Path mounted = Files.createDirectory(other.resolve("mounted"));
     btrfs("/sbin/mkfs.btrfs", image.toString());
     Exec mount = Exec.run("mount", "-o", "loop", image.toString(), mounted.toString());
-    // This is checked after the mount attempt, because mounting loads the kernel module.
+    // Check for Btrfs support after the mount attempt, because mounting loads the kernel module.
     assumeTrue(
         Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "the kernel lacks Btrfs");
     if (mount.failed()) {

@@ -124,10 +124,7 @@ final class SqliteHistoryTest {
     }
   }
 
-  /**
-   * Timestamps don't count towards the history's pages, either when they are stored or when they
-   * expire.
-   */
+  /** Timestamps count towards the store's size, not the history's. */
   @Test
   void expiringTimestampsReducesStoreSize() throws Exception {
     Instant noon = Instant.parse("2025-06-01T12:00:00Z");

@@ -64,8 +64,8 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
   }
 
   /**
-   * Kubernetes assigns a volume's files to a group, and only a file's owner is allowed to change
-   * its mode.
+   * Kubernetes grants access to a volume's files through a group, so Rowan may not own the lock
+   * file. Only the owner can change a file's mode.
    */
   @Test
   void existingLockFileKeepsItsMode() throws Exception {

@@ -54,7 +54,10 @@ final class SqliteWritesTest {
         });
   }
 
-  /** Maintenance tools defragment a store whose total size is much larger than its size in use. */
+  /**
+   * Counting the WAL could trigger needless defragmentation, because maintenance tools compare the
+   * total size with the size in use.
+   */
   @Test
   void sizeExcludesWal() throws Exception {
     put();

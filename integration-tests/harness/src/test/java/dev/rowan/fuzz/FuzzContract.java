@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that a parser either accepts any given input or rejects it with a documented error, using
- * time and memory proportional to the input's size. The quick suite parses only the samples,
+ * Checks that a parser either accepts each input or rejects it with a documented error. Time and
+ * memory use must be proportional to the input's size. The quick suite parses only the samples,
  * whereas the long suite lets Jazzer derive new inputs from them.
  *
  * <ul>
- *   <li>{@code -Drowan.fuzz.seconds=240} runs each target for longer.
- *   <li>{@code -Drowan.fuzz.input=FILE} parses only the input file named in a failure message.
+ * <li>{@code -Drowan.fuzz.seconds=240} runs each target for longer.
+ * <li>{@code -Drowan.fuzz.input=FILE} parses only the input file named in a failure message.
  * </ul>
  */
 public abstract class FuzzContract {
@@ -72,7 +72,7 @@ public abstract class FuzzContract {
   }
 
   @Test
-  void everySampleIsReadOrRejected() throws Exception {
+  void everySampleIsParsedOrRejected() throws Exception {
     List<byte[]> inputs = inputs();
     assertThat(inputs).isNotEmpty();
     for (byte[] input : inputs) {
@@ -82,7 +82,7 @@ public abstract class FuzzContract {
 
   @Test
   @Suite.Fuzz
-  void everyInputIsReadOrRejected() throws Exception {
+  void everyFuzzedInputIsParsedOrRejected() throws Exception {
     JazzerRun jazzer = new JazzerRun(this, HANGING);
     String input = System.getProperty("rowan.fuzz.input");
     if (input == null) {
@@ -94,8 +94,8 @@ public abstract class FuzzContract {
   }
 
   /**
-   * Returns the samples, plus the inputs that have failed in the past, which are stored in the
-   * resource directory {@code CLASSInputs}.
+   * Returns the samples, plus the previously failing inputs from the resource directory {@code
+   * CLASSInputs}.
    */
   final List<byte[]> inputs() throws Exception {
     List<byte[]> inputs = new ArrayList<>(samples());

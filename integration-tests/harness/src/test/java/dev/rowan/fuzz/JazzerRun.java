@@ -34,8 +34,8 @@ final class JazzerRun {
           "--instrumentation_excludes=dev.rowan.proto.**",
           "--custom_hook_includes=dev.rowan.**",
           "--custom_hook_excludes=dev.rowan.proto.**",
-          // The path traversal hook is disabled because options may legitimately name any file, and
-          // the regex hooks because they exceed the memory limit.
+          // The path traversal hook is disabled because options may legitimately name any file. The
+          // regex hooks are disabled because they exceed the memory limit.
           "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.FilePathTraversal"
               + File.pathSeparator
               + "com.code_intelligence.jazzer.sanitizers.RegexRoadblocks");
@@ -45,8 +45,7 @@ final class JazzerRun {
   private final Path folder;
 
   /**
-   * Creates a run in which the target must parse each input within the timeout, which is rounded
-   * down to whole seconds.
+   * Creates a fuzzing run. The timeout applies to each input, and is rounded down to whole seconds.
    */
   JazzerRun(FuzzContract target, Duration timeout) {
     this.target = target;

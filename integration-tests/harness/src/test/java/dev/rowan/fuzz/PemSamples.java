@@ -35,10 +35,7 @@ public final class PemSamples {
           "ENCRYPTED",
           "\n");
 
-  /**
-   * The length in bytes of the PKCS#8 header that precedes an RSA key and an elliptic curve key,
-   * respectively.
-   */
+  /** The PKCS#8 header lengths in bytes, for RSA keys and for elliptic curve keys. */
   private static final int RSA_FRAME = 26;
 
   private static final int EC_FRAME = 28;

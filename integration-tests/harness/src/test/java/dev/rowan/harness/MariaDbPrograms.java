@@ -94,7 +94,8 @@ record MariaDbPrograms(Path folder) {
             "--lc-messages-dir=" + folder.resolve("share"),
             "--innodb-buffer-pool-size=64M",
             "--innodb-log-file-size=32M",
-            // At startup, a server would delete other servers' files in the default temp directory.
+            // Use a private temp directory, because at startup a server would delete other servers'
+            // files from the shared one.
             "--tmpdir=" + data,
             "--datadir=" + data));
   }

@@ -70,8 +70,7 @@ public final class MariaDbServer implements DatabaseServer {
   }
 
   /**
-   * Returns the server shared by all tests in this JVM that only need a database. Tests must not
-   * close it.
+   * Returns this JVM's shared server, for tests that only need a database. Tests must not close it.
    */
   public static MariaDbServer shared() {
     return Shared.SERVER;
@@ -148,7 +147,8 @@ public final class MariaDbServer implements DatabaseServer {
   @Override
   public void refuseConnections() {
     execute("SET GLOBAL max_connections = " + CONNECTIONS_MIN);
-    // MariaDB allows one extra connection for an administrator, and Rowan connects as root.
+    // MariaDB reserves one extra connection for an administrator. It must be occupied too, because
+    // Rowan connects as root.
     while (occupying.size() <= CONNECTIONS_MIN) {
       cutConnections();
       occupy();

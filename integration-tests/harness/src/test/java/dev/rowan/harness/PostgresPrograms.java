@@ -35,7 +35,10 @@ final class PostgresPrograms {
 
   private PostgresPrograms() {}
 
-  /** Returns the archive of binaries from the JAR that the root POM selects for this platform. */
+  /**
+   * Returns the archive that contains the binaries. It comes from a platform-specific JAR, which
+   * the root POM selects.
+   */
   private static URL archive() {
     String system = System.getProperty("os.name").startsWith("Mac") ? "darwin" : "linux";
     String processor = System.getProperty("os.arch").equals("aarch64") ? "arm_64" : "x86_64";

@@ -59,8 +59,8 @@ public final class PostgresServer implements DatabaseServer {
   }
 
   /**
-   * Returns the server shared by all tests in this JVM that only need a database. It is not
-   * durable, so tests must not kill or close it.
+   * Returns this JVM's shared server, for tests that only need a database. It is not durable, so
+   * tests must not kill or close it.
    */
   public static PostgresServer shared() {
     return Shared.SERVER;
@@ -157,7 +157,8 @@ public final class PostgresServer implements DatabaseServer {
     try (Connection connection = connect(endpoint("postgres"));
         Statement statement = connection.createStatement()) {
       statement.execute("SELECT pg_backup_start('standby', true)");
-      // Files may disappear during the copy. The standby streams the WAL that makes it consistent.
+      // Files may disappear during the copy. That is harmless, because the standby reaches a
+      // consistent state by streaming the WAL.
       String script =
           "cp -RPp $0 $1; rm $1/postmaster.pid; find $1/pg_wal -type f ! -name '*.history' -delete";
       Exec.output("sh", "-c", script, data.folder().toString(), copy.toString());

@@ -2,7 +2,7 @@ package dev.rowan.harness;
 
 import org.opentest4j.TestAbortedException;
 
-/** Fails or skips a test that needs a binary that isn't available. */
+/** Fails or skips a test if a required binary is unavailable. */
 public final class Required {
   private Required() {}
 

@@ -144,8 +144,7 @@ public final class ServerProcess implements AutoCloseable {
 
   private static void awaitSuspended(ProcessHandle process) {
     // On a busy machine, a thread may still serve a request after the signal was sent. The check is
-    // repeated because a single listing may miss a running thread if another thread exits
-    // concurrently.
+    // repeated because a thread listing can be incomplete when a thread exits concurrently.
     await()
         .pollInterval(Duration.ofMillis(5))
         .during(Duration.ofMillis(20))

@@ -8,11 +8,11 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * The JUnit tags that determine when a test runs. A unit test without a tag is {@link Quick},
- * whereas an integration test must have a tag. A method may be assigned to a later suite than its
- * class.
+ * whereas an integration test must have a tag. A method's tag may move it to a slower suite than
+ * the rest of its class.
  *
- * <p>The tag {@code long} marks the tests that {@code .ci/long} runs, and their second tag names
- * the area that they cover.
+ * <p>{@code .ci/long} runs the tests tagged {@code long}. Each of these tests has a second tag for
+ * the area that it covers.
  */
 public final class Suite {
   private Suite() {}
@@ -53,7 +53,7 @@ public final class Suite {
   @Tag("backup")
   public @interface Backup {}
 
-  /** Tests of mirroring a running etcd cluster, of the switch, and of rollback. */
+  /** Tests of mirroring a running etcd cluster, switching over to Rowan, and rolling back. */
   @Inherited
   @Retention(RUNTIME)
   @Tag("long")

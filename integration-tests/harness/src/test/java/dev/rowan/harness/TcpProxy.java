@@ -17,9 +17,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 
 /**
- * A proxy in front of a member that can partition it from some or all other members, and heal the
- * partition again. It can also limit bandwidth. It drops call-back connections, because they would
- * bypass a partition.
+ * A proxy in front of a member. It can partition that member from some or all of its peers, heal
+ * the partition, and limit bandwidth. It drops call-back connections, because they would bypass a
+ * partition.
  */
 public final class TcpProxy implements AutoCloseable {
   /**
@@ -146,8 +146,7 @@ public final class TcpProxy implements AutoCloseable {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[PIECE_BYTES];
-      // A read that is blocked when its socket is closed may still return data that arrived after
-      // the close.
+      // A blocked read may still return data that arrived after the socket was closed.
       for (int read = in.read(buffer); read >= 0 && !from.isClosed(); read = in.read(buffer)) {
         travel.accept(read);
         out.write(buffer, 0, read);

@@ -115,12 +115,12 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void postgresBackupSurvivesFailoverAndRestoresLostDatabase() {
+  void postgresBackupIsRestorableAfterFailover() {
     instancesTakeTurnsAndRestore(PostgresServer.shared());
   }
 
   @Test
-  void mariaDbBackupSurvivesFailoverAndRestoresLostDatabase() {
+  void mariaDbBackupIsRestorableAfterFailover() {
     instancesTakeTurnsAndRestore(MariaDbServer.shared());
   }
 
@@ -148,7 +148,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void standbyDoesNotRestoreWhileBackupWriterIsAliveButDatabaseIsDown() {
+  void standbyDoesNotRestoreWhileBackupWriterIsAlive() {
     try (PostgresServer database = PostgresServer.start();
         Server writer = Rowan.over(database.newDatabase(), flags())) {
       fill(writer, "a");
@@ -195,7 +195,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void quorumBackupSurvivesLeaderChangeAndRestoresIntoNewQuorum() {
+  void quorumBackupIsRestorableAfterLeaderChange() {
     List<Server> members = new ArrayList<>(Rowan.quorum(3, flags()));
     servers.addAll(members);
     Server leader = Server.leader(members);

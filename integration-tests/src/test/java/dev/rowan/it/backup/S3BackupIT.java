@@ -92,8 +92,8 @@ final class S3BackupIT {
   }
 
   /**
-   * Returns a command that runs Rowan with dummy credentials, and disables every AWS configuration
-   * source that could direct it to another address.
+   * Returns a command that runs Rowan with dummy credentials. All other AWS configuration sources
+   * are disabled, so that Rowan can't be directed to another address.
    */
   private List<String> command(String user, List<String> arguments) {
     List<String> command =

@@ -66,8 +66,8 @@ public final class AlarmCases {
   }
 
   /**
-   * Sends an alarm request and records the response with its alarms sorted, because etcd lists all
-   * alarms in no particular order.
+   * Sends an alarm request and records the response. The alarms are sorted, because etcd returns
+   * them in no particular order.
    */
   private static void alarm(Side s, AlarmRequest.Builder request) {
     AlarmResponse answer = s.unary(MaintenanceGrpc.getAlarmMethod(), request.build());

@@ -53,8 +53,8 @@ public final class AuthCases {
   }
 
   /**
-   * Creates root and a user who may read b to d and write c to e, enables authentication, and
-   * returns a session for root.
+   * Enables authentication and returns a session for root. Also creates a user who may read keys b
+   * to d and write keys c to e.
    */
   static Session enabled(Side s) {
     Session nobody = Session.nobody(s);

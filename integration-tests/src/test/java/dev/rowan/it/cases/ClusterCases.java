@@ -36,10 +36,9 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * Cases for what a server reports about itself, and for the membership changes that it rejects
- * (CL-1 to CL-6, C-7, M-1 and X-6). Responses are compared by structure rather than by value. As
- * described in docs/compatibility.md, peer URLs and the member additions that etcd accepts are not
- * compared.
+ * Cases for a server's information about itself, and for rejected membership changes (CL-1 to CL-6,
+ * C-7, M-1 and X-6). Responses are compared by structure rather than by value. The comparison
+ * excludes peer URLs and any member addition that etcd accepts (see docs/compatibility.md).
  */
 public final class ClusterCases {
   private static final Pattern VERSION = Pattern.compile("3\\.7\\.[0-9]+");

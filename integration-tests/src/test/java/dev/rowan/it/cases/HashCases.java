@@ -17,9 +17,10 @@ import java.util.Random;
 
 /**
  * Cases for the hash of the key space (M-5). The hash depends on everything that a store has ever
- * contained, so each case runs against its own servers. Compaction at revision 0 is not compared,
- * because etcd caches the hash of that compaction and returns it for every later request for the
- * latest revision.
+ * contained, so each case runs against its own servers.
+ *
+ * <p>Compaction at revision 0 is not compared. etcd caches the hash of that compaction, and then
+ * returns it whenever a client asks for the hash of the latest revision.
  */
 public final class HashCases {
   private static final int RANDOM_OPS = 400;
@@ -153,8 +154,8 @@ public final class HashCases {
   }
 
   /**
-   * Compacts at a random revision after the previous compaction, and requests hashes before and
-   * after doing so. Returns the new compact revision.
+   * Compacts at a random uncompacted revision, and requests hashes before and after the compaction.
+   * Returns the new compact revision.
    */
   private static long compact(Side s, Random random, long compacted) {
     long newest = s.range(get("z")).getHeader().getRevision();

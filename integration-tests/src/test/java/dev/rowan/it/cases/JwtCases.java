@@ -45,8 +45,8 @@ public final class JwtCases {
   }
 
   /**
-   * Requests for which etcd doesn't check the token's auth revision are omitted, because Rowan does
-   * check it.
+   * Rowan checks the token's auth revision on some requests where etcd doesn't. This case omits
+   * those requests.
    */
   private static void revisions(Side s) {
     Session nobody = Session.nobody(s);

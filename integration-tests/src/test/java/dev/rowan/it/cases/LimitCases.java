@@ -26,8 +26,8 @@ public final class LimitCases {
 
   /**
    * The margin for an internal header that etcd includes in the size of a put. The header's length
-   * varies by a few bytes between servers, so even two etcd servers can disagree about a request
-   * that is closer to the limit than this.
+   * varies by a few bytes, so within this margin even two etcd servers can disagree on whether a
+   * request is too large.
    */
   private static final int HEADER_BYTES_MAX = 40;
 

@@ -172,9 +172,8 @@ public final class MaintenanceCases {
   }
 
   /**
-   * etcd checks every five seconds whether its cluster version should change, and such a change
-   * also affects the responses. If that happens during the sequence of requests, the sequence is
-   * repeated.
+   * etcd reevaluates its cluster version every five seconds, and a version change affects the
+   * responses. The requests are repeated if the version changes while they run.
    */
   private static void downgradeJob(Side s) {
     List<String> answers;

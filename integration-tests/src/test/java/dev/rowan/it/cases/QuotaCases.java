@@ -103,10 +103,7 @@ public final class QuotaCases {
     alarms(s);
   }
 
-  /**
-   * Sends the requests that are rejected while the alarm is raised, regardless of how much space is
-   * free.
-   */
+  /** Sends the requests that an active alarm blocks even when space is available. */
   private static void rejected(Side s) {
     outcome(s, "put", () -> s.unary(KVGrpc.getPutMethod(), put("a", "2").build()));
     outcome(s, "lease", () -> s.unary(LeaseGrpc.getLeaseGrantMethod(), lease(8)));
@@ -127,7 +124,7 @@ public final class QuotaCases {
         KVGrpc.getCompactMethod(),
         CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
     s.unary(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
-    // A server may only measure the size of its database periodically.
+    // The reported size may lag, because a server may measure it only periodically.
     await().atMost(WAIT_MAX).until(() -> status(s).getDbSizeInUse() < QUOTA / 4);
   }
 
@@ -152,8 +149,8 @@ public final class QuotaCases {
     outcome(s, "fits", () -> s.unary(KVGrpc.getTxnMethod(), then(twenty).build()));
     fill(s);
     disarm(s);
-    // This value is larger than the one that filled the store, because the next size measurement
-    // may be slightly lower.
+    // Use a larger value than the one that filled the store, so that it still exceeds the quota if
+    // the measured size drops slightly.
     ByteString larger = noise(1).concat(noise(2).substring(0, PUT_BYTES * 2 / 5));
     PutRequest withoutKey = put("", "").setValue(larger).build();
     outcome(s, "put without key", () -> s.unary(KVGrpc.getPutMethod(), withoutKey));

@@ -23,8 +23,7 @@ import java.util.List;
  */
 public final class WatchCases {
   /**
-   * The number of concurrent writes, which is lower than the number of responses that etcd buffers
-   * for a stream.
+   * The number of concurrent writes, chosen to stay below etcd's per-stream response buffer size.
    */
   private static final int WRITES = 60;
 

@@ -119,8 +119,8 @@ public final class WatchHistoryCases {
   }
 
   /**
-   * Waits for a progress notification at the current revision, skipping any for older revisions
-   * that arrive first.
+   * Waits for a progress notification at the current revision, skipping notifications for older
+   * revisions.
    */
   private static void awaitProgress(Side s, dev.rowan.it.conformance.Watches watches) {
     long revision = s.put(put("c", "")).getHeader().getRevision();

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that Helm, Kubernetes and Rowan accept what the Helm chart renders, and that invalid values
- * produce clear errors.
+ * Tests that Helm, Kubernetes and Rowan accept the rendered chart, and that invalid values produce
+ * clear errors.
  */
 @Suite.Packages
 final class ChartIT {

@@ -91,10 +91,7 @@ final class ChartRunbooksIT {
         Chart.render("quorum-values.yaml", values.toArray(String[]::new)), "StatefulSet");
   }
 
-  /**
-   * Runs the shell blocks between the paragraph that starts with the given bold title and the next
-   * such paragraph.
-   */
+  /** Runs the shell blocks of the README section with the given bold title. */
   private void follow(String title) throws IOException {
     String page = Files.readString(Chart.FOLDER.resolve("README.md"));
     int start = page.indexOf("\n**" + title);

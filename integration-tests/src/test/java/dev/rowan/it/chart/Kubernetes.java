@@ -33,8 +33,8 @@ final class Kubernetes implements AutoCloseable {
   }
 
   /**
-   * Returns whether a bare kube-apiserver knows the object's kind, which is not the case for custom
-   * resources of operators.
+   * Returns whether a bare kube-apiserver knows the object's kind. Returns false for custom
+   * resources.
    */
   static boolean knows(Rendered object) {
     return PATHS.containsKey(type(object));
@@ -55,7 +55,8 @@ final class Kubernetes implements AutoCloseable {
   }
 
   /**
-   * Creates a namespace that warns about pods that violate the restricted Pod Security Standard.
+   * Creates a namespace in which violations of the restricted Pod Security Standard produce
+   * warnings.
    */
   HttpResponse<String> warnedNamespace(String name) throws IOException, InterruptedException {
     return api.apply(

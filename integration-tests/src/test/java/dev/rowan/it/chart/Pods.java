@@ -99,8 +99,8 @@ final class Pods implements AutoCloseable {
   }
 
   /**
-   * Applies a changed workload. Restarts the pods one at a time if all are running, and all
-   * together otherwise.
+   * Applies a changed workload. If all pods are running, performs a rolling restart. Otherwise,
+   * restarts all pods together.
    */
   void update(Rendered changed) throws IOException {
     workload = changed;

@@ -96,7 +96,8 @@ final class ControlPlaneNode implements AutoCloseable {
             "--peer-cert-file=" + pki + "server.crt",
             "--peer-key-file=" + pki + "server.key",
             "--peer-trusted-ca-file=" + pki + "ca.crt",
-            // Connections between loopback addresses come from 127.0.0.1.
+            // The SAN check would fail, because connections between loopback addresses come from
+            // 127.0.0.1.
             "--peer-skip-client-san-verification=true",
             "--watch-progress-notify-interval=5s"));
   }

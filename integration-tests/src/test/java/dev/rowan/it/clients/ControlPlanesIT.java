@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests the operations that Kamaji and K3s perform on their store, other than those of
+ * Tests the store operations that Kamaji and K3s perform directly, without going through
  * kube-apiserver.
  */
 @Suite.Ci

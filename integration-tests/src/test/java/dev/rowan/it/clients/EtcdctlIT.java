@@ -123,7 +123,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void statusAndMemberListDescribeSingleMember() {
+  void statusAndMemberListCommandsReportSingleMember() {
     assertThat(etcdctl("endpoint", "status", "--write-out=fields"))
         .contains("\"Version\" : \"3.7.")
         .contains("\"IsLearner\" : false");
@@ -140,7 +140,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void alarmDisarmAndListPrintNothingWithoutAlarms() {
+  void alarmCommandsPrintNothingWhenNoAlarmIsActive() {
     // etcdctl has no command to raise an alarm. Its disarm command lists the alarms and then
     // disarms each one.
     assertThat(etcdctl("alarm", "disarm")).isEmpty();

@@ -16,8 +16,10 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs the commands in etcdctl.md against a new server, to check that etcdctl prints the same
- * output with Rowan as with etcd. To add a section, write it without output: each command then
- * fails and shows its actual output, which you can review and paste in.
+ * output with Rowan as with etcd.
+ *
+ * <p>To add a section, first write only its commands. The test then fails and shows their actual
+ * output, which you can review and paste in.
  */
 @Suite.Clients
 class EtcdctlPageIT {

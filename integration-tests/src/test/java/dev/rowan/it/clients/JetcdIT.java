@@ -198,7 +198,7 @@ final class JetcdIT {
   }
 
   @Test
-  void electionReportsLeaderUntilItResigns() throws Exception {
+  void electedLeaderIsReportedUntilItResigns() throws Exception {
     long lease = await(client.getLeaseClient().grant(100)).getID();
     Election election = client.getElectionClient();
     ByteSequence name = bytes("election");
@@ -220,7 +220,7 @@ final class JetcdIT {
   }
 
   @Test
-  void statusReportsSingleMemberAsLeader() throws Exception {
+  void singleMemberIsReportedAsLeader() throws Exception {
     var status =
         await(client.getMaintenanceClient().statusMember("http://127.0.0.1:" + server.port()));
 

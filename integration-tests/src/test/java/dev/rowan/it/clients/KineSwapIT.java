@@ -90,8 +90,8 @@ final class KineSwapIT {
   }
 
   /**
-   * Checks that accidentally starting kine on Rowan's file fails, and then performs the rollback to
-   * kine that the manual describes.
+   * Checks that kine fails if it is accidentally started on Rowan's file. Then rolls back to kine
+   * as the manual describes.
    */
   @Test
   void kineFailsOnRowanFileButServesOriginalDataAfterRollback() throws Exception {
@@ -125,7 +125,7 @@ final class KineSwapIT {
 
   /**
    * Creates a key, or returns false if it already exists. The transaction imitates
-   * kube-apiserver's, because kine supports no others.
+   * kube-apiserver's, because kine supports only those transaction patterns.
    */
   private boolean createKey(String key) {
     Compare missing =

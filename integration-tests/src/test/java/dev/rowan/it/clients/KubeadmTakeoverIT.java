@@ -40,8 +40,8 @@ final class KubeadmTakeoverIT {
   private static final int APISERVERS = 2;
 
   /**
-   * A range of loopback addresses that no other test uses, because it is derived from a port that
-   * no other test uses.
+   * A range of loopback addresses reserved for this test. It is unique because it is derived from a
+   * unique port number.
    */
   private final String network = network(Ports.free());
 

@@ -28,7 +28,7 @@ record Kubectl(KubernetesApi api) {
     List<String> errors = new ArrayList<>();
     Map<String, String> paths = new LinkedHashMap<>();
     for (String document : file.split("(?m)^---$", -1)) {
-      if (document.contains("apiVersion:")) { // The other documents contain only comments.
+      if (document.contains("apiVersion:")) { // Skip documents that contain only comments.
         String path = path(object(document));
         if (path.isEmpty()) {
           errors.add(UNKNOWN_KIND + " of" + document);

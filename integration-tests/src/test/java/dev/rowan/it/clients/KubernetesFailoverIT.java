@@ -169,8 +169,8 @@ final class KubernetesFailoverIT {
   }
 
   /**
-   * Waits until the killed instance is unregistered. Until then, the next failover would have to
-   * assume that this instance has made writes.
+   * Waits until the killed instance is unregistered. Otherwise the next failover would have to
+   * assume that writes from that instance were lost.
    */
   private static void awaitRemovalOfKilledInstance(ReplicatedDatabase database) {
     await().until(() -> database.registeredInstances(database.standby()) == 2);

@@ -18,8 +18,8 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that Rowan decodes every kind in the latest Kubernetes release in the same way as
- * Kubernetes' own types do.
+ * Tests that Rowan decodes every kind in the latest Kubernetes release exactly as Kubernetes itself
+ * does.
  */
 @Suite.Clients
 final class KubernetesTypesIT {

@@ -57,9 +57,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a mirror of a three-member etcd cluster over a slow link while a maintenance job runs
- * against that cluster. The mirror serves kube-apiserver and a client that holds many leases. It is
- * configured with only the first member, which the job replaces.
+ * Tests a mirror while a maintenance job runs against its source, a three-member etcd cluster
+ * behind a slow link. The mirror serves kube-apiserver and a client that holds many leases. The
+ * mirror is configured with only the first etcd member, which the job replaces.
  *
  * <p>{@code -Drowan.maintenance.minutes} repeats the job for the given number of minutes.
  */
@@ -166,8 +166,8 @@ final class MaintainedSourceIT {
           Scrape.of(rowan.port()).value("rowan_follow_recopies_total"),
           Set.copyOf(failures));
       assertThat(expired).isZero();
-      // A write may fail only if it is in flight to a member that is being removed, or to that
-      // member's leader.
+      // Writes may fail only during a member's removal, and only if they are in flight to that
+      // member or to the leader.
       assertThat(failures).hasSizeLessThanOrEqualTo(jobs * WRITERS);
       assertThat(
               Embedded.output(
@@ -277,7 +277,7 @@ final class MaintainedSourceIT {
   }
 
   /**
-   * Renews all of its leases on one stream, and opens a new stream if that one fails, as etcd's
+   * Renews all of its leases on one stream, and reopens the stream after a failure, as etcd's
    * client does.
    */
   private static final class LeaseHolder {

@@ -34,7 +34,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the objects Rowan prints match those that a real kube-apiserver serves, and that
+ * Tests that Rowan prints objects exactly as a real kube-apiserver serves them, and that
  * kube-apiserver accepts Rowan's manifests.
  */
 @Suite.Clients
@@ -113,7 +113,7 @@ final class ManifestsIT {
   }
 
   /**
-   * Returns whether the history timestamps a new write later than the given time. The history
+   * Returns whether a new write gets a history timestamp later than the given time. The history
    * stores only one timestamp per second.
    */
   private static boolean isAfter(Instant moment, Server server, Client client) {
@@ -265,7 +265,7 @@ final class ManifestsIT {
     assertThat(answer.statusCode()).as(answer.body()).isBetween(200, 202);
   }
 
-  /** Returns the arguments of the command in the manual page that matches the pattern. */
+  /** Finds the command in the manual that matches the pattern, and returns its arguments. */
   private static String command(Pattern wanted) throws IOException {
     Matcher command = wanted.matcher(Files.readString(PAGE));
     assertThat(command.find()).isTrue();

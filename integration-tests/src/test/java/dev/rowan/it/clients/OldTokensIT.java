@@ -135,7 +135,8 @@ final class OldTokensIT {
       var campaigning =
           ElectionGrpc.newFutureStub(alice)
               .campaign(CampaignRequest.newBuilder().setName(bytes("l")).setLease(3).build());
-      // The next caller joins the queue last, so that no other contender waits for its key.
+      // Wait for the earlier callers, so that the next caller is last in the queue and no contender
+      // waits for its key.
       awaitKeys(root, 3);
       var leaving = LockGrpc.newFutureStub(alice).lock(lock(4));
       awaitKeys(root, 4);

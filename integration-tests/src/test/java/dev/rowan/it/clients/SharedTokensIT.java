@@ -28,8 +28,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
- * Tests that when two instances share a database, a token that is issued or invalidated on one
- * takes effect immediately on the other (A-9).
+ * Tests two instances that share a database. Issuing or invalidating a token on one instance must
+ * take effect immediately on the other (A-9).
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Ci
@@ -82,7 +82,7 @@ final class SharedTokensIT {
   }
 
   @Test
-  void tokenIsValidAndThenInvalidatedOnAllInstances() {
+  void issuingAndInvalidatingTokenAffectsAllInstances() {
     String password = "0";
     RangeRequest stale = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
     PutRequest put = PutRequest.newBuilder().setKey(KEY).build();
@@ -116,8 +116,8 @@ final class SharedTokensIT {
   }
 
   /**
-   * A token whose index lies far in the future is rejected like any other invalid token, and the
-   * server doesn't wait to reach that index.
+   * The token's index is far in the future. The server must reject it like any other invalid token,
+   * instead of waiting to reach that index.
    */
   @Test
   void forgedTokenIsRejected() {

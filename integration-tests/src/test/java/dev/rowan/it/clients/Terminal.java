@@ -16,9 +16,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A shell in which the tests' build of etcdctl is configured to use one server. Because the server
- * generates its own random IDs, this class maps each ID in a document to the ID that the server
- * printed at the same position. Not thread-safe.
+ * A shell in which etcdctl is configured to use one server. The server's IDs are random, so they
+ * differ from the IDs in a document. This class matches them up by their position in the output.
+ * Not thread-safe.
  */
 final class Terminal {
   /** The timeout for a command, which is long enough even for a busy machine. */

@@ -42,7 +42,7 @@ abstract class TlsContract {
   abstract Server start(String... flags);
 
   @Test
-  void urlsWithAndWithoutTlsAndUnixSocketsAreServedTogether() {
+  void tlsPlaintextAndUnixSocketUrlsAreServedTogether() {
     String https = "https://127.0.0.1:" + Ports.free();
     String http = "http://127.0.0.1:" + Ports.free();
     Path socket = files.resolve("a.sock");

@@ -281,13 +281,13 @@ final class UndeleteIT {
             Map.entry(
                 "Deployment shop/front", "metadata.annotations.deployment.kubernetes.io/revision"),
             Map.entry("Secret shop/ci-token-admin", "data.token"),
-            // The pod's controller has recreated it, so it gets the defaults of a LimitRange that
-            // is newer than the original pod.
+            // The controller has recreated this pod, so it gets defaults from a LimitRange that was
+            // added after the original pod.
             Map.entry(
                 "Pod shop/db-0",
                 "metadata.annotations.kubernetes.io/limit-ranger spec.containers[0].resources.limits.cpu spec.containers[0].resources.requests.cpu"));
     differing.remove("PersistentVolumeClaim shop/data");
-    // The summary counts the objects that controllers create, but doesn't name them.
+    // The summary reports only the number of controller-created objects, not their names.
     differing.remove("Pod shop/db-0");
     assertThat(summary).contains(differing.keySet());
   }

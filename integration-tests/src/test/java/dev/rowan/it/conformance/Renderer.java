@@ -34,7 +34,7 @@ import java.util.zip.CRC32C;
  */
 final class Renderer {
   /**
-   * Below this revision, revisions are rendered as plain numbers. Such small revisions can't be
+   * Revisions below this threshold are rendered as plain numbers, because they can't be
    * distinguished from other numbers in a request.
    */
   static final int RELATIVE_MIN = 1000;
@@ -50,7 +50,8 @@ final class Renderer {
 
   /**
    * A lease is considered newly granted if its remaining TTL is within this many seconds of the
-   * granted TTL. The remaining TTL is 0 during the last second.
+   * granted TTL. A remaining TTL of 0 still qualifies, because a live lease reports 0 during its
+   * last second.
    */
   private static final int FRESH_LEASE_SECONDS = 20;
 

@@ -205,7 +205,7 @@ public final class Side implements AutoCloseable {
     return begun;
   }
 
-  /** Returns the underlying client, for calls that this class has no method for. */
+  /** Returns the underlying client, for calls that this class doesn't wrap. */
   public Client client() {
     return client;
   }

@@ -80,7 +80,7 @@ public final class Watches implements AutoCloseable {
     return takeResponse();
   }
 
-  /** Records the end of the stream. The caller expects no further response before it. */
+  /** Records the end of the stream, which is expected to arrive next. */
   public void end() {
     next("end");
   }
@@ -106,8 +106,9 @@ public final class Watches implements AutoCloseable {
 
   /**
    * Requests progress until the stream has delivered all events up to a revision, and buffers the
-   * events for {@link #report}. Returns immediately if a watcher starts at a later revision,
-   * because such a watcher receives neither events nor progress notifications.
+   * events for {@link #report}. If any watcher starts at a later revision, this method returns
+   * immediately instead, because that watcher would receive neither events nor progress
+   * notifications.
    *
    * @param revision the store's current revision
    */
@@ -163,7 +164,7 @@ public final class Watches implements AutoCloseable {
 
   private WatchResponse next(String request) {
     return switch (session.next()) {
-      // A late response to one of the progress requests sent by settle() is skipped.
+      // Skip late responses to the progress requests that settle() sent.
       case Received.Response<WatchResponse>(WatchResponse response)
           when settled && isProgress(response) ->
           next(request);

@@ -30,11 +30,11 @@ import org.junit.jupiter.api.Test;
 class ConsoleIT extends OpenConsole {
   private static final int KEYS = 250;
 
-  /** A number of keys that exceeds what the server searches in one call. */
+  /** More keys than the server searches in one call. */
   private static final int SEARCHED = 60_000;
 
   @Test
-  void storePageLinksFromResourceToObject() {
+  void userCanDrillDownFromResourceToObject() {
     open("");
     awaitText(
         "main",
@@ -52,7 +52,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void storePageShowsQuotaLimitsAndPrefixThatFilledStore() {
+  void storePageIdentifiesPrefixThatExhaustedQuota() {
     try (Server own =
             Embedded.overSqlite(
                 "--enable-console",
@@ -82,7 +82,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void storePageShowsBackupStatusAndFailure() throws IOException {
+  void backupStatusAndFailureAreShownOnStorePage() throws IOException {
     Path archive = Server.newFolder("archive");
     try (Server own =
         Embedded.overSqlite(
@@ -140,7 +140,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void searchContinuesAcrossCallsUntilItFindsMatch() {
+  void searchContinuesAcrossCallsUntilMatchIsFound() {
     try (Server own =
             Embedded.overSqlite(
                 "--enable-console", "--history-retention=1h", "--max-txn-ops=" + SEARCHED);
@@ -200,7 +200,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void enteringTimestampOfChangeShowsItsValue() {
+  void enteringTimestampDisplaysValueAtThatTime() {
     shop.put("/timed/a", "here");
     open("key?key=/timed/a");
     awaitText("pre", "here");
@@ -301,7 +301,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void liveChangeSummariesNameTheChangedFieldPaths() {
+  void liveChangeSummariesIncludeChangedFieldPaths() {
     String key = "/registry/deployments/paths/web";
     String web =
         """

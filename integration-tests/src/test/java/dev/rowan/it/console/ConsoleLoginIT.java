@@ -101,7 +101,8 @@ class ConsoleLoginIT {
       browser.click("#brand");
       await()
           .untilAsserted(() -> {
-            browser.click("#refresh"); // The server may still be counting the keys.
+            // Keep refreshing, because the server may still be counting the keys.
+            browser.click("#refresh");
             assertThat(browser.text("main")).contains("Your keys", "/config/public/");
           });
 

@@ -72,7 +72,7 @@ class ConsoleObjectIT extends OpenConsole {
 
       awaitText(".notice", "The history no longer has the value at revision 2");
       assertThat(browser.text("pre")).contains("new");
-      var _ = browser.log(); // This discards the log entry for the rejected request.
+      var _ = browser.log(); // Discard the browser's log entry for the rejected request.
     }
   }
 
@@ -115,8 +115,8 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   /**
-   * Both inputs can be reconstructed from each diff, and its unchanged lines form a longest common
-   * subsequence.
+   * Each diff must allow both inputs to be reconstructed. Its unchanged lines must form a longest
+   * common subsequence.
    */
   @Test
   void diffsAreCompleteAndMinimal() {
@@ -203,7 +203,7 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   @Test
-  void tooDeepOrTooLargeJsonIsShownUnformatted() {
+  void oversizedOrDeeplyNestedJsonIsShownUnformatted() {
     shop.put("/deep/a", "[".repeat(5000) + "1" + "]".repeat(5000));
     shop.put("/deep/a", "[".repeat(5000) + "2" + "]".repeat(5000));
     shop.put("/deep/b", "[".repeat(240) + "0,".repeat(100_000) + "0" + "]".repeat(240));

@@ -71,8 +71,8 @@ class DeletedNamespaceIT {
   }
 
   /**
-   * Asserts that a deleted namespace can be recovered after a restart, and that a copy of the store
-   * at the earlier revision contains its Deployment.
+   * Asserts that a deleted namespace can be recovered after a restart. Also asserts that a copy of
+   * the store from before the deletion contains the namespace's Deployment.
    */
   private static void comesBack(String endpoint, String... flags) {
     String[] all = Stream.concat(Stream.of(KEEPS), Stream.of(flags)).toArray(String[]::new);

@@ -86,8 +86,8 @@ final class Audit {
   }
 
   /**
-   * Finds the write of unknown outcome that produced a transaction. Each write matches at most
-   * once.
+   * Finds the write that produced a transaction, among the writes whose outcome is unknown. Each
+   * write matches at most once.
    */
   private static Write matchUnknownWrite(
       Transaction transaction,

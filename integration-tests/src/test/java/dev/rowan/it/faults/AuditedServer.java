@@ -89,8 +89,8 @@ final class AuditedServer implements AutoCloseable {
   }
 
   /**
-   * Checks that a new watcher that starts at the first revision receives the same events as the
-   * long-running watcher did.
+   * Replays the log from the first revision with a new watcher, and checks that the events match
+   * those of the long-running watcher.
    */
   void checkFullReplay() {
     try (ResumingWatcher whole = ResumingWatcher.from(server, FIRST_REVISION)) {

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests restoring a snapshot of the database's volume while instances are running. Such a restore
- * doesn't change the database's timeline, so only an instance that has seen the lost writes can
- * detect it.
+ * doesn't change the database's timeline, so it can be detected only by an instance that has seen
+ * the lost writes.
  */
 abstract class BackwardsContract {
   private static final Duration RECONNECT_MAX = Duration.ofSeconds(30);
 
-  /** A number of writes that exceeds the number lost by the restore. */
+  /** More writes than the restore loses. */
   private static final int NEW_WRITES = 20;
 
   /** Starts a durable database server. */

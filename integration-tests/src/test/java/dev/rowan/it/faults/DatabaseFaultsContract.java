@@ -38,8 +38,8 @@ abstract class DatabaseFaultsContract {
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
   /**
-   * A lease that outlasts {@link #TTL} and is granted by a separate, healthy store. The test ends
-   * the outage when this lease expires.
+   * A lease that serves as a timer for the outage. It outlasts {@link #TTL} and is granted by a
+   * separate, healthy store. The test ends the outage when this lease expires.
    */
   private static final LeaseGrantRequest WITNESS_TTL =
       LeaseGrantRequest.newBuilder().setTTL(11).build();
@@ -86,7 +86,7 @@ abstract class DatabaseFaultsContract {
   }
 
   @Test
-  void hungDatabaseCausesTimelyErrorsAndNoLostWrites() {
+  void requestsTimeOutWithoutDataLossWhileDatabaseHangs() {
     try (DatabaseServer database = startDatabase();
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()));
         StallDetector stalls = new StallDetector()) {
@@ -99,11 +99,11 @@ abstract class DatabaseFaultsContract {
 
   /**
    * A request that can't get a database connection fails within the timeout, and requests succeed
-   * again after the outage. L-8: a lease that no client could renew during the outage doesn't
-   * expire, even though the leader was idle.
+   * again after the outage. Leases must survive the outage even if the leader was idle, because
+   * clients couldn't renew them (L-8).
    */
   @Test
-  void refusedConnectionsCauseTimelyErrorsAndNoLostWritesOrLeases() {
+  void writesAndLeasesSurviveRefusedDatabaseConnections() {
     try (DatabaseServer database = startDatabase()) {
       String endpoint = database.newDatabase();
       try (Server leader = Rowan.over(endpoint);

@@ -26,10 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the promotion of an asynchronous standby, both when it has the latest commits and when it
- * is missing them.
- */
+/** Tests the promotion of an asynchronous standby, with and without replication lag. */
 abstract class FailoverContract {
   private static final String LOSS = "rowan_lost_writes_timestamp_seconds";
 
@@ -48,9 +45,9 @@ abstract class FailoverContract {
   }
 
   /**
-   * Puts a key with its own name as the value, and retries until the server accepts the write. A
-   * read is used first to wait for any recovery to finish, because a put that times out may still
-   * be applied.
+   * Puts a key with its own name as the value, retrying until the server accepts the write. It
+   * first waits for a read to succeed, because a put that times out during recovery may still be
+   * applied.
    */
   static long put(Server server, String key) {
     var _ = keys(server);
@@ -112,7 +109,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void survivorReplaysKnownWritesOfKilledInstanceAndBumpsRevision() throws Exception {
+  void survivorReplaysWritesItHasSeenAndBumpsRevision() throws Exception {
     try (Server a = Rowan.over(database.endpoint());
         Server b = Rowan.over(database.endpoint())) {
       put(a, "kept");
@@ -165,7 +162,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void serverStoppedOnLostWritesRefusesToStartUntilRevisionIsBumped() throws Exception {
+  void stopPolicyPreventsRestartAfterLostWritesUntilRevisionBump() throws Exception {
     String[] flags = {"--on-lost-writes=stop", "--failover-replay=false"};
     long lost;
     try (Server server = Rowan.over(database.endpoint(), flags)) {
@@ -191,7 +188,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void forcedSwitchBumpsRevisionAfterFailoverLostFirstSwitch() throws Exception {
+  void forcedSwitchBumpsRevisionIfEarlierSwitchWasLostInFailover() throws Exception {
     String follow;
     long lost;
     try (Server source = Rowan.overSqlite()) {
@@ -246,7 +243,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void promotedStandbyIsNotUsedAfterBumpOnFormerPrimary() throws Exception {
+  void revisionBumpOnFormerPrimarySupersedesPromotedStandby() throws Exception {
     try (Server first = Rowan.over(database.endpoint())) {
       put(first, "before");
       database.awaitReplication();
@@ -310,7 +307,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void restartFailsIfDatabaseIsEmptyAfterCrashingWithRowan() throws Exception {
+  void restartFailsIfDatabaseIsEmptyAfterRowanAndDatabaseCrash() throws Exception {
     try (Server server = Rowan.over(database.endpoint(database.primary()))) {
       put(server, "lost");
       server.process().kill();

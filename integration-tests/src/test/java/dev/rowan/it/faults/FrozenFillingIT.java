@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that an instance that freezes during the transaction of a bulk load doesn't block other
- * instances for long.
+ * Freezes an instance in the middle of a bulk load transaction, and checks that other instances
+ * aren't blocked for long.
  */
 @Suite.Follow
 final class FrozenFillingIT {

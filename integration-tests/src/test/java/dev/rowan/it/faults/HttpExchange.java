@@ -27,8 +27,8 @@ record HttpExchange(Socket socket) implements AutoCloseable {
 
   /**
    * Sends a POST request except for its last {@code kept} characters, and returns the unsent
-   * characters. A GET request precedes the POST in the same write, so the response to the GET shows
-   * that the server has started to read the POST.
+   * characters. A GET request is pipelined before the POST in the same write. Once the GET's
+   * response arrives, the server is known to have started reading the POST.
    */
   String beginPost(int kept, String path, String json) throws IOException {
     String request = request(path, json);

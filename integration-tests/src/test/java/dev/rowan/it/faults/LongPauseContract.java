@@ -49,8 +49,8 @@ abstract class LongPauseContract {
   abstract boolean holdsLock(String endpoint);
 
   /**
-   * The paused instance resumes with stale state, according to which a lease that has since been
-   * renewed expired long ago.
+   * The paused instance resumes with stale state, in which a lease appears to have expired long
+   * ago. In fact, the lease was renewed during the pause.
    */
   @Test
   void pausedInstanceDoesNotBlockOthersAndCatchesUpAfterResuming() {

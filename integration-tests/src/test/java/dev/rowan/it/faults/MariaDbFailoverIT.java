@@ -25,7 +25,7 @@ final class MariaDbFailoverIT extends FailoverContract {
   }
 
   @Test
-  void replicaPromotedWhilePrimaryRunsIsReportedAndNoWriteIsLost() throws Exception {
+  void promotingReplicaOfLivePrimaryIsLoggedAndLosesNoWrites() throws Exception {
     try (Server server = Rowan.over(database.endpoint())) {
       put(server, "before");
       database.awaitReplication();
@@ -88,7 +88,7 @@ final class MariaDbFailoverIT extends FailoverContract {
    * that host's writes may have been rolled back.
    */
   @Test
-  void recreatedTableBumpsRevisionEvenIfLastServedRevisionMatches() throws Exception {
+  void revisionIsBumpedAfterTableIsRecreatedWithSameData() throws Exception {
     String endpoint = database.endpoint(database.primary());
     try (Server server = Rowan.over(endpoint);
         Connection connection = database.connect(database.primary());

@@ -27,10 +27,7 @@ import org.junit.jupiter.api.Test;
  */
 @Suite.Databases
 final class PgBouncerIT {
-  /**
-   * The size of PgBouncer's pool, which is smaller than the number of connections that two
-   * instances open.
-   */
+  /** The size of PgBouncer's pool. The two instances together open more connections than this. */
   private static final int POOL = 4;
 
   private static final int EVENTS = 20;
@@ -56,7 +53,7 @@ final class PgBouncerIT {
     second =
         Rowan.inOwnDirectory(
             bouncer.endpoint(direct),
-            // These flags suppress warnings about a slow machine, which the tests don't look for.
+            // These flags suppress slow-request warnings, which are irrelevant to these tests.
             "--warning-unary-request-duration=1h",
             "--warning-apply-duration=1h");
   }
@@ -71,8 +68,8 @@ final class PgBouncerIT {
   }
 
   /**
-   * The instances get no notifications through the pooler, so they must poll. This must not cause
-   * warnings in Rowan's log or in PgBouncer's.
+   * The instances get no notifications through the pooler, so they must poll. Polling must not
+   * cause warnings in Rowan's or PgBouncer's log.
    */
   @Test
   void eventsFromOneInstanceReachWatchersOnOtherInstances() {
@@ -107,7 +104,7 @@ final class PgBouncerIT {
   }
 
   /**
-   * pg_dump empties the search path in this way, on connections that the pooler later hands to
+   * Like pg_dump, the test clears the search path on connections that the pooler later hands to
    * Rowan.
    */
   @Test
@@ -149,7 +146,7 @@ final class PgBouncerIT {
     }
     audited.check(writes);
     audited.checkFullReplay();
-    // Rowan's own notice about the pooler also mentions prepared statements.
+    // Ignore Rowan's own notice about the pooler, which also mentions prepared statements.
     String log = second.process().log().replace("Rowan does not use prepared statements", "");
     assertThat(log).doesNotContain("prepared statement");
   }

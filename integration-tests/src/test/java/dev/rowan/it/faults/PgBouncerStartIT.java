@@ -93,8 +93,8 @@ final class PgBouncerStartIT {
   }
 
   /**
-   * Empties the search path of every pooled connection, by keeping one transaction open on each of
-   * them at the same time.
+   * Empties the search path of every pooled connection. To reach them all, it keeps a transaction
+   * open on each connection at the same time.
    */
   private void emptySearchPaths() throws SQLException {
     String url = endpoint.replace("postgres://postgres@", "jdbc:postgresql://");
@@ -117,8 +117,8 @@ final class PgBouncerStartIT {
   }
 
   /**
-   * The endpoint can override pooler detection, because some proxies report made-up backend process
-   * ids, just as poolers do.
+   * An endpoint parameter can override pooler detection. This is needed because some proxies report
+   * fake backend process ids and would be mistaken for poolers.
    */
   @Test
   void endpointParameterOverridesPoolerDetection() {

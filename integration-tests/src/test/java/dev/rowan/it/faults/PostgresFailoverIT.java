@@ -90,7 +90,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void writeWithCancelledReplicationWaitIsNotAcknowledgedOrVisible() throws Exception {
+  void cancellingReplicationWaitDoesNotAcknowledgeOrExposeWrite() throws Exception {
     replicateSynchronously();
     try (Server writer = Rowan.over(database.endpoint());
         Server reader = Rowan.over(database.endpoint());
@@ -137,7 +137,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void unreadableTimelineLogsWarningAndNoRevisionIsReused() throws Exception {
+  void revisionsAreNotReusedEvenIfTimelineIsUnreadable() throws Exception {
     execute(
         "CREATE ROLE plain LOGIN",
         "GRANT CREATE ON SCHEMA public TO plain",

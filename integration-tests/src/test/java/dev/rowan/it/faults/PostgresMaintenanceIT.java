@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that two instances that share a database agree on store-wide state, such as alarms and
+ * Tests that two instances on the same database agree on store-wide state, such as alarms and
  * hashes.
  */
 @Suite.Databases

@@ -30,7 +30,7 @@ final class SharedPortIT {
   }
 
   @Test
-  void bothProcessesGetConnectionsAndOneKeepsServingAfterOtherExits() {
+  void sharedPortKeepsServingAfterOneProcessExits() {
     String database = PostgresServer.shared().newDatabase();
     int metrics = Ports.free();
     try (Server first = Rowan.over(database, flags("first", metrics));

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the settings that the launcher chooses under a memory limit that the kernel enforces. */
+/** Tests the launcher's choice of settings under a kernel-enforced memory limit. */
 @Suite.Packages
 final class SmallMachineIT {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1024]);
@@ -83,7 +83,7 @@ final class SmallMachineIT {
   }
 
   @Test
-  void serverWith128MiBServesKubeApiserverAndListsOf10Megabytes() throws Exception {
+  void serverWith128MiBHandlesKubeApiserverAndLargeLists() throws Exception {
     try (Server server = start();
         KubeApiserver apiserver = KubeApiserver.start(server);
         Client client = server.client()) {

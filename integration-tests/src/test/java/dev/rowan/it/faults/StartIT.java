@@ -54,7 +54,7 @@ final class StartIT {
   }
 
   @Test
-  void classCacheTrainingDoesNotBlockStartupAndIsRetriedIfKilled(@TempDir Path folder)
+  void classCacheTrainingRunsInBackgroundAndIsRetriedIfKilled(@TempDir Path folder)
       throws IOException {
     Path script = Launcher.untrained(folder);
     Path lock = folder.resolve(".mvn/building");
@@ -103,8 +103,8 @@ final class StartIT {
   }
 
   /**
-   * Stops the class cache training by signalling only the process that the launcher reported. That
-   * process's JVM must exit too.
+   * Stops the class cache training by signalling only the process that the launcher reported. The
+   * training JVM must exit too.
    */
   private static void endTraining(Path lock) throws IOException {
     ProcessHandle trainer = trainer(lock);

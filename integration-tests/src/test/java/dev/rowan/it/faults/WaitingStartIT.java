@@ -101,8 +101,7 @@ final class WaitingStartIT {
   }
 
   private static void assertWaits(int port, String reason) throws IOException {
-    // The port starts responding before the startup code reports what it is waiting for, so the
-    // test polls.
+    // Poll, because the port starts responding before the server reports why it is waiting.
     String failed = "[-]linearizable_read failed: " + reason;
     await()
         .atMost(START_MAX)

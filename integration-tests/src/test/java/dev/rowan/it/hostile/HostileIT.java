@@ -30,8 +30,8 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests a server with a small heap against a misbehaving client, while a well-behaved client must
- * be served throughout.
+ * Tests how a server with a small heap handles a misbehaving client. It must keep serving a
+ * well-behaved client throughout.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @Timeout(60)
@@ -40,7 +40,7 @@ final class HostileIT {
   private static final int HEAP_MIB = 96;
 
   /**
-   * The limit on resident memory: the heap, the same amount again for buffers, and the JVM's own
+   * The limit on resident memory: twice the heap size to allow for buffers, plus the JVM's own
    * overhead.
    */
   private static final long RSS_MIB_MAX = 2 * HEAP_MIB + 250;
@@ -86,7 +86,7 @@ final class HostileIT {
   }
 
   @Test
-  void garbageAndIdleConnectionsDoNotBlockOtherClients() throws IOException {
+  void idleOrMalformedConnectionsDoNotBlockOtherClients() throws IOException {
     var random = new Random(1);
     List<Socket> open = new ArrayList<>();
     try {

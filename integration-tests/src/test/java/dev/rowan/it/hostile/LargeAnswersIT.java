@@ -95,7 +95,8 @@ class LargeAnswersIT {
       HttpResponse<String> tooMany = range(http, server, 35);
       assertThat(tooMany.statusCode()).isEqualTo(429);
       assertThat(tooMany.body()).contains("too large for JSON");
-      // These responses together exceed the limit, so each of them must release its memory.
+      // Together these responses exceed the limit, so they succeed only if the server frees each
+      // one's memory.
       for (int i = 0; i < 4; i++) {
         assertThat(range(http, server, 5).body().length()).isGreaterThan(5 * VALUE.size());
       }

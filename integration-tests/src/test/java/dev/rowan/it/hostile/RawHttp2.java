@@ -142,8 +142,8 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /**
-   * Decodes the first HEADERS frame of a connection. Later frames can't be decoded this way,
-   * because they depend on earlier ones.
+   * Decodes a HEADERS frame. Works only for a connection's first HEADERS frame, because later ones
+   * depend on the header compression state.
    */
   static Http2Headers decoded(Frame headers) throws Http2Exception {
     return new DefaultHttp2HeadersDecoder()

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Runs every HTTP case against the server that a subclass starts. The responses must equal etcd's,
- * which are stored by {@link Recording}. The server starts empty and runs all cases in order, so
+ * Runs every HTTP case against a server started by the subclass. The responses must match etcd's
+ * recorded responses ({@link Recording}). The server starts empty and runs all cases in order, so
  * its revisions match etcd's.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)

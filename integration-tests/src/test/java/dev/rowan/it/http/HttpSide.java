@@ -29,10 +29,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 
 /**
- * Sends HTTP requests to one of the compared servers, and records each request with its response.
- * JSON is recorded without whitespace between tokens, because etcd's whitespace varies from build
- * to build, but the order of the fields is preserved. Values that differ between any two servers
- * are masked. Not thread-safe.
+ * Sends HTTP requests to one of the servers being compared, and records each request with its
+ * response. Whitespace between JSON tokens is removed, because it varies between etcd builds. Field
+ * order is preserved, and server-specific values are masked. Not thread-safe.
  */
 final class HttpSide implements AutoCloseable {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
@@ -83,8 +82,8 @@ final class HttpSide implements AutoCloseable {
   }
 
   /**
-   * Registers a lease id that the server chose, so that it is rendered as a sequence number (#1, #2
-   * …) from then on.
+   * Registers a server-assigned lease id. From then on, the id is recorded as a sequence number
+   * (#1, #2 …).
    */
   void maskLease(String leaseId) {
     chosenLeases.putIfAbsent(leaseId, "#" + (chosenLeases.size() + 1));

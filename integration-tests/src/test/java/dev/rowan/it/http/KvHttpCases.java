@@ -123,8 +123,8 @@ final class KvHttpCases {
   }
 
   /**
-   * Compares mainly the structure of these responses, because their values differ as listed in
-   * docs/compatibility.md.
+   * Mostly compares the structure of the responses, because their values differ from etcd's (see
+   * docs/compatibility.md).
    */
   private static void server(HttpSide s) {
     s.shape("/v3/maintenance/status", "{}");

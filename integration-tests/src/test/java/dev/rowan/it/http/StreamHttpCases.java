@@ -91,7 +91,7 @@ final class StreamHttpCases {
   }
 
   /**
-   * Returns the message that the server sends on a WebSocket to an unknown path. Retries for etcd,
+   * Opens a WebSocket to an unknown path, and returns the server's message. Retries against etcd,
    * which occasionally closes the socket without sending anything.
    */
   private static String rejection(HttpSide s, URI uri) {

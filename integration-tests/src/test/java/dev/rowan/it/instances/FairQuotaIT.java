@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that all instances or quorum members reject the same flood of writes, even after a restart,
- * and that they all accept writes again after a cleanup.
+ * Tests that all instances or quorum members enforce the quota against a flood of writes, even
+ * after a restart. After a cleanup, they must accept writes again.
  */
 @Suite.Ci
 final class FairQuotaIT {
@@ -40,29 +40,29 @@ final class FairQuotaIT {
 
   private final Random random = new Random(1);
 
-  /** The number of random bytes in each report, which PostgreSQL can't compress. */
+  /** The number of random bytes in each report. PostgreSQL can't compress these bytes. */
   private int randomBytes = 75_000;
 
   @Test
-  void postgresInstancesRejectTheSameFlood() {
+  void allPostgresInstancesEnforceQuota() {
     overInstances(PostgresServer.shared().newDatabase());
   }
 
   @Test
   @Suite.Databases
-  void postgresInstancesRejectTheSameFloodOfCompressibleValues() {
+  void allPostgresInstancesEnforceQuotaForCompressibleValues() {
     randomBytes = 20_000;
     overInstances(PostgresServer.shared().newDatabase());
   }
 
   @Test
   @Suite.Databases
-  void mariaDbInstancesRejectTheSameFlood() {
+  void allMariaDbInstancesEnforceQuota() {
     overInstances(MariaDbServer.shared().newDatabase());
   }
 
   @Test
-  void nonLeaderAcceptsWritesToLimitedPrefixSoonAfterCompaction() {
+  void compactionQuicklyFreesPrefixQuotaOnNonLeader() {
     String endpoint = PostgresServer.shared().newDatabase();
     String[] flags = {"--quota-policy=fair", "--quota-limits=" + REPORTS + "=1MiB"};
     try (Server first = Embedded.over(endpoint, flags);
@@ -75,8 +75,8 @@ final class FairQuotaIT {
 
       compact(client);
 
-      // If it weren't close to a limit, this instance would leave the pruning to the leader for a
-      // minute.
+      // A non-leader normally waits a minute for the leader to prune. This one doesn't wait,
+      // because it is close to a quota limit.
       put(other, LEASE, "renewed");
       await().atMost(Duration.ofSeconds(45)).until(() -> oldBytes(other) == 0);
       put(other, REPORTS + 0, report(false));
@@ -97,7 +97,7 @@ final class FairQuotaIT {
   }
 
   @Test
-  void quorumFollowerAndLeaderRejectTheSameFlood() {
+  void quorumFollowerAndLeaderBothEnforceQuota() {
     List<Server> members = Embedded.quorum(3, FLAGS);
     try {
       floodAndCleanUp(Server.follower(members), Server.leader(members));

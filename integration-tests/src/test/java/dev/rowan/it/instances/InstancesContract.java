@@ -31,15 +31,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests three equivalent instances that share a database: the member list, leadership, and that
- * clients can use any instance interchangeably.
+ * Tests three equivalent instances that share a database. Covers the member list, leadership, and
+ * clients that switch between instances.
  */
 abstract class InstancesContract {
   private static final int COUNT = 3;
 
   /**
-   * An instance is considered alive for ten seconds after its last heartbeat. The rest is slack for
-   * a busy machine.
+   * The timeout for a dead instance to be detected. Detection takes ten seconds from the last
+   * heartbeat, and the rest is a margin for busy machines.
    */
   private static final Duration GONE_MAX = Duration.ofSeconds(40);
 
@@ -120,7 +120,7 @@ abstract class InstancesContract {
    * has died.
    */
   @Test
-  void leaseExpiresOnceAndNotEarlyAfterLeaderIsKilled() {
+  void killingLeaderCausesNoEarlyOrDuplicateLeaseExpiry() {
     Client second = clients.get(1);
     long ttlSeconds = 5;
     long lease =
@@ -154,7 +154,7 @@ abstract class InstancesContract {
     }
   }
 
-  /** Checks KV-61 on an instance that leaves the pruning to another instance. */
+  /** KV-61: a physical compaction must complete even if another instance does the pruning. */
   @Test
   void physicalCompactionCompletesOnNonLeaderInstance() {
     Client last = clients.get(2);

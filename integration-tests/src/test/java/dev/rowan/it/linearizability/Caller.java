@@ -28,8 +28,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Caller implements AutoCloseable {
   /**
-   * One deadline is shorter than the server's timeout (7 s) and the other is longer, so that either
-   * the client or the server can time out first.
+   * The short deadline is below the server's timeout (7 s) and the long one is above it, so that
+   * both client and server timeouts occur.
    */
   private static final Duration SHORT = Duration.ofSeconds(2);
 
@@ -97,9 +97,9 @@ final class Caller implements AutoCloseable {
   }
 
   /**
-   * Records a failed call, unless the failure carries no information. Skips requests that were
-   * never sent, requests that a learner rejected, and reads without a response. If the log contains
-   * a skipped write anyway, the check reports that no client requested it.
+   * Records a failed call, except for unsent requests, requests rejected by a learner, and reads
+   * without a response. Such failures carry no information. If an unrecorded write appears in the
+   * log anyway, the checker reports that no client requested it.
    */
   private void recordFailure(String incarnation, Message request, long invoked, Status status) {
     long returned = System.nanoTime();

@@ -65,8 +65,8 @@ final class Claims {
   }
 
   /**
-   * Attributes the revision in a revocation's response to that revocation, but only if it deleted
-   * keys. Revoking a lease without keys creates no revision.
+   * Matches a lease revocation to the revision in its response, provided that the revocation
+   * deleted keys. Revoking a lease without keys creates no revision.
    */
   private void claimIfRevoked(Operation revoke, long revision) {
     if (log.has(revision)
@@ -118,8 +118,8 @@ final class Claims {
   }
 
   /**
-   * Returns whether the operation can have written keys. Reads and lease grants can't, and neither
-   * can a revocation if another revocation of the same lease was acknowledged.
+   * Returns whether the operation may have written keys. This is false for reads and lease grants.
+   * It is also false for a revocation if another revocation of the same lease was acknowledged.
    */
   private boolean canWrite(Operation operation) {
     return switch (operation.request()) {
@@ -131,8 +131,8 @@ final class Claims {
   }
 
   /**
-   * Returns whether the operation could have written the revision. A revocation can't have done so
-   * if a later revision attaches a key to its lease.
+   * Returns whether the operation could have written the revision. A revocation is ruled out if a
+   * later revision attaches a key to the same lease.
    */
   private boolean couldHaveWritten(Operation operation, long revision) {
     boolean tooEarly =

@@ -114,9 +114,9 @@ final class FaultInjector {
   }
 
   /**
-   * Reads a clock that is paused while a fault is being injected or removed. That time is excluded
-   * because restarting all members twice takes minutes on a busy machine, during which no requests
-   * are served. May be called from any thread.
+   * Returns the time on a clock that pauses while a fault is being injected or removed. The clock
+   * pauses because restarting all members twice can take minutes on a busy machine, and no requests
+   * are served in that time. May be called from any thread.
    */
   synchronized long nanoTime() {
     return changeNanos.orElseGet(System::nanoTime) - changingNanos;

@@ -14,7 +14,10 @@ import java.util.stream.Collectors;
 
 /** Checks that every instance reports the right keys for each lease at the end of a run. */
 final class FinalLeaseCheck {
-  /** The number of most recent leases to check, because a run grants thousands of them. */
+  /**
+   * The maximum number of leases to check. A run grants thousands, so only the most recent ones are
+   * checked.
+   */
   private static final int CHECKED_MAX = 50;
 
   private FinalLeaseCheck() {}

@@ -28,9 +28,9 @@ final class Flow {
     DELAY,
     /** Holds bytes back, as when packets are lost and retransmitted. */
     HOLD,
-    /** Drops the next bytes, and closes the connection. */
+    /** Drops the next chunk of bytes, and closes the connection. */
     LOSE,
-    /** Forwards half of the next bytes, then closes the connection. */
+    /** Forwards half of the next chunk of bytes, then closes the connection. */
     HALVE,
     /** Chooses at random between forwarding, delaying and {@link #HALVE}. */
     FLAKY

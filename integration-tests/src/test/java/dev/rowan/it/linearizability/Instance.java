@@ -57,8 +57,8 @@ final class Instance {
   }
 
   /**
-   * Counts a response that shows that the store is working. Responses to serializable reads don't
-   * qualify.
+   * Counts a response as evidence that the store is working. Responses to serializable reads are
+   * not such evidence.
    */
   void countResponse() {
     responses.incrementAndGet();

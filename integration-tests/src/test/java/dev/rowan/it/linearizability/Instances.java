@@ -16,8 +16,8 @@ final class Instances {
   private Instances() {}
 
   /**
-   * Starts the instances on a newly started database server, and takes ownership of that server:
-   * closing the subject stops it.
+   * Starts the instances on a newly started database server. Closing the returned subject also
+   * stops the database server.
    */
   static Subject over(DatabaseServer database) {
     String endpoint = database.newDatabase();

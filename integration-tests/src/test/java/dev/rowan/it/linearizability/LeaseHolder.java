@@ -52,7 +52,7 @@ final class LeaseHolder implements AutoCloseable {
    * Creates a client that doesn't hold a lease yet.
    *
    * @param firstId the id of the first lease; later leases get consecutive ids
-   * @param expiryClock the clock, in nanoseconds, against which the wait for an expiry times out
+   * @param expiryClock the nanosecond clock for the timeout on lease expiry
    */
   LeaseHolder(
       List<Instance> instances, SplittableRandom random, long firstId, LongSupplier expiryClock) {
@@ -74,8 +74,8 @@ final class LeaseHolder implements AutoCloseable {
     }
 
     /**
-     * Returns the earliest time at which the lease may expire if it was granted or renewed after
-     * {@code fromNanos}.
+     * Returns the lease's earliest allowed expiry time, given a grant or renewal after {@code
+     * fromNanos}.
      */
     long endNanos(long fromNanos) {
       return fromNanos + TimeUnit.SECONDS.toNanos(ttlSeconds);

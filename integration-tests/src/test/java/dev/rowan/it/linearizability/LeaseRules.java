@@ -106,8 +106,8 @@ final class LeaseRules {
   }
 
   /**
-   * Returns the revocations that clients observed. A "not found" error proves a revocation if the
-   * grant had already completed and only one revocation was requested.
+   * Returns the revocations that clients observed through "not found" errors. Such an error counts
+   * only if the lease had already been granted and has exactly one revoke request.
    */
   List<Observation> observations(List<Operation> operations) {
     List<Observation> all = new ArrayList<>();
@@ -129,7 +129,10 @@ final class LeaseRules {
     return all;
   }
 
-  /** Returns the leases whose absence could have caused the operation to be rejected. */
+  /**
+   * Returns the leases that the operation refers to, any of which may have caused a "not found"
+   * error.
+   */
   private static Stream<Long> leases(Operation operation) {
     return switch (operation.request()) {
       case PutRequest put -> Stream.of(put.getLease());

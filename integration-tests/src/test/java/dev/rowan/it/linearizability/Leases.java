@@ -6,7 +6,10 @@ import java.util.SplittableRandom;
 
 /** The lease ids that clients share. Each id is granted once. Thread-safe. */
 final class Leases {
-  /** Requests choose from at most this many live leases, and the same number of revoked ones. */
+  /**
+   * The maximum number of live leases that requests choose from. The same limit applies to revoked
+   * leases.
+   */
   private static final int KEPT_MAX = 5;
 
   private final List<Long> all = new ArrayList<>();
@@ -36,7 +39,10 @@ final class Leases {
     return id;
   }
 
-  /** Picks a live or, less often, a revoked lease. Returns 1 if there is none to pick. */
+  /**
+   * Picks a random lease, which is usually live but sometimes revoked. Returns lease id 1 if there
+   * is none to pick.
+   */
   synchronized long pick(SplittableRandom random) {
     List<Long> from = revoked.isEmpty() || random.nextInt(8) > 0 ? live : revoked;
     return from.isEmpty() ? 1 : from.get(random.nextInt(from.size()));

@@ -36,8 +36,8 @@ abstract class LinearizabilityContract {
   };
 
   /**
-   * The maximum duration of a single run, which is limited because a run keeps everything that it
-   * records in memory.
+   * The maximum duration of a single run. The limit bounds memory use, because all recorded
+   * operations stay in memory.
    */
   private static final int RUN_SECONDS_MAX = 90;
 

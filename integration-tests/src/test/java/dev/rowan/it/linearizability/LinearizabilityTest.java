@@ -305,7 +305,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void deleteIsNotMistakenForRevocationOfLeaseThatStillExists() {
+  void deleteIsNotMistakenForLeaseRevocation() {
     run.applyAndRecord(grant(7), 1, 2);
     run.applyAndRecord(put("a", "1").setLease(7).build(), 3, 4);
     run.recordUnknown(revoke(7), 5);
@@ -373,7 +373,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void writeOrderedBeforeAlreadyObservedRevocationIsDetected() {
+  void writeReorderedBeforeLeaseRevocationIsDetected() {
     run.applyAndRecord(grant(7), 1, 2);
     run.applyAndRecord(put("a", "0").setLease(7).build(), 3, 4);
     run.applyAndRecord(put("b", "1").build(), 8, 9);

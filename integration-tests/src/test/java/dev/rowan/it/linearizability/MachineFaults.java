@@ -16,10 +16,7 @@ import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Faults of the hosts that run a quorum: clocks that jump by more than any lease's TTL, and slow
- * disks.
- */
+/** Host-level faults for a quorum: slow disks, and clock jumps larger than any lease's TTL. */
 final class MachineFaults {
   /** The size of a clock jump, which exceeds the TTL of every lease in a run. */
   private static final Duration JUMP = Duration.ofDays(30);

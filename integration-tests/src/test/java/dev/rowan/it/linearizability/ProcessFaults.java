@@ -7,7 +7,7 @@ import java.util.concurrent.Executors;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 
-/** Faults that kill or suspend quorum members, which are chosen by their Raft role. */
+/** Faults that select quorum members by Raft role, and kill or suspend them. */
 final class ProcessFaults {
   private static final int KILLS_IN_A_ROW = 2;
 

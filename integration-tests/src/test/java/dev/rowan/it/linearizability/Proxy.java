@@ -149,8 +149,8 @@ final class Proxy implements AutoCloseable {
   }
 
   /**
-   * Copies bytes in one direction. While the flow holds bytes back, it also delays closing the
-   * connection.
+   * Copies bytes in one direction. If the flow is holding bytes back, closing the connection is
+   * delayed too.
    */
   private void pump(Link link, Socket source, Socket sink, Flow flow) {
     byte[] buffer = new byte[BUFFER_BYTES];

@@ -184,7 +184,7 @@ final class Quorum implements AutoCloseable {
     return (number + random.nextInt(1, MEMBERS)) % MEMBERS;
   }
 
-  /** Returns the member that is neither of the given two. */
+  /** Returns the third member, given the other two. */
   int third(int one, int other) {
     return IntStream.range(0, MEMBERS)
         .filter(member -> member != one && member != other)

@@ -31,8 +31,7 @@ final class QuorumFollowersIT {
   private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
   /**
-   * Flags that truncate the Raft log early, so that it doesn't contain the entries that a member
-   * missed.
+   * Flags that truncate the Raft log early, so that a lagging member can't catch up from the log.
    */
   private static final String[] SHORT_LOG = {
     "--snapshot-count=100", "--snapshot-catchup-entries=20"
@@ -108,7 +107,7 @@ final class QuorumFollowersIT {
   }
 
   @Test
-  void restartedMemberCopiesLeadersStoreWhileWritesContinue()
+  void restartedMemberCatchesUpByFullCopyDuringWrites()
       throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
       int away = quorum.follower();
@@ -120,7 +119,7 @@ final class QuorumFollowersIT {
   }
 
   @Test
-  void newMemberCopiesLeadersStoreWhileWritesContinue()
+  void newMemberCatchesUpByFullCopyDuringWrites()
       throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
       int slot = quorum.follower();
@@ -130,8 +129,8 @@ final class QuorumFollowersIT {
   }
 
   /**
-   * Makes a member miss more entries than the Raft log retains, and checks that it catches up when
-   * it rejoins while writes continue.
+   * Makes a member miss more entries than the Raft log retains. Then checks that the member catches
+   * up after rejoining, while writes continue.
    */
   private static void catchUp(Quorum quorum, int behind, Runnable comeBack)
       throws InterruptedException, ExecutionException {

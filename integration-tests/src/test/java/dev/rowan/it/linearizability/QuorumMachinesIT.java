@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration SLOW = Duration.ofSeconds(1);
 
-  /** A delay of more than two election timeouts, which is when the leader resends an entry. */
+  /**
+   * A delay long enough for the leader to resend an entry, which happens after two election
+   * timeouts.
+   */
   private static final Duration VERY_SLOW = Duration.ofSeconds(4);
 
   @Override
@@ -70,8 +73,8 @@ final class QuorumMachinesIT extends LinearizabilityContract {
   }
 
   /**
-   * Waits until the member list contains every member's client URLs. Each member publishes its URLs
-   * in a separate log entry, and the test's put would otherwise also wait for that entry's fsync.
+   * Waits until every member has published its client URLs. Each member does so in a separate log
+   * entry, whose fsync would otherwise delay the test's put.
    */
   private static void awaitPublished(Client client) {
     await()

@@ -40,8 +40,8 @@ final class RandomRun {
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
-   * The number of responses that a run needs per second of its nominal duration. On a slow machine,
-   * the run is extended to reach it.
+   * The minimum number of responses per second of nominal run time. On a slow machine, the run is
+   * extended until it has enough responses.
    */
   private static final int RESPONSES_PER_SECOND_MIN = 5;
 
@@ -63,7 +63,7 @@ final class RandomRun {
   private final List<Watch> watches = new ArrayList<>();
   private final List<Future<?>> watching = new ArrayList<>();
 
-  /** Findings that report that the run had too few responses or faults. */
+  /** Findings about insufficient coverage: too few responses or too few faults. */
   private final List<String> coverageFindings = new ArrayList<>();
 
   /**
@@ -209,8 +209,8 @@ final class RandomRun {
 
   /**
    * Waits until all instances have recovered from the last fault. Each instance must write one key,
-   * which flushes its pending work, and then read all keys. Every watcher must then reach the last
-   * of the resulting revisions.
+   * which flushes its pending work, and then read all keys. Finally, every watcher must catch up
+   * with these writes.
    */
   private void awaitRecovery() throws InterruptedException, ExecutionException {
     try (Caller caller = caller("end")) {

@@ -25,9 +25,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates random requests on so few keys that clients contend constantly. Each put has a unique
- * value. The generator remembers the last state of each key that its client read, so that about
- * half of the compares succeed. Not thread-safe.
+ * Generates random requests on a small set of keys, so that clients contend constantly. Each put
+ * has a unique value. The generator remembers each key's last known state, so that about half of
+ * the compares succeed. Not thread-safe.
  */
 final class RequestMaker {
   private static final List<String> KEYS = List.of("a0", "a1", "a2", "a3", "b0", "b1", "b2", "b3");

@@ -22,8 +22,8 @@ final class RunCheck {
   /**
    * Runs both checks, and returns the findings.
    *
-   * @param records the watch records, starting with that of the watcher that read the final log;
-   *     together, the watchers of all keys must cover every revision
+   * @param records one record per watcher. The first is from the watcher that read the final log.
+   *     Together, the watchers on the whole keyspace must cover every revision.
    */
   static List<String> check(Journal journal, List<WatchRecord> records) {
     List<Operation> operations = journal.operations();

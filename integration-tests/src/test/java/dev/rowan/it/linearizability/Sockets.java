@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 /** Finds the process that opened a connection, using Linux's {@code /proc}. */
 final class Sockets {
   /**
-   * The lookup is retried because the kernel's socket table may change during a read, which can
-   * then miss a line.
+   * The number of lookup attempts. A read can miss a line if the kernel's socket table changes
+   * concurrently.
    */
   private static final int ATTEMPTS = 3;
 
@@ -57,7 +57,7 @@ final class Sockets {
     }
   }
 
-  /** Returns whether a process has a file descriptor open that links to the given name. */
+  /** Returns whether any of the process's open file descriptors links to the given name. */
   static boolean has(long pid, String name) {
     try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(pid), "fd"))) {
       return files.anyMatch(file -> leadsTo(file, name));

@@ -174,7 +174,7 @@ final class Watch implements Runnable {
     }
   }
 
-  /** Adds a finding unless the stream ended with a status after which a client would retry. */
+  /** Adds a finding if the stream ended with a non-retryable status. */
   private void checkEndStatus(Status status) {
     String text = String.valueOf(status.getDescription());
     boolean broken =

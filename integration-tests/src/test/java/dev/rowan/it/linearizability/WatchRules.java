@@ -76,8 +76,8 @@ final class WatchRules {
   }
 
   /**
-   * Checks a response that arrives before the watcher's creation is confirmed. Only a requested
-   * progress notification may do so, and it then doesn't apply to this watcher (W-15).
+   * Checks a response that arrives before the "created" response. Only a reply to a progress
+   * request may arrive this early, and such a reply doesn't apply to this watcher (W-15).
    */
   private void checkBeforeCreated(WatchResponse response) {
     if (response.getWatchId() != PROGRESS_WATCH_ID || response.getEventsCount() > 0) {
@@ -166,8 +166,8 @@ final class WatchRules {
   }
 
   /**
-   * Describes a revision that is older than expected, which is either a duplicate or the remainder
-   * of a torn transaction.
+   * Describes a revision that arrived later than expected. Its events are either duplicates or the
+   * remainder of a torn transaction.
    */
   private String describeOldRevision(long revision, List<Event> events) {
     if (revision < record.request().getStartRevision()) {

@@ -148,7 +148,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void onlyRequestedProgressMayPrecedeCreatedResponse() {
+  void onlyProgressReplyMayArriveBeforeWatchIsCreated() {
     receive(at(5).setWatchId(-1));
     receiveCreatedAt(4);
     receive(5);
@@ -160,7 +160,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void progressToNonexistentRevisionIsDetected() {
+  void progressNotificationWithNonexistentRevisionIsDetected() {
     receiveCreatedAt(5);
     receive(at(9));
 

@@ -178,11 +178,11 @@ class MetricsIT {
   }
 
   /**
-   * For every service that Rowan serves, each combination of method and status code is exported as
-   * zero before it first occurs.
+   * For each of Rowan's services, the series for every method and status code must exist from
+   * startup, with a value of zero.
    */
   @Test
-  void everyGrpcSeriesOfEtcdIsExported() {
+  void allEtcdGrpcSeriesAreExported() {
     Set<String> served =
         series(actual, name -> name.startsWith("grpc_server_started_total"))
             .map(MetricsIT::service)
@@ -292,7 +292,7 @@ class MetricsIT {
   }
 
   @Test
-  void mirrorExportsMirrorSpecificSeries() throws IOException {
+  void mirrorMetricsAreExportedInFollowMode() throws IOException {
     try (Server source = Embedded.overSqlite();
         Server follower = Embedded.overSqlite("--follow=" + Members.url(source.port()))) {
       Scrape scrape = Scrape.of(follower.port());
@@ -308,7 +308,7 @@ class MetricsIT {
   }
 
   @Test
-  void storeAtQuotaLimitExportsPerOwnerSeries() throws IOException {
+  void perOwnerMetricsAreExportedWhenQuotaLimitIsReached() throws IOException {
     try (Server flooded = Embedded.overSqlite("--quota-policy=fair", "--quota-limits=/a/=100KiB");
         Client client = flooded.client()) {
       var put = Requests.put("/a/report", "x".repeat(60_000)).build();

@@ -88,8 +88,8 @@ final class Queries {
   }
 
   /**
-   * Returns the series and labels that the queries use but the server doesn't export, each with the
-   * expression that uses it.
+   * Finds series and labels that are queried but not exported. Returns each one with the expression
+   * that uses it.
    */
   static Set<String> missing(Scrape scrape) throws IOException {
     Set<String> missing = new TreeSet<>();
@@ -99,33 +99,30 @@ final class Queries {
     return missing;
   }
 
-  /**
-   * Returns whether the string starts with the name of a metric that only a server with --follow
-   * exports.
-   */
+  /** Returns whether the string starts with the name of a mirror-only metric (see --follow). */
   static boolean isOfFollower(String text) {
     return text.startsWith("rowan_follow_");
   }
 
   /**
-   * Returns whether the string starts with the name of a metric that exists only while a quota
-   * owner is growing or has a limit.
+   * Returns whether the string starts with the name of a per-owner quota metric. Such metrics exist
+   * only while an owner's usage is growing or has a limit.
    */
   static boolean isOfOwner(String text) {
     return text.matches("rowan_quota_(growth|seconds|refused|limit)_.*");
   }
 
   /**
-   * Returns whether the metric is exported only under special conditions, so that {@link MetricsIT}
-   * checks it on a separate server.
+   * Returns whether the metric is exported only under special conditions. {@link MetricsIT} checks
+   * such metrics on a separate server.
    */
   static boolean isConditional(String text) {
     return isOfFollower(text) || isOfOwner(text);
   }
 
   /**
-   * Returns the series and labels that a single expression or its surrounding text uses but the
-   * server doesn't export.
+   * Returns the series and labels that are used in an expression or its surrounding text, but are
+   * not exported.
    */
   static Set<String> missing(String expression, String around, Scrape scrape) {
     Set<String> missing = new TreeSet<>();
@@ -207,7 +204,7 @@ final class Queries {
   }
 
   /**
-   * Returns the metrics that the operator documentation mentions, except those that it lists as
+   * Returns the metrics mentioned in the operator documentation, except those documented as
    * omitted.
    */
   static Set<String> named() throws IOException {

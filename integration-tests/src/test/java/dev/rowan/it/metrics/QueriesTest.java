@@ -9,10 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that {@link Queries} detects the series and labels that an expression uses but a server
- * doesn't export.
- */
+/** Tests that {@link Queries} detects series and labels that are queried but not exported. */
 class QueriesTest {
   private static final Scrape SCRAPE =
       new Scrape(
@@ -59,7 +56,7 @@ class QueriesTest {
   }
 
   @Test
-  void labelsInTextTemplatesAreCheckedToo() {
+  void unknownLabelInTextTemplateIsDetected() {
     assertThat(Queries.missing("up_since", "It is {{ $labels.instance }}.", SCRAPE)).isEmpty();
     assertThat(Queries.missing("up_since", "It is {{ $labels.method }}.", SCRAPE)).hasSize(1);
     assertThat(Queries.missing("calls_total", "{{method}} {{verb}}", SCRAPE)).hasSize(1);

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
- * Compares the metrics of a Rowan quorum's members with those of an etcd cluster's members, after
- * sending the same calls to both (H-7, H-8).
+ * Sends the same calls to a Rowan quorum and an etcd cluster, and compares their members' metrics
+ * (H-7, H-8).
  */
 @TestInstance(Lifecycle.PER_CLASS)
 @Suite.Quorum
@@ -36,10 +36,7 @@ final class QuorumMetricsIT {
   private static final int PUTS = 20;
   private static final String[] FLAGS = SteadyLeader.flags("--metrics=extensive");
 
-  /**
-   * The prefix of the documented reason for metrics that a single instance omits but quorum members
-   * do export.
-   */
+  /** The phrase that marks a metric in the documentation as exported only by quorum members. */
   private static final String OF_A_QUORUM = "Exported in a quorum only";
 
   /** A metric that, according to the documentation, not even quorum members export. */
@@ -187,7 +184,7 @@ final class QuorumMetricsIT {
 
   /** Every member receives the leader's proposals, and waits for its own disk to sync them. */
   @Test
-  void everyMemberCountsItsOwnCommitsTrafficAndSyncs() {
+  void eachMemberExportsCommitNetworkAndFsyncMetrics() {
     for (List<Scrape> members : List.of(expected, actual)) {
       for (Scrape member : members) {
         double committed = member.value("etcd_server_proposals_committed_total");

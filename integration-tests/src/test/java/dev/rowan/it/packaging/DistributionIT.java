@@ -96,7 +96,7 @@ final class DistributionIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"bin/kine", "bin/rowan"})
-  void linkNamedKineRunsTheKineCommand(String program) throws IOException {
+  void invokingAsKineRunsKineSubcommand(String program) throws IOException {
     Path place = Server.newFolder("kine");
     Path link = Files.createSymbolicLink(place.resolve("kine"), tree.resolve(program));
 
@@ -105,7 +105,7 @@ final class DistributionIT {
   }
 
   @Test
-  void distributionContainsLicensesDocsUnitAndSbom() throws IOException {
+  void distributionContainsLicensesDocsSystemdUnitAndSbom() throws IOException {
     assertThat(tree.resolve("LICENSE")).exists();
     assertThat(tree.resolve("README.md")).content().contains("bin/rowan");
     assertThat(tree.resolve("licenses/LGPL-2.1.txt")).exists();
@@ -162,8 +162,8 @@ final class DistributionIT {
   }
 
   /**
-   * Runs Rowan from the systemd unit of Debian's etcd package, modified as the manual describes, on
-   * data that this etcd wrote.
+   * Runs Rowan on existing etcd data, using the systemd unit of Debian's etcd package with the
+   * changes from the manual.
    */
   @Test
   void rowanReplacesEtcdInDebianSystemdUnit() throws Exception {

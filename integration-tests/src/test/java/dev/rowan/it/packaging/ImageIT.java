@@ -28,12 +28,15 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the container image: its configuration, and the programs that run from its unpacked layers
- * in an otherwise empty root.
+ * Tests the container image's configuration and executables. The executables run in a root
+ * directory that contains only the unpacked layers.
  */
 @Suite.Packages
 final class ImageIT {
-  /** Mounting requires root, with capabilities that root inside a container may not have. */
+  /**
+   * Whether this process can mount file systems. Even root may lack the required capabilities
+   * inside a container.
+   */
   private static final boolean MAY_MOUNT = mayMount();
 
   private static Path folder = Path.of("");
@@ -122,7 +125,7 @@ final class ImageIT {
   }
 
   @Test
-  void imageTargetsHostArchitectureAndRunsAsNonRootUser() {
+  void imageIsBuiltForHostArchitectureAndRunsAsNonRoot() {
     JsonObject run = config.getAsJsonObject("config");
 
     assertThat(config.get("architecture").getAsString()).isEqualTo(Packages.machine());
@@ -157,7 +160,7 @@ final class ImageIT {
   }
 
   @Test
-  void sbomListsComponentsWithTheirLicenses() throws IOException {
+  void sbomIncludesComponentsAndTheirLicenses() throws IOException {
     assertThat(components("opt/rowan/sbom.json"))
         .contains("grpc-netty", "sqlite-jdbc", "mariadb-java-client", "openjdk");
     assertThat(components("licenses/sbom.json"))
@@ -204,7 +207,7 @@ final class ImageIT {
     }
   }
 
-  /** The health check in a Compose file that was written for etcd's image needs these tools. */
+  /** Compose files written for etcd's image use these tools in their health checks. */
   @Test
   void imageContainsEtcdctlAndEtcdutl() throws IOException {
     assertThat(Packages.run(contained("etcdctl", "version"))).startsWith("etcdctl version: 3.7.");
@@ -242,8 +245,8 @@ final class ImageIT {
   }
 
   /**
-   * Both executables store their data in the volume that kine's image uses, and /bin/rowan needs no
-   * arguments to do so.
+   * Both executables store their data in the same volume as kine's image. /bin/rowan does so
+   * without any arguments.
    */
   @Test
   void dataIsStoredInKinesDefaultVolume() throws IOException {
@@ -322,7 +325,7 @@ final class ImageIT {
   }
 
   @Test
-  void initContainerCanCopySecretsWithImagesShell() throws IOException {
+  void initContainerCanCopySecretsUsingBundledShell() throws IOException {
     Path secret = volume("kine");
     Files.writeString(Files.createDirectory(secret.resolve("..data")).resolve("server.key"), "key");
     Files.createSymbolicLink(secret.resolve("server.key"), Path.of("..data/server.key"));

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a server without history retention doesn't load jOOQ, because it runs only SQL that
- * was generated at build time.
+ * Tests that jOOQ isn't loaded unless history retention is enabled. Without retention, the server
+ * runs only SQL that was generated at build time.
  */
 @Suite.Databases
 final class JooqLoadingIT {

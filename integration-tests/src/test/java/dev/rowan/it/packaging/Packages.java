@@ -55,8 +55,8 @@ final class Packages {
   }
 
   /**
-   * Deletes a directory tree. Ignores relative paths, because a test that found no package passes
-   * the empty path, which denotes the working directory.
+   * Deletes a directory tree, unless the path is relative. A test that found no package passes an
+   * empty path, which would otherwise delete the working directory.
    */
   static void delete(Path folder) throws IOException {
     if (!folder.isAbsolute() || !Files.exists(folder)) {

@@ -130,7 +130,7 @@ final class EmbeddingPageIT {
 
   /**
    * Runs a shell command. Maven installs into the test's own repository, but also reads from the
-   * user's.
+   * user's local repository.
    */
   private static String run(Path place, String command) throws Exception {
     ProcessBuilder shell =

@@ -20,8 +20,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs Rowan with the command of the static pod that kubeadm 1.37 generates for etcd, on data that
- * etcd wrote.
+ * Runs Rowan on existing etcd data, using the command line from kubeadm 1.37's static pod for etcd.
  */
 @Suite.Backup
 final class KubeadmPageIT {

@@ -21,9 +21,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shell that runs the commands of a documentation page in a new directory that contains {@code
- * ./rowan}, with etcd's tools on its path. Each port in the commands is replaced with a free port,
- * or with the port of the server that the page assumes to be running. Not thread-safe.
+ * A shell that runs the commands from a documentation page. Its working directory is new and
+ * contains {@code ./rowan}, and etcd's tools are on its path. Ports in the commands are replaced
+ * with free ports, or with the test server's port if the page assumes a running server. Not
+ * thread-safe.
  */
 final class PageShell implements AutoCloseable {
   private static final String CLIENT_PORT = "2379";

@@ -98,8 +98,8 @@ class PagesIT {
   }
 
   /**
-   * The server that the README starts in one terminal must serve the commands that are pasted into
-   * a second terminal.
+   * The README starts a server in one terminal, and runs client commands in another. Those commands
+   * must succeed.
    */
   @Test
   void readmeCommandStartsServer() throws Exception {
@@ -175,7 +175,7 @@ class PagesIT {
   }
 
   @Test
-  void chartRestoreScriptKeepsOldDataWithValidOrTruncatedSnapshot() throws Exception {
+  void helmChartRestoreScriptAlwaysPreservesOldData() throws Exception {
     Matcher script =
         Pattern.compile("(?s)sh -c '(rowan restore .*?)'")
             .matcher(Files.readString(Path.of("../charts/rowan/README.md")));

@@ -68,7 +68,7 @@ final class MemberDamageIT {
   }
 
   /**
-   * Restores the undamaged copy. This is safe because a member that refused to start has
+   * Restores the undamaged copy. This is safe because the member refused to start, and so has
    * acknowledged nothing since the copy was taken.
    */
   @AfterEach
@@ -139,8 +139,7 @@ final class MemberDamageIT {
   @Test
   void memberWithTornLastEntryStartsAndCatchesUp() throws Exception {
     Path segment = newestSegment();
-    // The torn entry consists of a length prefix for 500 bytes, followed by only a fifth of those
-    // bytes.
+    // The torn entry declares a length of 500 bytes, but contains only 100.
     byte[] part = new byte[102];
     Arrays.fill(part, (byte) 'v');
     part[0] = (byte) 0xF4;
@@ -170,7 +169,7 @@ final class MemberDamageIT {
   /** Also checks that the remedy in the error message works. */
   @Test
   @Order(Order.DEFAULT + 3)
-  void corruptLogByteFailsStartupAndMemberCanBeReplaced() throws Exception {
+  void memberWithCorruptLogFailsToStartButCanBeReplaced() throws Exception {
     Path segment = newestSegment();
     int middle = end(segment) / 2;
     byte there = Files.readAllBytes(segment)[middle];

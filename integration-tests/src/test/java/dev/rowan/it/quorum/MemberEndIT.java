@@ -92,8 +92,8 @@ final class MemberEndIT {
   }
 
   /**
-   * A stopping leader waits three election timeouts for its successor, so the test uses long
-   * timeouts to allow for a busy machine.
+   * The test uses long election timeouts to allow for a busy machine, because a stopping leader
+   * waits only three of them for its successor.
    */
   @Test
   void stoppingLeaderTransfersLeadershipWithoutFailingWrites() throws Exception {

@@ -34,7 +34,8 @@ final class MemberIdsIT {
       assertThat(header.getMemberId()).isEqualTo(id);
       assertThat(header.getClusterId()).isEqualTo(MemberIds.cluster(List.of(id)));
 
-      // The two URLs are out of order, because etcd sorts them before it computes the id.
+      // The two URLs are deliberately unsorted, to check that they are sorted before the id is
+      // computed, as in etcd.
       List<String> added = List.of("http://127.0.0.2:1", "http://127.0.0.1:1");
       Instant before = Instant.now();
       MemberAddResponse answer =

@@ -195,7 +195,7 @@ final class MemberScripts {
     }
   }
 
-  /** With three started members, a cluster may grow to five members, but not to six. */
+  /** While only three members are running, a cluster may grow to five members, but not to six. */
   static void tooFewStarted(Trio trio) {
     int[] ports = {trio.newPeer(), trio.newPeer(), trio.newPeer()};
     MemberAddResponse first = add(trio, LEADER, addRequest(false, ports[0]));

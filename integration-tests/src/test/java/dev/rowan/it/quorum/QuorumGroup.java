@@ -213,8 +213,8 @@ public final class QuorumGroup implements AutoCloseable {
   }
 
   /**
-   * Changes the membership through member {@code at}, and returns the new member list. Retries a
-   * rejected change, unless the list shows that it took effect.
+   * Changes the membership through member {@code at}, and returns the new member list. Retries
+   * after an error, unless the member list shows that the change took effect anyway.
    */
   private List<Member> changeMembership(
       int at, Consumer<Client> request, Predicate<List<Member>> done) {
@@ -245,7 +245,9 @@ public final class QuorumGroup implements AutoCloseable {
     return place;
   }
 
-  /** Adds a member that replaces a removed member, whose data must already have been deleted. */
+  /**
+   * Adds a replacement for a removed member. The old member's data must already have been deleted.
+   */
   public void joinAgain(int at, int place) {
     add(at, place);
   }

@@ -19,12 +19,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Simulates an operator who does exactly what each row of a runbook's table says. A command that
- * fails makes the test fail.
+ * Simulates an operator who follows each row of a runbook's table exactly. If a command fails, the
+ * test fails.
  *
- * <p>The operator stops the members named in the row's second cell. It then follows the
- * instructions in the third cell on each of those members, or on the members that the cell names at
- * its start, as in "On b, then c:".
+ * <p>The operator stops the members named in the row's second cell, and then follows the third
+ * cell's instructions on each of them. If the third cell starts with its own list of members, as in
+ * "On b, then c:", the instructions apply to those members instead.
  */
 final class Operator {
   private static final Pattern PLACE = Pattern.compile("^On ([^:]+):");
@@ -73,8 +73,8 @@ final class Operator {
     if (places.isEmpty()) {
       places = machines.subList(0, 1);
     }
-    // The steps before "Wait for" run on every host first, because the awaited condition depends on
-    // all of the hosts.
+    // Run the steps before "Wait for" on all hosts first, because the condition can't be met until
+    // every host has run them.
     String[] parts = row.run().split("(?=Wait for `)", 2);
     for (String part : parts) {
       for (Machine machine : places) {

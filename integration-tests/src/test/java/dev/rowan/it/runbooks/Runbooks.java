@@ -44,17 +44,17 @@ record Runbooks(List<String> file, List<Row> rows) {
     return new Runbooks(section.stream().filter(line -> line.startsWith("ETCD_")).toList(), rows);
   }
 
-  /** Returns the rows of the given runbook that contain commands. */
+  /** Returns the given runbook's rows, skipping rows without commands. */
   List<Row> of(String runbook) {
     return steps().stream().filter(row -> row.runbook.equals(runbook)).toList();
   }
 
-  /** Returns the row of the given runbook whose first cell contains the given text. */
+  /** Finds a row in a runbook by the text in its first cell. */
   Row row(String runbook, String see) {
     return of(runbook).stream().filter(row -> row.see.contains(see)).collect(onlyElement());
   }
 
-  /** Returns the rows of all runbooks that contain commands. */
+  /** Returns the rows of all runbooks, skipping rows without commands. */
   List<Row> steps() {
     return rows.stream().filter(row -> row.run.matches(".*(`|\\]\\(#|rite the file).*")).toList();
   }

@@ -50,7 +50,7 @@ final class RunbooksIT {
   }
 
   @Test
-  void everyRunbookEndsWithThreeMembersAndAllData() throws IOException {
+  void everyRunbookRestoresHealthyQuorumWithItsData() throws IOException {
     oneServerGrows();
     aMemberIsDown();
     aMemberHasADamagedLog();
@@ -148,8 +148,8 @@ final class RunbooksIT {
   }
 
   /**
-   * Asserts that the quorum has three started members that store all keys, and that it accepts a
-   * write.
+   * Asserts that the quorum has three running members, that each stores all keys, and that a write
+   * succeeds.
    */
   private void assertWhole() {
     for (Machine machine : machines) {

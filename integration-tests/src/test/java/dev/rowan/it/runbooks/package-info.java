@@ -1,4 +1,7 @@
-/** The runbooks of docs/quorum.md, followed word for word with the flags of the systemd unit. */
+/**
+ * Tests that follow the runbooks in docs/quorum.md word for word, using the flags from the systemd
+ * unit.
+ */
 @NullMarked
 package dev.rowan.it.runbooks;
 

@@ -17,7 +17,7 @@ import java.util.List;
  * are valid, but every kind of invalid request occurs occasionally. Not thread-safe.
  */
 final class RequestGenerator {
-  /** There must be at most twelve keys, because etcd's sort is not stable for more. */
+  /** There must be at most twelve keys, because etcd's sort is unstable for longer lists. */
   private static final List<String> KEYS =
       List.of(
           "\0", "a", "a\0", "a\u00ff", "ab", "b", "b\0\0", "c", "\u00fe", "\u00ff", "\u00ff\u00ff");
@@ -36,7 +36,8 @@ final class RequestGenerator {
   }
 
   /**
-   * Sets the revision and the compact revision around which later requests choose their revisions.
+   * Sets the current revision and the compact revision. Later requests choose revisions near these
+   * two.
    */
   void at(long newRevision, long newCompactRevision) {
     revision = newRevision;
@@ -123,8 +124,8 @@ final class RequestGenerator {
   }
 
   /**
-   * Returns a request for RangeStream. It never has a sort target without a sort order, because
-   * etcd streams such a range in an order that is neither ascending nor descending.
+   * Returns a request for RangeStream. A sort target always comes with a sort order, because
+   * otherwise etcd's stream is neither ascending nor descending.
    */
   RangeRequest.Builder streamed() {
     RangeRequest.Builder range = range();
@@ -132,9 +133,9 @@ final class RequestGenerator {
   }
 
   /**
-   * Returns a transaction that contains either no deletes, or no puts that keep the existing value
-   * or lease. etcd 3.7.3 crashes if a put keeps the value of a key that the same transaction has
-   * deleted.
+   * Returns a random transaction. It never combines a delete with a put that keeps the existing
+   * value or lease, because etcd 3.7.3 crashes if such a put keeps the value of a key deleted in
+   * the same transaction.
    */
   TxnRequest.Builder txn() {
     withDeletes = choice.percent(60);

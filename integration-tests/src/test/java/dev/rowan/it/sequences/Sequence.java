@@ -24,8 +24,8 @@ final class Sequence implements AutoCloseable {
   private static final int WATCHERS_MAX = 8;
 
   /**
-   * The number of final puts, which is enough to pass the furthest future revision that a request
-   * can ask for.
+   * The number of puts at the end of a sequence, which is enough to pass any future revision used
+   * in a request.
    */
   private static final int LAST_PUTS = 5;
 
@@ -120,8 +120,8 @@ final class Sequence implements AutoCloseable {
   }
 
   /**
-   * Compacts both servers. The watchers catch up first, because otherwise it is nondeterministic
-   * which events they would miss.
+   * Compacts both servers. The watchers catch up first, because a lagging watcher would miss an
+   * unpredictable set of events.
    */
   private void compact() {
     settle();
@@ -151,8 +151,8 @@ final class Sequence implements AutoCloseable {
   }
 
   /**
-   * Waits for the watchers to catch up. This is neither possible nor necessary for a watcher that
-   * starts at a future revision.
+   * Waits for the watchers to catch up. Skips watchers that start at a future revision, because
+   * they have nothing to catch up on.
    */
   private void settle() {
     long revision = revision();

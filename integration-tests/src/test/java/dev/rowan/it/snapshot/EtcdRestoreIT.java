@@ -133,7 +133,7 @@ final class EtcdRestoreIT {
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void startupFailsAfterRestoreIntoDirectoryWithExistingStore(boolean again) throws IOException {
+  void startupFailsIfRestoredDataConflictsWithExistingStore(boolean again) throws IOException {
     if (again) {
       Tools.etcdutlRestore(snapshot, data, List.of());
     }

@@ -51,7 +51,10 @@ final class Histories {
     return compactRevision;
   }
 
-  /** Creates, updates and deletes a key, and then compacts, so that only the revision remains. */
+  /**
+   * Creates, updates and deletes a key, and then compacts. The store ends up empty, but at a later
+   * revision.
+   */
   static void writeNothingThatLives(Client client) {
     Histories history = new Histories(client);
     history.send(put("life", "1"));

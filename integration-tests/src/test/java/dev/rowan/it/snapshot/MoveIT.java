@@ -70,7 +70,10 @@ final class MoveIT {
     }
   }
 
-  /** Docker Compose gives containers such names, but the gRPC library rejects them. */
+  /**
+   * Docker Compose uses underscores in container names, but the gRPC library rejects such host
+   * names.
+   */
   @Test
   void importAcceptsHostNameWithUnderscore() throws Exception {
     Path folder = Server.newFolder("names");
@@ -91,7 +94,9 @@ final class MoveIT {
     }
   }
 
-  /** The documentation of both etcd and Kubernetes recommends restoring this way. */
+  /**
+   * Both the etcd and the Kubernetes documentation recommend bumping the revision during a restore.
+   */
   @Test
   void etcdRestoredWithBumpedRevisionCanBeImported() throws Exception {
     String file = newFile();
@@ -111,9 +116,7 @@ final class MoveIT {
     }
   }
 
-  /**
-   * A user who isn't allowed to take a snapshot can still import the keys that the user may read.
-   */
+  /** A user without permission to take snapshots can still import the keys that they can read. */
   @Test
   void restrictedUserCanImportReadablePrefix() throws Exception {
     String file = newFile();
@@ -225,8 +228,7 @@ final class MoveIT {
               + " ('/registry/a', 0, 0, 2, 2, 0, 'three'), ('gap-5', 0, 1, 0, 0, 0, '')");
     }
 
-    // The import writes to the database that contains kine's table, because that is where the next
-    // server looks for the store.
+    // Import into kine's own database, because the replacement server looks for its store there.
     assertThat(Embedded.output("import", "--from", "kine:" + database, "--endpoint=" + database))
         .contains("revision 5, compact revision 5, 2 changes of keys, 1 leases");
 

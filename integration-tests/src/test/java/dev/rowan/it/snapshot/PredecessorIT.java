@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Suite.Backup
 final class PredecessorIT {
-  /** Matches the command that a startup error tells the operator to run. */
+  /** Matches the command suggested in a startup error. */
   private static final Pattern COMMAND = Pattern.compile("run: rowan (.*?)\\. [A-Z]");
 
   private static final String POSTGRES_COLUMNS =
@@ -81,7 +81,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void etcdDataIsImportedByCommandInStartupError() throws Exception {
+  void startupErrorSuggestsWorkingImportCommandForEtcdData() throws Exception {
     Path folder = Server.newFolder("etcd");
     Picture before;
     long compactRevision;
@@ -110,7 +110,7 @@ final class PredecessorIT {
 
   /** Uses the flags that kubeadm passes: a single member, with --initial-cluster. */
   @Test
-  void etcdMemberDataIsImportedByCommandInStartupError() throws Exception {
+  void startupErrorSuggestsWorkingImportCommandForEtcdMember() throws Exception {
     Path folder = Server.newFolder("etcd");
     Path data;
     try (Server etcd = Etcd.over(folder, Ports.free())) {
@@ -151,7 +151,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void importRefusesKilledEtcdWithChangesOnlyInItsWal() throws Exception {
+  void importFailsIfEtcdHasChangesOnlyInItsWal() throws Exception {
     Path folder = Server.newFolder("etcd");
     int peerPort = Ports.free();
     String endpoint = "--endpoint=sqlite://" + Server.newFolder("killed").resolve("rowan.db");
@@ -250,7 +250,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void kineDataIsImportedByCommandInStartupError() throws Exception {
+  void startupErrorSuggestsWorkingImportCommandForKineData() throws Exception {
     String endpoint = newKine(Product.POSTGRES) + "?sslmode=disable";
 
     List<String> command = command(fails("--endpoint=" + endpoint));
@@ -357,7 +357,8 @@ final class PredecessorIT {
         .contains("two locations could contain the store")
         .contains("(1 key at revision 2), and kine's table in ", "(1 key at revision 1)");
 
-    // The operator's choice is remembered without the flag, until a client writes to kine again.
+    // The flag is needed only once. The operator's choice is remembered until a client writes to
+    // kine again.
     inPlaceOfKine(database, "ETCD_IGNORE_NEWER_SOURCE=true").close();
     inPlaceOfKine(database).close();
     try (Connection connection = connect(database);
@@ -368,11 +369,9 @@ final class PredecessorIT {
         .contains(" at revision 1, but that data is now at revision 2");
   }
 
-  /**
-   * kine's database user may have access to only one database, the one that kine uses by default.
-   */
+  /** The database user may have access only to kine's default database. */
   @Test
-  void kineCommandUsesKineDefaultDatabaseIfUrlNamesNone() throws Exception {
+  void kineCommandFallsBackToKinesDefaultDatabaseName() throws Exception {
     String server = PostgresServer.shared().newDatabase().replaceFirst("[^/]*$", "");
     String kines = server.replace("postgres@", "kine@");
     execute(server + "postgres", "CREATE ROLE kine LOGIN", "CREATE DATABASE kubernetes OWNER kine");
@@ -409,7 +408,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void changingBetweenSqliteAndDatabaseServerLogsWarning() throws Exception {
+  void warningIsLoggedWhenBackendChangesBetweenRestarts() throws Exception {
     Path folder = Server.newFolder("change");
     String database = "ROWAN_ENDPOINT=" + PostgresServer.shared().newDatabase();
     String warning = "these files belong to another store";

@@ -131,8 +131,8 @@ abstract class RestoreContract {
   }
 
   /**
-   * A killed restore leaves no data behind, so the store can be served as an empty store or
-   * restored again.
+   * A killed restore leaves no data behind, so the operator can either start with an empty store or
+   * retry the restore.
    */
   @Test
   void killedRestoreLeavesEmptyStore() throws Exception {

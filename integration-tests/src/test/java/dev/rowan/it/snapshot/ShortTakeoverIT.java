@@ -6,7 +6,7 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.Test;
 
-/** The only test of a takeover from a real etcd server that runs in CI. */
+/** Tests a takeover from a real etcd server. No other such test runs in CI. */
 @Suite.Ci
 final class ShortTakeoverIT {
   @Test

@@ -99,8 +99,8 @@ abstract class SnapshotContract {
   }
 
   /**
-   * Returns the cluster ID, which must change in a restore so that clients can't mistake the
-   * restored store for the original (C-6).
+   * Returns the cluster ID. A restore must change it, so that clients can't mistake the restored
+   * store for the original (C-6).
    */
   private static long identity(Server server) {
     try (Client client = server.client()) {
@@ -153,7 +153,7 @@ abstract class SnapshotContract {
     }
   }
 
-  /** T-4: the revision is preserved even though none of its rows is still readable. */
+  /** T-4: the revision is preserved even though no readable row has that revision. */
   @Test
   void storeWithoutLiveKeysKeepsItsRevision() {
     try (Server oracle = Etcd.start();
@@ -179,8 +179,7 @@ abstract class SnapshotContract {
   }
 
   /**
-   * Bumping the revision ensures that no client has seen a revision newer than that of the restored
-   * store.
+   * Bumping the revision puts the restored store ahead of every revision that clients have seen.
    */
   @Test
   void restoreCanBumpRevision() {
@@ -274,7 +273,8 @@ abstract class SnapshotContract {
     try (Server restored = Tools.rowanOver(snapshot, store)) {
       assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
     }
-    // Only a separate process can show that the error message isn't accompanied by log lines.
+    // Run the command in a separate process, to check that it prints the error message without any
+    // log lines.
     try (ServerProcess rejected = Rowan.command(List.of(Tools.restore(snapshot, store)))) {
       assertThat(rejected.awaitExit()).as(rejected.log()).isEqualTo(1);
       assertThat(rejected.log()).contains("is not empty").hasLineCount(1);

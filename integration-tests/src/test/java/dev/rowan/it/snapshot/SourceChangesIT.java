@@ -56,7 +56,7 @@ final class SourceChangesIT {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 5})
-  void newClusterAtTheFormerSourcesAddressIsNotFenced(int writes) {
+  void newClusterReusingOldSourceAddressIsNotFenced(int writes) {
     String[] flags = {"--follow=" + Members.url(port)};
     String file = Rowan.newFile();
     try (Server etcd = etcd();
@@ -102,7 +102,7 @@ final class SourceChangesIT {
   }
 
   @Test
-  void leaseRenewalsOfOneClientReuseStreamsToSource() {
+  void forwardedLeaseRenewalsReuseExistingStreams() {
     try (Server etcd = etcd();
         Server rowan = Embedded.overSqlite(TakeoverIT.follow(etcd));
         Client client = rowan.client();
@@ -192,7 +192,7 @@ final class SourceChangesIT {
 
   /** The proxy serves serializable reads from its cache, and coalesces watches. */
   @Test
-  void mirrorOfProxiedEtcdDetectsCompactionCheaplyAndCanSwitch() {
+  void mirrorHandlesCompactionAndTakeoverThroughGrpcProxy() {
     int proxyPort = Ports.free();
     try (Server etcd = etcd();
         Client direct = etcd.client();
@@ -221,7 +221,7 @@ final class SourceChangesIT {
 
   /** Rowan's log has one entry for each batch, so it can have fewer entries than revisions. */
   @Test
-  void proxiedRowanSourceIsCopiedAgainAfterCompaction() {
+  void mirrorRecopiesCompactedRowanSourceThroughGrpcProxy() {
     int proxyPort = Ports.free();
     String follow = "--follow=" + Members.url(proxyPort);
     String file = Rowan.newFile();

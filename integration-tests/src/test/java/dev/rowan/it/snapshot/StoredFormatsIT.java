@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Suite.Ci
 final class StoredFormatsIT {
-  /** The result of {@code HashKV} in the version that wrote the format. */
+  /** The {@code HashKV} result from the Rowan version that wrote the store. */
   private static final String FIRST_HASH = "\"hash\":1725234069,\"compact_revision\":4";
 
   private static final String SECOND_HASH = "\"hash\":499418564,\"compact_revision\":12";
@@ -56,7 +56,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void sqliteFileInReleasedFormatOpensIntact(int format) throws IOException {
+  void sqliteDataFromEarlierReleaseIsPreserved(int format) throws IOException {
     Path folder = Server.newFolder("format-" + format);
     unpack(format, "sqlite.zip", folder);
     assertOpens(format, "sqlite://" + folder.resolve("rowan.db"));
@@ -64,7 +64,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void quorumMemberInReleasedFormatOpensIntact(int format) throws IOException {
+  void quorumDataFromEarlierReleaseIsPreserved(int format) throws IOException {
     Path folder = Server.newFolder("format-" + format);
     unpack(format, "quorum.zip", folder);
     assertOpens(
@@ -78,7 +78,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void postgresDatabaseInReleasedFormatOpensIntact(int format) throws Exception {
+  void postgresDataFromEarlierReleaseIsPreserved(int format) throws Exception {
     String endpoint = PostgresServer.shared().newDatabase();
     try (Connection connection = PostgresServer.connect(endpoint)) {
       load(format, "postgres.sql", connection);
@@ -88,7 +88,7 @@ final class StoredFormatsIT {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void mariaDbDatabaseInReleasedFormatOpensIntact(int format) throws Exception {
+  void mariaDbDataFromEarlierReleaseIsPreserved(int format) throws Exception {
     String endpoint = MariaDbServer.shared().newDatabase();
     try (Connection connection = MariaDbServer.connect(endpoint)) {
       load(format, "mysql.sql", connection);
@@ -97,15 +97,15 @@ final class StoredFormatsIT {
   }
 
   @Test
-  void mirrorFileOpensIntactWhileSourceIsUnavailable() throws IOException {
+  void mirrorDataInOldFormatIsReadableWithoutItsSource() throws IOException {
     Path folder = Server.newFolder("format-101");
     unpack(101, "sqlite.zip", folder);
 
     try (Server server =
         Embedded.over(
             "sqlite://" + folder.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
-      // That version didn't store the source's members, so a refused connection to one URL doesn't
-      // prove that all of them are stopped.
+      // The old file doesn't list the source's members. A refused connection to one URL therefore
+      // doesn't prove that the whole source is stopped.
       assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
           .contains("Rowan owns the store, since revision 3");
       assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");
@@ -125,7 +125,7 @@ final class StoredFormatsIT {
     String[] keeping = Stream.concat(Stream.of(flags), Stream.of(RETENTION)).toArray(String[]::new);
     try (Server server = Embedded.over(endpoint, keeping)) {
       if (format == 1) {
-        // The store has only just been upgraded with the tables of format 2.
+        // The upgrade has only just added the tables of format 2 to this store.
         assertThat(Tools.etcdctl(server, ROOT, "compact", "12", "--physical")).contains("12");
       } else {
         assertWhole(server, 12, SECOND_HASH, "fifth");

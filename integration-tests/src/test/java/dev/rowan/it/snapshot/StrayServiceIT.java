@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Backup
 final class StrayServiceIT {
   @Test
-  void storeInKineDatabaseIsFoundIfLibpqServiceIsUnreachable(@TempDir Path folder)
+  void kineCommandFindsStoreDespiteUnreachableLibpqService(@TempDir Path folder)
       throws Exception {
     Path services = Files.writeString(folder.resolve("services"), "[s]\nhost=" + folder);
     try (PostgresServer postgres = PostgresServer.start()) {

@@ -97,11 +97,11 @@ final class TakeoverIT {
   }
 
   /**
-   * One instance stores the deletion and keeps committing, while the other instance is still
-   * comparing the deletion.
+   * One instance commits the large deletion and further writes, while the other is still verifying
+   * the deletion.
    */
   @Test
-  void bothInstancesServeAfterLargeDeletionOnBusySource() {
+  void mirrorInstancesKeepServingAfterLargeDeleteUnderLoad() {
     String database = PostgresServer.shared().newDatabase();
     try (Server etcd = Etcd.start("--max-txn-ops=1000");
         Client direct = etcd.client();
@@ -136,7 +136,10 @@ final class TakeoverIT {
     }
   }
 
-  /** An instance without --follow would serve stale reads once the store becomes a mirror again. */
+  /**
+   * Freezing turns the store back into a mirror, so an instance without --follow would serve stale
+   * reads.
+   */
   @Test
   void instanceWithoutFollowFlagExitsWhenStoreIsFrozen() {
     String database = PostgresServer.shared().newDatabase();
@@ -230,7 +233,10 @@ final class TakeoverIT {
     }
   }
 
-  /** etcd's hash includes the row that bumped the revision, which doesn't belong to any key. */
+  /**
+   * The hashes can't be compared, because etcd's hash includes the keyless row that bumped the
+   * revision.
+   */
   @Test
   void switchComparesKeysIfSourceRevisionWasBumped() {
     Path snapshot;

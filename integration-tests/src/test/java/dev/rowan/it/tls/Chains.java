@@ -31,10 +31,9 @@ import org.bouncycastle.asn1.x509.PolicyInformation;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 
 /**
- * The test cases for certificates and certificate chains, together with the single file of trusted
- * certificates that they share. An expected result of three words lists the outcomes for a client
- * on the client port, an incoming connection from a member, and an outgoing connection to a member
- * or server.
+ * Test cases for certificates and certificate chains. All cases share one file of trusted
+ * certificates. If an expected result has three words, they apply in order to a client connection,
+ * an incoming peer connection, and an outgoing connection to a member or server.
  */
 final class Chains {
   private static final String ONLY_CALLING = "in in out";
@@ -75,7 +74,7 @@ final class Chains {
   }
 
   /**
-   * Adds three rows, which use the given CA as a root, as an intermediate, and as a trusted
+   * Adds three test cases, which use the given CA as a root, as an intermediate, and as a trusted
    * intermediate.
    */
   private void anyCa(String name, Supplier<Draft> ca, Draft leaf, String expected) {
@@ -337,8 +336,8 @@ final class Chains {
   }
 
   /**
-   * Returns a certificate like those of cert-manager, which leaves the subject empty if a
-   * Certificate has no common name.
+   * Returns a certificate with an empty subject, as cert-manager issues for a Certificate without a
+   * common name.
    */
   static Draft ofCertManager() {
     return leaf()

@@ -187,7 +187,10 @@ final class Draft {
     return signed(issuer.certificate().getSubject(), issuer.keys());
   }
 
-  /** Issues the certificate, with the issuer and the issuer's own chain attached as its chain. */
+  /**
+   * Issues the certificate, and attaches a chain that consists of the issuer and the issuer's
+   * chain.
+   */
   Issued below(Issued issuer) {
     return by(issuer).with(issuer);
   }

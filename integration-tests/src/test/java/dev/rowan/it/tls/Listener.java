@@ -42,8 +42,8 @@ final class Listener implements AutoCloseable {
   }
 
   /**
-   * Presents a certificate to the next client. The verdict is "in" if the client completes the
-   * handshake.
+   * Presents a certificate to the next client. The verdict is "in" (accepted) if the client
+   * completes the handshake.
    */
   Offer offer(SSLContext context) {
     var next = new Offer(context, new CompletableFuture<>());
@@ -61,7 +61,8 @@ final class Listener implements AutoCloseable {
           handshake(plain, current);
         }
       } catch (IOException e) {
-        // The client disconnected before reaching a verdict, and will reconnect.
+        // The client disconnected before accepting or rejecting the certificate, and will
+        // reconnect.
       }
     }
   }

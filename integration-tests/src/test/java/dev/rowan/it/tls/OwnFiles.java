@@ -15,8 +15,8 @@ import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.asn1.x509.KeyUsage;
 
 /**
- * The contents of a server's certificate file and key file. The result is "in" if the server can
- * serve TLS with them.
+ * The contents of a server's certificate file and key file. The test result is "in" (accepted) if
+ * the server can serve TLS with these files.
  */
 record OwnFiles(Issued issued, String certificate, String key) {
 

@@ -38,21 +38,21 @@ abstract class TlsTableContract {
   private static final Chains CHAINS = new Chains();
   static final byte[] REQUEST = "GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII);
 
-  /** Indexes into a row's list of expected results. */
+  /** The positions of the expected results within a row. */
   private static final int CLIENT = 0;
 
   private static final int CALLER = 1;
   private static final int DIALLED = 2;
 
   /**
-   * The number of rows from {@link Names#dialled} that are run with a command. Each needs its own
-   * process.
+   * The number of rows from {@link Names#dialled} that are also run with the command-line client.
+   * Each needs its own process.
    */
   private static final int COMMANDS = 3;
 
   /**
-   * Commands verify chains in the same way as members, so they are tested with only every n-th row.
-   * A stride of 1 runs all rows.
+   * The command-line client is tested with only every n-th row, because it verifies chains in the
+   * same way as a member. A stride of 1 runs all rows.
    */
   private static final int STRIDE = Integer.getInteger("rowan.tls.stride", 8);
 
@@ -84,7 +84,9 @@ abstract class TlsTableContract {
    */
   abstract List<String> client(String url);
 
-  /** Starts connecting the client to the URL as cheaply as possible, and returns immediately. */
+  /**
+   * Starts a client connection to the URL in the cheapest available way, and returns immediately.
+   */
   abstract AutoCloseable connect(String url) throws Exception;
 
   /** Returns a request that the peer port responds to. */
@@ -224,8 +226,8 @@ abstract class TlsTableContract {
   }
 
   /**
-   * Starts a member whose own host name contains underscores, and is spelled in two different ways
-   * in its flags.
+   * Starts a member whose host name contains underscores. Its flags spell that name in two
+   * different ways.
    */
   private ServerProcess start(String others, String... flags) throws IOException {
     Files.createDirectories(folder.resolve("data"));
@@ -277,7 +279,7 @@ abstract class TlsTableContract {
     note(kind, row, "member calls", CALLER, call(context, peerPort, greeting(), name));
   }
 
-  /** Returns "in" if the server responds to the request. */
+  /** Returns "in" (accepted) if the server responds to the request. */
   private static String call(SSLContext context, int port, byte[] request, @Nullable String name)
       throws IOException {
     try (SSLSocket socket = socket(context, port)) {
@@ -300,8 +302,8 @@ abstract class TlsTableContract {
   }
 
   /**
-   * Returns "in" if the server presents the expected certificate, with as many chain certificates
-   * as its file contains.
+   * Returns "in" (accepted) if the server presents the expected certificate with a chain of the
+   * expected length.
    */
   private String serves(int port, Issued expected) throws Exception {
     try (SSLSocket socket = socket(context(leaf()), port)) {
@@ -317,7 +319,10 @@ abstract class TlsTableContract {
     }
   }
 
-  /** Returns "in" if OpenSSL, which is stricter than Java's client, completes a handshake. */
+  /**
+   * Returns "in" (accepted) if OpenSSL completes a handshake. OpenSSL is stricter than Java's
+   * client.
+   */
   private String openssl(int port, String flag) throws IOException {
     String line = "openssl s_client -connect \"$0\" -cert \"$1\" \"$2\" </dev/null";
     String pair = leaf().by(CHAINS.root).write(folder).toString();

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Tests which spans a collector receives for calls that the client traces. */
+/** Tests the spans that the server exports for traced client calls. */
 @Suite.Clients
 final class TracingIT {
   private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
@@ -122,7 +122,7 @@ final class TracingIT {
   }
 
   @Test
-  void writeStagesAreChildSpansOfTheRpc() {
+  void writeHasChildSpanForEachStage() {
     Collector collector = collect(to -> Rowan.overSqlite(flags(to)));
 
     assertThat(below(collector, PUT))
@@ -132,7 +132,7 @@ final class TracingIT {
   }
 
   @Test
-  void readStagesOnSharedDatabaseAreChildSpansOfTheRpc() {
+  void readOnSharedDatabaseHasChildSpanForEachStage() {
     Collector collector =
         collect(to -> Rowan.over(PostgresServer.shared().newDatabase(), flags(to)));
 
@@ -161,7 +161,7 @@ final class TracingIT {
   }
 
   @Test
-  void stagesOnFollowerAreChildSpansOfTheRpc() {
+  void requestOnFollowerHasChildSpanForCallToLeader() {
     Collector collector =
         collect(to -> Server.follower(Rowan.quorum(3, SteadyLeader.flags(flags(to)))));
 

@@ -117,10 +117,7 @@ final class RollingUpgradeIT {
     d.start(TODAY).awaitReady();
   }
 
-  /**
-   * Downgrades a member whose entire log was written by the current version, and that has been the
-   * leader with that log.
-   */
+  /** Downgrades a former leader whose entire log was written by the current version. */
   private void takeOneMemberBack() {
     lead(c, a, d);
     c.stop();

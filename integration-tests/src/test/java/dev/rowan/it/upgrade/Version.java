@@ -26,7 +26,7 @@ enum Version {
     };
   }
 
-  /** Runs the JAR directly, because the launcher would first train a class cache. */
+  /** Runs the JAR directly, because the launcher would first spend time building a class cache. */
   private static List<String> released(Path folder, List<String> flags) {
     Path dist = checkout().resolve("shim/target/dist");
     List<String> command =

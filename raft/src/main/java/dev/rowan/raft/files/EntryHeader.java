@@ -7,10 +7,9 @@ import java.nio.ByteBuffer;
 /**
  * The header that precedes each proposal in the log.
  *
- * <p>Members apply an entry only if its leader wrote it in the term given in the header. Therefore,
- * once an entry of a later term has been applied, an unapplied proposal of an earlier term will
- * never be applied, even if a copy of it still reaches the log. It is then safe to propose it
- * again.
+ * <p>Members apply an entry only if it was appended in the term given in its header. Once an entry
+ * of a later term has been applied, a pending proposal from an earlier term can therefore never
+ * take effect, even if a copy still reaches the log. The proposal can then safely be retried.
  *
  * @param session a random number that is chosen when a member is opened
  * @param sequence the ascending number of the proposal within its session

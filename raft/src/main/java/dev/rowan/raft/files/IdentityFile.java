@@ -62,10 +62,7 @@ public final class IdentityFile {
     }
   }
 
-  /**
-   * Reads the initial state of the member that a directory belongs to. The directory need not
-   * exist.
-   */
+  /** Reads a member's initial state from its directory. The directory need not exist. */
   public static Beginning beginning(Path folder) throws IOException {
     Path file = folder.resolve(NAME);
     Properties known = Files.exists(file) ? properties(file) : new Properties();
@@ -129,8 +126,7 @@ public final class IdentityFile {
   }
 
   /**
-   * Returns whether a file is a temporary identity file that a crash left behind before it was
-   * renamed.
+   * Returns whether a file is a temporary identity file, left behind by a crash before the rename.
    */
   static boolean isUnfinished(Path file) throws IOException {
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {

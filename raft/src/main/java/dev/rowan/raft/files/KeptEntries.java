@@ -24,8 +24,8 @@ import java.util.function.LongSupplier;
  */
 final class KeptEntries {
   /**
-   * How long entries are retained for a receiver that shows no progress, for example while it
-   * installs a snapshot.
+   * How long to retain entries for a receiver that shows no progress. A receiver shows none while
+   * it installs a snapshot, for example.
    */
   static final Duration IDLE_MAX = Duration.ofMinutes(10);
 

@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
  */
 public record LogFiles(Path folder) {
   /**
-   * The maximum number of entries that share one fsync, and that a power failure can therefore
-   * leave torn.
+   * The maximum number of entries per fsync. A power failure can therefore tear at most this many
+   * entries.
    */
   public static final int ENTRIES_PER_SYNC = 16;
 
@@ -46,10 +46,10 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Checks that no file is missing whose entries the state machine has yet to apply.
+   * Checks that there is no gap in the files that contain unapplied entries. A gap among applied
+   * entries is harmless, and occurs if Ratis fails to delete an old file.
    *
-   * @return the obsolete files that precede a gap which the state machine has already passed. Ratis
-   *     leaves such files behind if it fails to delete one
+   * @return the obsolete files before such a harmless gap
    */
   List<SegmentFile> checkNames(LogPosition applied) throws RaftException, IOException {
     List<SegmentFile> files = list();
@@ -95,8 +95,8 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Renames the newest file if Ratis truncated it but the process exited before Ratis could rename
-   * it.
+   * Finishes an interrupted truncation by renaming the newest file. This is needed if the process
+   * exited after Ratis truncated the file, but before the rename.
    */
   private SegmentFile endTruncation(SegmentFile file, LogPosition applied) throws IOException {
     SegmentFile.Content content = file.open() ? null : file.read();
@@ -139,9 +139,9 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Checks that the damage can be explained by a torn write. A sector that the disk lost looks the
-   * same as one that a power failure left unwritten. However, only the last write can be torn, and
-   * this member can't have applied any entry of that write.
+   * Checks that the damage can be explained by a torn write. A sector lost to a disk fault looks
+   * the same as a sector left unwritten by a power failure. However, only the last write can be
+   * torn, and this member can't have applied any entry of that write.
    *
    * @return the number of torn entries
    */
@@ -165,9 +165,9 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Deletes the files that a snapshot covers, which may be followed by a gap. If their last entry
-   * differs from the snapshot's, the later files continue from that superseded entry, so they are
-   * deleted too.
+   * Deletes the files that a snapshot covers, because there may be a gap after them. If their last
+   * entry conflicts with the snapshot, also deletes all later files, because those build on the
+   * conflicting entry.
    */
   void deleteThrough(LogPosition position) throws IOException {
     List<SegmentFile> deleted = new ArrayList<>();
@@ -187,8 +187,8 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Deletes the given files, newest first, because only the preceding file shows that a file has
-   * been superseded.
+   * Deletes the given files, newest first. The order matters after a crash, because a superseded
+   * file can be recognized only from the file before it.
    */
   void delete(List<SegmentFile> files) throws IOException {
     for (SegmentFile file : files.reversed()) {
@@ -212,8 +212,8 @@ public record LogFiles(Path folder) {
   }
 
   /**
-   * Returns the index of the last entry before the newest files whose total size reaches {@code
-   * bytes}, or -1 if there is no such entry.
+   * Counts back from the newest file until the files total at least {@code bytes}. Returns the
+   * index of the last entry before those files, or -1 if there is none.
    */
   public long beforeNewest(long bytes) throws IOException {
     long left = bytes;

@@ -41,7 +41,7 @@ final class MembersFile {
     }
   }
 
-  /** Saves the latest configuration in a log file that is about to be deleted. */
+  /** Saves the latest configuration from a log file that is about to be deleted. */
   static void keep(Path folder, Segment deleted) throws IOException {
     if (!deleted.members().isEmpty()) {
       keep(folder, deleted.members().getLast());

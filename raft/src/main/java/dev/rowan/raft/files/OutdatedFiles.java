@@ -23,8 +23,7 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
    *
    * @param term the term stored in the vote file
    * @param last the position of the last entry in the log
-   * @param members the latest configuration entry that the directory has for the state machine's
-   *     position
+   * @param members the latest stored configuration entry as of the state machine's position
    */
   void check(long term, LogPosition last, @Nullable LogEntryProto members)
       throws RaftException.DamagedLog {
@@ -48,8 +47,8 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
           folder.resolve(VoteFile.NAME),
           "the file is outdated: its term %d is older than this member's entries".formatted(term));
     }
-    // A short log is acceptable after a snapshot has replaced it, in which case the configuration
-    // entry has the snapshot's index.
+    // The log may end before the applied index only if a snapshot has replaced it. In that case,
+    // the configuration entry has the snapshot's index.
     if (last.index() < applied.index() && members.getIndex() < applied.index()) {
       throw new RaftException.DamagedLog(
           folder,

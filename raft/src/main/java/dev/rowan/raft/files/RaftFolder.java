@@ -115,7 +115,7 @@ public final class RaftFolder {
   }
 
   /**
-   * Returns the term of the latest forced recovery that this member's state descends from, or 0 if
+   * Returns the term of the latest forced recovery in the history of this member's state, or 0 if
    * there was none.
    */
   public long recovery() throws IOException {
@@ -188,8 +188,8 @@ public final class RaftFolder {
   }
 
   /**
-   * Ignores an unusable snapshot, provided that the log reaches back to the state machine's
-   * position.
+   * Ignores an unusable snapshot, provided that the log still has all entries after the state
+   * machine's position.
    */
   private LogPosition skipUnusable(
       ReceivedState received, RaftStateMachine machine, IOException why)
@@ -255,11 +255,14 @@ public final class RaftFolder {
   }
 
   /**
-   * Returns the log's membership entries that are still valid. If a snapshot has replaced the log,
-   * the snapshot's membership applies instead. That membership is newer than the log's first entry,
-   * because each leader starts its term with a membership entry. If the process exited before
-   * saving the snapshot's membership, the log's entries before the state machine's position are the
-   * latest known.
+   * Returns the log's membership entries that are still valid. Normally all of them are.
+   *
+   * <p>If a snapshot has replaced the log, none are valid, because the snapshot's membership
+   * applies instead. That membership is newer than the log's first entry, because each leader
+   * starts its term with a membership entry.
+   *
+   * <p>The exception is a process that exited before saving the snapshot's membership. The entries
+   * before the state machine's position are then the latest known, so they are returned.
    *
    * @param before the membership from before the log's first entry, or from the snapshot
    */
@@ -276,8 +279,8 @@ public final class RaftFolder {
   }
 
   /**
-   * Returns whether the log has a conflicting entry at the state machine's index. This means that a
-   * snapshot replaced the entries, and that the process exited before deleting them.
+   * Returns whether the log has a conflicting entry at the state machine's index. This happens if a
+   * snapshot replaced the log, but the process exited before deleting the old entries.
    */
   private static boolean isReplaced(List<Segment> segments, LogPosition applied) {
     for (Segment segment : segments) {

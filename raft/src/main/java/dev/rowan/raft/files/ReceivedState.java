@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A complete and verified snapshot from the leader, which is stored in a file until the state
- * machine has installed it. Ratis deletes the older log entries as soon as the file exists, so the
- * file must survive a crash. In that case it is installed at the next startup.
+ * A complete and verified snapshot from the leader, stored in a file until the state machine has
+ * installed it. The file must survive a crash, because Ratis deletes the older log entries as soon
+ * as the file exists. After a crash, the snapshot is installed at startup.
  */
 public record ReceivedState(Path file, LogPosition position) {
   private static final Logger LOG = LoggerFactory.getLogger(ReceivedState.class);

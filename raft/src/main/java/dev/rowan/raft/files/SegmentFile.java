@@ -86,8 +86,8 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Returns whether a closed segment ends cleanly before the last index in its name, but still
-   * contains all applied entries.
+   * Returns whether a closed segment was truncated cleanly: it ends earlier than its file name
+   * indicates, but still contains all applied entries.
    */
   boolean isTruncated(Content content, LogPosition applied) {
     long end = first + content.entries() - 1;
@@ -190,8 +190,7 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /**
-   * Returns whether an intact entry starts at {@code start} and has an index greater than {@code
-   * after} and no greater than {@code atMost}.
+   * Returns whether an intact entry starts at {@code start}, with {@code after < index <= atMost}.
    */
   private static boolean isLater(ByteBuffer bytes, int start, long after, long atMost) {
     ByteBuffer entry = bytes.duplicate().position(start);
@@ -257,8 +256,10 @@ record SegmentFile(Path path, long first, long last) {
   /**
    * Returns whether an entry is broken because a crash interrupted its write. That is the case if a
    * whole sector of the entry was never written, or if the entry reaches the end of the file.
-   * Damage that occurs later shows neither sign, but it may change the entry's length field. The
-   * entry is therefore assumed to end where the next intact entry starts, if there is one:
+   *
+   * <p>Later corruption shows neither sign, but can imitate them by changing the entry's length
+   * field. The entry is therefore assumed to end where the next intact entry starts, if there is
+   * one:
    *
    * <pre>
    * torn      | entry 7, sector without data, ... | entry 8 |   both were part of one write

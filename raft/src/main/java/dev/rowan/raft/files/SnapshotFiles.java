@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers snapshots to members that need entries which have already been deleted from the log.
- * The receiver requests a snapshot, and then fetches it in chunks over a separate connection.
- * Finally, it compares the sender's checksum with its own.
+ * Transfers snapshots to members that are too far behind to catch up from the log. The receiver
+ * requests a snapshot, and then fetches it in chunks over a separate connection. Finally, it
+ * compares the sender's checksum with its own.
  */
 public final class SnapshotFiles implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
@@ -123,8 +123,8 @@ public final class SnapshotFiles implements AutoCloseable {
   }
 
   /**
-   * Returns an unused file name. A failed transfer deletes its file, so it must not reuse the name
-   * of an existing file.
+   * Returns an unused file name. Names must not be reused, because a failed transfer deletes its
+   * file.
    */
   private Path file(String kind) {
     Path file;
@@ -280,7 +280,7 @@ public final class SnapshotFiles implements AutoCloseable {
         threads.transfers());
   }
 
-  /** Deletes the file of a failed transfer, because the log may need the space. */
+  /** Deletes the file if the transfer failed, because the log may need the space. */
   private static void keepOnlyIf(boolean whole, Path file) {
     try {
       if (!whole) {
@@ -337,7 +337,8 @@ public final class SnapshotFiles implements AutoCloseable {
     measures.observer().received(System.nanoTime() - begun, synced);
     LogEntryProto members = opened.members;
     if (members != null) {
-      // The log may have later membership entries that were never committed.
+      // Use the snapshot's index, so that this membership supersedes any uncommitted membership
+      // entries in the old log.
       members = members.toBuilder().setIndex(opened.position.index()).build();
     }
     return new Fetched(ReceivedState.keep(file, opened.position, members), members);

@@ -16,16 +16,16 @@ import java.nio.file.Path;
  */
 public record SnapshotFolder(long memberId, Path path, long logBytes) {
   /**
-   * The free space required to retain old entries, as a multiple of {@code logBytes}. This amounts
-   * to 1 GiB.
+   * The free space required to retain old entries, as a multiple of {@code logBytes}. The product
+   * is 1 GiB.
    */
   private static final int KEPT_FACTOR = 16;
 
   /**
-   * Checks that there is enough space to write a snapshot. While its data is being copied, the
-   * state machine can't truncate its own log, so new writes make that log grow. The check reserves
-   * a quarter of the snapshot's size for them, which is enough if copying is four times as fast as
-   * the writes.
+   * Checks that there is enough space to write a snapshot. During the copy, the state machine can't
+   * truncate its own log, which therefore grows with each new write. The check reserves a quarter
+   * of the snapshot's size for this growth. That is enough if the copy is at least four times as
+   * fast as the incoming writes.
    *
    * @param bytes the size of the snapshot
    */
@@ -51,8 +51,8 @@ public record SnapshotFolder(long memberId, Path path, long logBytes) {
   }
 
   /**
-   * Returns whether there is enough space to retain log entries that only the receiver of a
-   * snapshot will need.
+   * Returns whether there is enough space to retain extra log entries for the receiver of a
+   * snapshot.
    */
   boolean hasRoomForOldEntries() {
     return path.toFile().getUsableSpace() / KEPT_FACTOR >= logBytes;

@@ -11,11 +11,12 @@ import java.io.IOException;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * Refuses calls from former members, because Ratis would follow any of them that has a higher term.
+ * Refuses calls from former members, because Ratis would accept a former member with a higher term
+ * as its leader.
  *
- * <p>A caller that this member doesn't know may have joined while this member was down. It may also
- * have joined the old cluster, which this member left through a forced recovery. To distinguish the
- * two cases, each connection carries the term of the latest recovery that the caller descends from:
+ * <p>An unknown caller may have joined this cluster while this member was down. Alternatively, it
+ * may belong to the old cluster that this member left through a forced recovery. To distinguish the
+ * two cases, each connection carries the term of the latest recovery in the caller's history:
  *
  * <pre>
  * 1 is down; 4 joins 2 and 3     all of them send 0
@@ -64,8 +65,8 @@ final class Admission {
   }
 
   /**
-   * Returns whether the caller is in the applied configuration, old or new. A leader that removes
-   * itself must still be able to commit that change.
+   * Returns whether the caller is among the old or new members of the applied configuration. Old
+   * members are included so that a leader can commit its own removal.
    */
   private boolean inAppliedMembers(long caller) {
     LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());

@@ -38,7 +38,7 @@ final class EarlyElection {
   /** The response of a voter that has a leader. */
   static final long HAS_LEADER = -1;
 
-  /** The number of heartbeats that each voter waits for the previous one to be elected. */
+  /** The delay between the campaigns of successive voters, in heartbeat intervals. */
   private static final int TURN_HEARTBEATS = 4;
 
   /**
@@ -108,8 +108,8 @@ final class EarlyElection {
    * Responds to another voter's poll. Returns the number of log entries if this voter has lost the
    * leader too, and {@link #HAS_LEADER} otherwise.
    *
-   * @param leader the leader that the other voter has lost, or 0 if it knows of none. In that case
-   *     the terms may differ, as they can after startup
+   * @param leader the leader that the other voter has lost, or 0 if it knows of none. If 0, the
+   *     term isn't compared, because terms can differ after startup
    */
   long withoutLeader(long leader, long term) {
     boolean agreed = leader == 0 ? leadership.leaderId() == 0 : leads(leader, term) && lost(leader);
@@ -117,8 +117,8 @@ final class EarlyElection {
   }
 
   /**
-   * Returns the number of entries appended since the quorum was created. Version 0.1 reports one
-   * less, but at least 0.
+   * Returns the number of entries appended since the quorum was created. Members running version
+   * 0.1 report {@code max(0, entries - 1)} instead.
    */
   private long entries() {
     return leadership.last().index() + 1;

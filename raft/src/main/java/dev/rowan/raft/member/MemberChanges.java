@@ -138,9 +138,9 @@ final class MemberChanges {
   }
 
   /**
-   * Checks that the member to add is running at its address and belongs to this cluster. A slow
-   * member has until the proposal timeout to respond. Fails immediately if no process is listening
-   * at the address, or if a different member is.
+   * Checks that the new member is running at its address and belongs to this cluster. A slow member
+   * has until the proposal timeout to respond. Fails immediately if nothing is listening at the
+   * address, or if a different member responds.
    */
   private CompletableFuture<Boolean> checkReachable(Change change) {
     Duration atMost = config.timing().proposal();
@@ -197,8 +197,8 @@ final class MemberChanges {
   }
 
   /**
-   * Asks Ratis to change the membership. If a new member is still catching up, Ratis continues with
-   * the change after the timeout.
+   * Asks Ratis to change the membership. A timeout doesn't cancel the change: Ratis keeps waiting
+   * for a new member to catch up.
    */
   private CompletableFuture<Void> set(Members now, Members next) {
     Duration atMost = config.timing().proposal();
@@ -212,9 +212,9 @@ final class MemberChanges {
   }
 
   /**
-   * Waits until a majority of both the old and the new members have caught up with the log, because
-   * otherwise nothing could be committed after the change. Ratis itself waits only for newly added
-   * members.
+   * Waits until a majority of the old members and a majority of the new members have caught up with
+   * the log. Otherwise nothing could be committed after the change. Ratis itself waits only for
+   * newly added members.
    */
   private void awaitMajority(
       Members next, long committed, long deadlineNanos, CompletableFuture<Void> ready) {

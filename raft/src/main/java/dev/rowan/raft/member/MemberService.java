@@ -62,7 +62,8 @@ final class MemberService implements PeerService {
   @Override
   public @Nullable CompletableFuture<Payload> call(
       byte kind, long from, ByteBuf body, Rejection rejection) throws IOException {
-    // MEMBER calls are exempt because older versions can learn of their removal only by asking.
+    // MEMBER calls skip the admission check, because members running older versions need them to
+    // learn of their removal.
     if (kind != Frame.DISCOVER && kind != Frame.MEMBER) {
       admission.check(from);
     }
@@ -109,8 +110,8 @@ final class MemberService implements PeerService {
   }
 
   /**
-   * Returns whether a member has been removed: the latest membership is committed and doesn't
-   * include it, and it isn't currently being added.
+   * Returns whether a member has been removed. This is true if the latest membership is committed
+   * and excludes the member, unless the member is currently being added.
    */
   private boolean removed(long peerId) {
     Members members = leadership.members();

@@ -7,8 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Accepts the proposals that followers running version 0.1 stream to this member while it is the
- * leader. In later versions, only the leader proposes.
+ * Lets the leader accept proposals streamed by followers that run version 0.1. In later versions,
+ * only the leader proposes.
  *
  * <p>A stream starts with its session, its term and its first sequence number. After a broken
  * connection, a follower resends the proposals that it hasn't yet seen applied. This class appends

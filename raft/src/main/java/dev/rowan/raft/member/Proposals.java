@@ -177,7 +177,7 @@ final class Proposals implements AutoCloseable {
   }
 
   /**
-   * Fails all appended proposals with an unknown outcome, because the installed snapshot may
+   * Reports an unknown outcome for every appended proposal, because the installed snapshot may
    * contain any of them.
    */
   void installed() {

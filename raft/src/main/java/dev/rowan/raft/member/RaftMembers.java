@@ -28,11 +28,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Static methods that start a member, and that read the directory of a stopped member. */
+/** Static methods for starting a member, and for reading the directory of a stopped member. */
 public final class RaftMembers {
   private RaftMembers() {}
 
-  /** Receives the proposals in a log in order, as {@link RaftStateMachine#apply} would. */
+  /** Receives a log's proposals in order, as {@link RaftStateMachine#apply} would. */
   @FunctionalInterface
   public interface LoggedProposals {
     void apply(LogPosition position, ByteString proposal) throws IOException;
@@ -131,8 +131,8 @@ public final class RaftMembers {
   }
 
   /**
-   * Returns whether the member in a directory has created its log, together with the initial
-   * members. The directory need not exist.
+   * Reads a member's initial state from its directory: whether it has created a log, and the
+   * cluster's initial members. The directory need not exist.
    */
   public static Beginning beginning(Path folder) throws IOException {
     return IdentityFile.beginning(folder);

@@ -157,7 +157,8 @@ final class RaftNode implements RaftMember, Ratis.Events {
           proposals.close();
           reads.close();
           calls.close();
-          // Without closing Ratis, the member could remain a leader that commits nothing.
+          // Close Ratis too. Otherwise this member could remain the leader while committing
+          // nothing.
           Thread _ = ratis.beginClosing();
         });
   }

@@ -95,8 +95,8 @@ final class ReadIndex implements AutoCloseable {
         askLeader()
             .whenComplete((known, thrown) -> {
               if (thrown == null && known < own) {
-                // This means that two clusters have the same ids and terms, for example after a
-                // restore that reused the old token.
+                // The leader can only be behind this member if two clusters have the same ids and
+                // terms, for example after a restore that reused the old cluster token.
                 failed.accept(
                     new OtherStoreException(
                         ("the leader has committed only up to entry %d, but this member "
@@ -116,8 +116,8 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private CompletableFuture<Long> askLeader() {
-    // A member moves to a later term before it votes in that term, so sending its current term is
-    // enough to confirm the leader.
+    // Sending the current term is enough to confirm the leader, because a member must advance its
+    // term before it can vote for a new one.
     long term = leadership.term();
     long leader = leadership.leaderId();
     if (leader == 0) {

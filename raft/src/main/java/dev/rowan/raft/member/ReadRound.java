@@ -11,14 +11,14 @@ import java.util.function.LongFunction;
 /**
  * One round of confirmations, by which a leader determines the index for linearizable reads.
  *
- * <p>The leader notes its commit index and then checks whether the voters are still in its term. If
- * a majority is, no other leader was elected before the read started, so the commit index covers
- * every entry that had been acknowledged by then. This doesn't rely on clocks. Ratis implements
- * such a round too, but it reuses an earlier round if nothing has been committed since.
+ * <p>The leader notes its commit index, and then checks that a majority of the voters are still in
+ * its term. If so, no other leader was elected before the read started, so the commit index covers
+ * every entry acknowledged by then. This doesn't rely on clocks. Ratis' own implementation isn't
+ * used, because it reuses an earlier round if nothing has been committed since.
  *
- * <p>A follower includes its term in its request for the index, which serves as its confirmation.
- * With three voters, the follower and the leader form a majority, so the leader doesn't need to
- * make any call.
+ * <p>A follower includes its term in its request for the index, so the request itself serves as
+ * that follower's confirmation. With three voters, the follower and the leader form a majority, so
+ * the leader doesn't need to make any call.
  *
  * <p>Thread-safe and non-blocking.
  */
@@ -26,8 +26,8 @@ final class ReadRound {
   /**
    * The member that requests the index.
    *
-   * @param term the term in which the member followed this leader after its reads had started, or 0
-   *     if that is unknown
+   * @param term the member's term as a follower of this leader, sampled after its reads started, or
+   *     0 if unknown
    */
   record Reader(long id, long term) {
     /** A reader whose request doesn't serve as a confirmation. */

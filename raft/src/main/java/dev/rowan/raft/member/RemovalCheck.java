@@ -12,8 +12,8 @@ import java.time.Duration;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 
 /**
- * Detects that this member has been removed from the cluster. The other members stop sending
- * messages to a removed member, so it has to query them. Used by the Raft thread.
+ * Detects that this member has been removed from the cluster. A removed member has to ask the other
+ * members, because they stop sending it messages. Used by the Raft thread.
  */
 final class RemovalCheck {
   private final Leadership leadership;

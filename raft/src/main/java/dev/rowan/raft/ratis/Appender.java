@@ -50,8 +50,8 @@ final class Appender extends LogAppenderBase {
   private static final Logger WARNINGS = LoggerFactory.getLogger(Appender.class);
 
   /**
-   * The maximum number of entries by which a member may lag and still be considered to keep up.
-   * Ratis has these entries in memory.
+   * The maximum lag, in entries, at which a member is still considered to be keeping up. Ratis has
+   * this many recent entries in memory.
    */
   private static final long BEHIND_MAX = 64;
 
@@ -61,7 +61,7 @@ final class Appender extends LogAppenderBase {
 
   private final Semaphore wake = new Semaphore(0);
 
-  /** The pending handlers for replies that have arrived. */
+  /** The handlers that are ready to run because their replies have arrived. */
   private final Queue<Runnable> replies = new ConcurrentLinkedQueue<>();
 
   private volatile boolean started;
@@ -227,8 +227,8 @@ final class Appender extends LogAppenderBase {
     long bytesMax = rpc.appendBytesMax(peerId);
     List<LogEntryProto> entries = follows ? readEntries(getRaftLog(), first, bytesMax) : List.of();
     if (entries.isEmpty()) {
-      // If the member's log ends just before the start of this log, its last entry can be checked
-      // only against the state machine's position.
+      // The entry just before this log is known only if it is at the state machine's position. If
+      // it is unknown, a member whose log ends there can't be checked, and needs the snapshot too.
       long start = getRaftLog().getStartIndex();
       offerSnapshot(getPrevious(start) == null ? start + 1 : start);
       return;
@@ -287,8 +287,8 @@ final class Appender extends LogAppenderBase {
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
     AppendEntriesRequestProto request = request(entries, previous);
-    // This check comes last, because Ratis stops its appenders before another leader's entries can
-    // appear in the log.
+    // Check after building the request. Ratis stops its appenders before another leader's entries
+    // can enter the log, so a running appender can't have read any.
     return isRunning() ? rpc.append(peerId, request) : new CompletableFuture<>();
   }
 
@@ -310,7 +310,7 @@ final class Appender extends LogAppenderBase {
   /**
    * Handles the response to an append or a heartbeat.
    *
-   * @param first the index that follows the request's previous entry
+   * @param first the index of the request's previous entry, plus one
    * @param last the index of the last entry that was sent, or -1 for a heartbeat
    */
   private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
@@ -331,9 +331,9 @@ final class Appender extends LogAppenderBase {
   }
 
   /**
-   * Returns the highest index, up to {@code index}, that a heartbeat response shows to be on the
-   * other member's disk. The member has the entry at {@code index}, but possibly only in memory.
-   * Its commit index can always be trusted, and is all that members running version 0.1 send.
+   * Returns the other member's highest durable index according to a heartbeat response, capped at
+   * {@code index}. The member has the entry at {@code index}, but possibly only in memory. The
+   * member's commit index is always safe to use, and is the only index that version 0.1 sends.
    */
   private static long durable(long index, AppendEntriesReplyProto reply) {
     return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));

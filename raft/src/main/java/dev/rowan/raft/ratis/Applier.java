@@ -40,7 +40,10 @@ final class Applier implements AutoCloseable {
   private volatile LogPosition persisted;
   private volatile boolean stopped;
 
-  /** The size of the entries applied since the last persist, and since the last store. */
+  /**
+   * The total size of the entries applied since the last call to {@code persist} and to {@code
+   * store}, respectively.
+   */
   @GuardedBy("this")
   private long unpersistedBytes;
 
@@ -74,7 +77,10 @@ final class Applier implements AutoCloseable {
     return applied;
   }
 
-  /** Returns the position up to which the state survives a crash without the log. */
+  /**
+   * Returns the position up to which the state is durable, and so doesn't need the log after a
+   * crash.
+   */
   LogPosition persisted() {
     return persisted;
   }
@@ -118,8 +124,8 @@ final class Applier implements AutoCloseable {
     }
     RaftConfigurationProto members = entry.getConfigurationEntry();
     if (entry.hasConfigurationEntry()) {
-      // Save the membership here, because Ratis merely logs a failure to write it, and the state
-      // may outlive this entry.
+      // Save the membership here, because Ratis only logs the error if its own write fails, and
+      // this entry may later be deleted from the log.
       files.keepMembers(entry);
     }
     if (members.getPeersCount() > 0 && members.getOldPeersCount() == 0) {
@@ -164,8 +170,8 @@ final class Applier implements AutoCloseable {
    */
   void install(ReceivedState snapshot, LogEntryProto members) {
     run(() -> {
-      // In the meantime, Ratis may have overwritten the saved membership with that of an entry that
-      // it applied.
+      // Ratis may have applied another membership entry in the meantime, and overwritten the saved
+      // membership.
       files.keepMembers(members);
       machine.install(snapshot.file(), snapshot.position());
       applied = snapshot.position();

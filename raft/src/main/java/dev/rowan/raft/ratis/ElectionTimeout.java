@@ -19,8 +19,8 @@ final class ElectionTimeout {
   private static final int ELECTIONS_MAX = 12;
 
   /**
-   * The ratio of the upper bound to the duration of a vote, chosen so that most of the random
-   * timeouts are long enough.
+   * The timeout's upper bound as a multiple of a vote's duration. It is chosen so that most of the
+   * random timeouts are long enough.
    */
   private static final int MARGIN = 3;
 

@@ -112,8 +112,8 @@ final class Internals {
   }
 
   /**
-   * Removes the voters of the new configuration from the learners of the old one. Doesn't require
-   * the lock.
+   * Removes promoted members from the old configuration's list of learners. Doesn't require the
+   * lock.
    */
   void forgetPromotedLearners(RaftConfiguration members) {
     try {

@@ -98,8 +98,8 @@ final class LeaderAppends {
   private CompletableFuture<AppendEntriesReplyProto> heartbeat(AppendEntriesRequestProto request)
       throws IOException {
     if (!request.hasPreviousLog()) {
-      // Without a previous entry, Ratis would commit its first entry even though it was never
-      // compared with the leader's.
+      // Drop the commit index. Without a previous entry to check, Ratis would commit this member's
+      // first entry without comparing it with the leader's.
       return toRatis(request.toBuilder().setLeaderCommit(RaftLog.INVALID_LOG_INDEX).build());
     }
     long previous = request.getPreviousLog().getIndex();
@@ -112,9 +112,11 @@ final class LeaderAppends {
   }
 
   /**
-   * Fills in the request's previous entry. Ratis throws if that entry is missing or represents a
-   * restored state, unless this member's state ends at that index. A leader omits the previous
-   * entry if it has deleted the entry and this member has already acknowledged it.
+   * Fills in the request's previous entry. A leader omits that entry if it has been acknowledged by
+   * this member and deleted from the leader's log.
+   *
+   * <p>Ratis accepts a previous entry that is missing or represents a restored state only if this
+   * member's state ends at that index. Otherwise it throws.
    */
   private AppendEntriesRequestProto withPrevious(AppendEntriesRequestProto request) {
     long previous = request.getEntries(0).getIndex() - 1;
@@ -156,8 +158,8 @@ final class LeaderAppends {
   }
 
   /**
-   * Detects a leader whose log is missing entries that this member has applied. Ratis doesn't
-   * compare entries that it knows to be committed, so it would follow such a leader.
+   * Detects a leader whose log is missing entries that this member has applied. Ratis would follow
+   * such a leader, because it never compares entries known to be committed.
    */
   private void checkApplied(AppendEntriesRequestProto request) throws OtherStoreException {
     LogPosition own = applied.get();

@@ -21,10 +21,7 @@ final class LeaderWatch {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
   private static final int STALLED_ELECTIONS = 5;
 
-  /**
-   * The minimum duration of a flush that is considered slow, because a busy host may delay a flush
-   * by this much.
-   */
+  /** The minimum duration of a slow flush. Shorter delays are normal on a busy host. */
   private static final Duration SLOW_MIN = Duration.ofSeconds(1);
 
   private final SlowFlushes slowFlushes;
@@ -47,8 +44,8 @@ final class LeaderWatch {
   private volatile BooleanSupplier proposerStalls = () -> false;
 
   /**
-   * The last time at which this member was not a stuck leader, that is, one whose proposer stalls
-   * although the other members keep up.
+   * The last time at which the proposer wasn't stuck. It is stuck if it stalls although the other
+   * members keep up.
    */
   private long proposingNanos = System.nanoTime();
 
@@ -117,9 +114,9 @@ final class LeaderWatch {
   }
 
   /**
-   * Returns whether the proposer has stalled for longer than an election timeout. This applies only
-   * while the other members are able to elect a leader and aren't causing the stall. The delay
-   * gives a proposer that was waiting for a leader time to notice that there is one.
+   * Returns whether the proposer has been stalled for longer than an election timeout. A stall
+   * counts only while the other members can elect a leader and aren't its cause. The delay gives a
+   * proposer time to notice a newly elected leader.
    */
   private boolean isProposerStuck(boolean stalls, Members members, Map<Long, Long> answering) {
     long now = System.nanoTime();
@@ -131,8 +128,7 @@ final class LeaderWatch {
   }
 
   /**
-   * Returns whether a committed entry has been waiting to be applied for so long that its proposal
-   * has timed out.
+   * Returns whether a committed entry has remained unapplied for longer than the proposal timeout.
    */
   private boolean checkApplying(long appliedIndex) {
     long now = System.nanoTime();

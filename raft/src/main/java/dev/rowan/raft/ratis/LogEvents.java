@@ -38,8 +38,9 @@ final class LogEvents implements AutoCloseable {
   }
 
   /**
-   * Checks that Ratis reports new log files to this class. That could break, because Ratis derives
-   * the timer's name from a private class and loads its metrics implementation as a service.
+   * Checks that Ratis reports new log files to this class. The reporting is fragile, because Ratis
+   * derives the timer's name from a private class and loads its metrics implementation as a
+   * service.
    */
   private void checkReported() {
     Class<?> task = Internals.type("raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment");

@@ -11,8 +11,8 @@ import java.util.function.LongUnaryOperator;
  */
 final class LogRetention {
   /**
-   * The number of full log files after which the state is persisted. The same number is retained
-   * for lagging members, which limits the log to about 1 GiB regardless of the size of its entries.
+   * The state is persisted after this many full log files. The same number of files is retained for
+   * lagging members. This limits the log to about 1 GiB, regardless of the size of its entries.
    */
   private static final long FILES_MAX = 128;
 

@@ -22,7 +22,7 @@ import org.apache.ratis.server.RaftConfiguration;
  *     and priorities, so changing an address requires a new priority
  */
 public record Members(long index, List<Peer> peers, List<Peer> before, int priority) {
-  /** The empty membership that a joining member has until it receives the quorum's. */
+  /** The empty membership of a joining member that hasn't received the quorum's membership yet. */
   static final Members NONE = new Members(-1, List.of(), List.of(), 0);
 
   static Members of(RaftConfiguration members) {
@@ -44,8 +44,8 @@ public record Members(long index, List<Peer> peers, List<Peer> before, int prior
   }
 
   /**
-   * Returns all members, with the old ones first, so that the newer entry comes last if an id
-   * occurs twice.
+   * Returns the old members followed by the new ones. If an id occurs twice, its newer entry
+   * therefore comes last.
    */
   public List<Peer> all() {
     return changing() ? Stream.concat(before.stream(), peers.stream()).toList() : peers;

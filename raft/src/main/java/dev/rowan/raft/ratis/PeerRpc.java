@@ -58,8 +58,8 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   private final Consumer<Throwable> failed;
 
   /**
-   * The latest appender for each other member, which may date from an earlier term in which this
-   * member was the leader.
+   * The latest appender for each other member. An appender may be left over from an earlier term as
+   * leader.
    */
   private final Map<RaftPeerId, Appender> appenders = new ConcurrentHashMap<>();
 
@@ -145,8 +145,8 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   }
 
   /**
-   * Makes the leader's vote for itself durable. A sole voter sends no vote request, which would
-   * have synced it.
+   * Makes the leader's vote for itself durable. Sending a vote request normally syncs that vote,
+   * but a sole voter sends no request.
    */
   void syncVote() throws IOException {
     votes.sync(leadership.term());

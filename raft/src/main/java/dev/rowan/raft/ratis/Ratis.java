@@ -247,8 +247,7 @@ public final class Ratis implements AutoCloseable {
   }
 
   /**
-   * Handles a vote request. The election timer is corrected afterwards, because Ratis starts it
-   * whenever it votes.
+   * Handles a vote request, and then corrects the election timer, which Ratis starts on every vote.
    */
   private RequestVoteReplyProto vote(long candidate, RequestVoteRequestProto request)
       throws IOException {

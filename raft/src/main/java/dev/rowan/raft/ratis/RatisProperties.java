@@ -62,8 +62,8 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, entry);
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(entry.getSize() + ENTRY_OVERHEAD_BYTES));
-    // With a limit, Ratis would block on a full queue while holding the log's lock. The Proposals
-    // class limits pending entries instead.
+    // The queue is unlimited, because Ratis would block on a full queue while holding the log's
+    // lock. The Proposals class limits pending entries instead.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED);
     RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
     RaftServerConfigKeys.Log.setSegmentSizeMax(
@@ -73,8 +73,8 @@ final class RatisProperties {
     RaftServerConfigKeys.Log.setPreallocatedSize(
         properties, SizeInBytes.valueOf(Math.min(PREALLOCATED_BYTES, limits.segmentBytes())));
     // Older files stay cached while a member needs them. A few small files stay cached too, because
-    // each election closes a file, and Ratis would hang if it evicted one while the log is being
-    // closed.
+    // each election closes a file and could otherwise trigger an eviction. Ratis hangs if it evicts
+    // a file while the log is being closed.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, SMALL_SEGMENTS_CACHED);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         properties, SizeInBytes.valueOf(limits.segmentBytes()));
@@ -107,8 +107,8 @@ final class RatisProperties {
   private static void unused(RaftProperties properties) {
     // Log metadata would add an entry and an fsync to each commit.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    // Composing appends helps only if they are concurrent, but the Appender sends one at a time. It
-    // would also cost two thread switches.
+    // Composing is disabled because it costs two thread switches and only helps concurrent appends.
+    // The Appender sends one append at a time.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     // Requests are never submitted twice, so Ratis doesn't need to remember them.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.ONE_SECOND);

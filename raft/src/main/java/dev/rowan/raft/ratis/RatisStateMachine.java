@@ -41,7 +41,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Ratis.Events events;
 
   /**
-   * The membership entries by index, starting with the one that applies to the oldest possible
+   * The membership entries by index. The first entry is the membership of the oldest possible
    * snapshot.
    */
   private final NavigableMap<Long, LogEntryProto> members = new ConcurrentSkipListMap<>();
@@ -142,7 +142,7 @@ final class RatisStateMachine extends BaseStateMachine {
     events.failed(cause);
   }
 
-  /** Runs a call to Ratis during which Ratis may accept a snapshot. */
+  /** Makes a call to Ratis, and allows Ratis to accept the snapshot during that call. */
   <T> T offer(ReceivedState snapshot, LogEntryProto there, CheckedSupplier<T, IOException> call)
       throws IOException {
     members.put(there.getIndex(), there);

@@ -40,8 +40,8 @@ final class Roles {
 
   /**
    * Called before each vote request. During a promotion, Ratis counts the promoted member both as a
-   * voter and as a learner. A newly elected leader would fail on that, and would remain the leader
-   * without sending anything.
+   * voter and as a learner. The duplicate would break a newly elected leader, which would keep its
+   * leadership but send nothing.
    */
   void prepareToLead() {
     internals.forgetPromotedLearners(leadership.division().getRaftConf());

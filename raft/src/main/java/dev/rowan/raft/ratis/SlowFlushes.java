@@ -17,8 +17,8 @@ final class SlowFlushes {
   private long flushed = -1;
 
   /**
-   * The last time at which the leader completed a flush, or at which the other members were not
-   * ahead of it.
+   * The last time that the leader either completed a flush or was not lagging behind the other
+   * members.
    */
   private long levelNanos;
 

@@ -24,12 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles the snapshot offers of a leader whose log starts after the end of this member's log, and
- * fetches the snapshot.
+ * Handles snapshot offers from the leader, and fetches the snapshot. The leader offers a snapshot
+ * if its log starts after the end of this member's log.
  *
- * <p>Ratis is notified of the snapshot only after it has arrived, because Ratis rejects all entries
- * while it waits for a snapshot. That would include the entries of a new leader that will never
- * offer one.
+ * <p>Ratis is notified only after the snapshot has arrived, because Ratis rejects all entries while
+ * it waits for a snapshot. It would even reject the entries of a new leader that will never offer a
+ * snapshot.
  *
  * <p>Used by the thread that calls Ratis.
  */
@@ -171,8 +171,8 @@ final class SnapshotOffers {
   /**
    * Replaces the log with a snapshot.
    *
-   * @param offered the leader's latest membership, which is used for snapshots from version 0.1
-   *     because they don't include one
+   * @param offered the leader's latest membership. It is used for snapshots from version 0.1, which
+   *     contain no membership
    */
   private InstallSnapshotReplyProto install(
       SnapshotFiles.Fetched copy, LogEntryProto offered, InstallSnapshotRequestProto offer)
@@ -181,7 +181,7 @@ final class SnapshotOffers {
     LogEntryProto members =
         Objects.requireNonNullElse(copy.members(), offered).toBuilder().setIndex(index).build();
     files.keepMembers(members);
-    // The log conflicts with the snapshot, and Ratis would keep the file that extends past the
+    // Truncate the conflicting log, because Ratis would keep a log file that extends past the
     // snapshot's index.
     if (leadership.last().index() > index) {
       var _ = PeerRpc.await(leadership.log().truncate(index + 1));

@@ -50,8 +50,8 @@ public final class Votes {
   private static final Duration WARN_AGAIN = Duration.ofMinutes(1);
 
   /**
-   * The last entry that a member without data reports. The value that Ratis would send makes such a
-   * member look like a restored one.
+   * The placeholder that a member without data reports as its last entry. With Ratis' own value,
+   * the member would appear to have been restored from a snapshot.
    */
   private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
 
@@ -67,7 +67,7 @@ public final class Votes {
   /** The id of another member that has data, or 0 if none is known. */
   private final AtomicLong holder = new AtomicLong();
 
-  /** The reasons why votes failed since there was last a leader, keyed by the other member's id. */
+  /** The reasons for failed votes since the last known leader, keyed by the other member's id. */
   private final Map<Long, String> refusals = new ConcurrentHashMap<>();
 
   /** The time at which the next warning is due. Used by the Raft thread. */
@@ -137,8 +137,8 @@ public final class Votes {
       try {
         sync(request.getCandidateTerm());
       } finally {
-        // Record the delay even on failure, because on a very slow disk Ratis times out and
-        // interrupts the sync, so no vote would ever be observed.
+        // Record the delay even on failure. On a very slow disk, Ratis times out and interrupts the
+        // sync, so no vote ever arrives whose delay could be measured.
         noteDelay(voter, since(began).multipliedBy(ElectionTimeout.FSYNCS_PER_VOTE));
       }
     }

@@ -10,10 +10,9 @@ import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
  */
 public final class Frame {
   /**
-   * The first frame on a connection. It contains the magic number, the ids of the cluster, the
-   * caller and the called member, and the term of the caller's last forced recovery. The reply
-   * contains the size of the largest entry that the called member accepts. Older versions send
-   * neither the term nor the size.
+   * The first frame on a connection. It contains the magic number, three ids (cluster, caller and
+   * called member), and the term of the caller's last forced recovery. The reply contains the
+   * called member's entry size limit. Older versions send neither the term nor the limit.
    */
   static final byte HELLO = 1;
 
@@ -36,8 +35,8 @@ public final class Frame {
   /** Asks whether the called member is still in the given term, with the caller as its leader. */
   public static final byte CONFIRM = 9;
 
-  // Kind 10 is skipped because older versions use it. Their leader retries a membership change that
-  // was refused.
+  // Kind 10 is reserved, because older versions use it to request a membership change. If such a
+  // request is refused, a leader running an older version retries it.
   public static final byte PING = 11;
   public static final byte SNAPSHOT_OPEN = 12;
   public static final byte SNAPSHOT_READ = 13;
@@ -66,8 +65,8 @@ public final class Frame {
   static final byte ERROR = 21;
 
   /**
-   * Rejects the rest of the stream with this call number. A one-way frame that is sent only to
-   * older versions.
+   * Rejects the remaining proposals of the stream that the call number identifies. A one-way frame
+   * that is sent only to older versions.
    */
   static final byte REFUSED = 22;
 

@@ -30,15 +30,15 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   private static final Duration HELLO_MAX = Duration.ofSeconds(10);
 
   /**
-   * The limits, in bytes, on replies that a caller hasn't read yet. Above the high watermark, no
-   * more of its calls are read.
+   * The limits, in bytes, on a caller's unread replies. Above the high watermark, this member stops
+   * reading calls from the connection.
    */
   private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(4 << 20, 16 << 20);
 
   private final Shared shared;
   private final EventExecutor asked;
 
-  /** The id of the member that this member called back, or 0 on an accepted connection. */
+  /** The peer's id on a call-back connection, or 0 on an accepted connection. */
   private final long expected;
 
   /** The caller's id, or 0 until the caller has identified itself. */
@@ -271,8 +271,8 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   }
 
   /**
-   * Returns the root cause, because the JDK reports a handshake that the caller abandoned merely as
-   * an "Unexpected exception".
+   * Returns the root cause, because the JDK reports an abandoned handshake only as "Unexpected
+   * exception".
    */
   private static Throwable rootOf(Throwable thrown) {
     Throwable cause = thrown.getCause();

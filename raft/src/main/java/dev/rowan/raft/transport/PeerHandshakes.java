@@ -38,12 +38,12 @@ final class PeerHandshakes {
         .handshakeFuture()
         .addListener(done -> {
           if (done.isSuccess()) {
-            // Invalidate the session, because resuming it would skip the check of a certificate
-            // that has expired in the meantime.
+            // Invalidate the session, because a resumed session skips the certificate check, and
+            // the certificate may have expired by then.
             handler.engine().getSession().invalidate();
           } else if (channel.isActive()) {
-            // The failure is reported only on an open connection, because otherwise no handshake
-            // took place.
+            // Report the failure only if the connection is still open. A closed connection means
+            // that no handshake took place.
             tls.failed(handler.engine().getPeerHost(), done.cause());
           }
         });

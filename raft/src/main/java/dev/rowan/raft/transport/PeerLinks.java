@@ -63,8 +63,8 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Returns the connection to a member, or null if its address is unknown or if an attempt to
-   * connect has just failed.
+   * Returns the connection to a member. Returns null if the member's address is unknown or a
+   * connection attempt has just failed.
    */
   public @Nullable PeerLink link(long peerId) {
     return link(Lane.SMALL, peerId);
@@ -76,7 +76,7 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Returns the term of the latest forced recovery that this member's state descends from, or 0 if
+   * Returns the term of the latest forced recovery in the history of this member's state, or 0 if
    * there was none.
    */
   public long recovery() {
@@ -93,8 +93,8 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /**
-   * Returns the size of the largest entry that another member accepts. Until that is known, returns
-   * this member's own limit.
+   * Returns another member's entry size limit, or this member's own limit if the other isn't known
+   * yet.
    */
   public long entryBytesMax(long peerId) {
     return entryLimits.getOrDefault(peerId, (long) config.limits().entryBytesMax());
@@ -119,9 +119,7 @@ public final class PeerLinks implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns whether the latest attempt to connect to a member was refused at each of its addresses.
-   */
+  /** Returns whether every address of a member refused the latest connection attempt. */
   public boolean nobodyListens(long peerId) {
     PeerRoute route = routes.get(peerId);
     return route != null && route.nobodyListens();

@@ -23,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerRoute {
   /**
-   * The number of election timeouts between attempts to replace a connection whose address isn't
-   * among the member's current addresses.
+   * The number of election timeouts between attempts to replace a connection to a stale address.
    */
   private static final int REPLACE_AFTER_ELECTIONS = 10;
 
@@ -253,7 +252,7 @@ final class PeerRoute {
     }
   }
 
-  /** Returns whether the latest attempt to connect was refused at each address. */
+  /** Returns whether every address refused the latest connection attempt. */
   synchronized boolean nobodyListens() {
     return !small.works() && refused.containsAll(addresses());
   }

@@ -62,7 +62,7 @@ class DamagedSectorTest {
   /** The state machine hasn't been persisted, so the entries exist only in the log. */
   @ParameterizedTest
   @ValueSource(ints = {0, 3})
-  void startupFailsIfDamageAffectsMoreEntriesThanOneWrite(int sector) throws Exception {
+  void startupFailsIfDamageIsTooExtensiveForTornWrite(int sector) throws Exception {
     Cluster cluster = withEntries(40);
 
     assertRejected(cluster, loseSector(cluster, sector), " entries follow");

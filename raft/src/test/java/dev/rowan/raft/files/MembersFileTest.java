@@ -26,7 +26,7 @@ class MembersFileTest {
   }
 
   @Test
-  void latestMembershipIsSavedFromDeletedSegments() throws Exception {
+  void latestMembershipIsSavedBeforeSegmentIsDeleted() throws Exception {
     MembersFile.keep(folder, segment(3, 7));
     MembersFile.keep(folder, segment());
     assertThat(MembersFile.read(folder)).isEqualTo(members(7));

@@ -19,7 +19,7 @@ class OwnFilesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"raft.db", "snapshots/2-16-1/state.bin", "log/1", "log", "member.new"})
-  void directoryWithAnotherProgramsFileIsRejected(String name) throws Exception {
+  void directoryContainingForeignFileIsRejected(String name) throws Exception {
     Path theirs = folder.resolve(name);
     Files.createDirectories(theirs.getParent());
     Files.writeString(theirs, "theirs");

@@ -67,7 +67,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void startupFailsAndReportsAddressThatIsInUse() throws Exception {
+  void startupFailsIfAddressIsInUse() throws Exception {
     try (ServerSocket taken = new ServerSocket(0)) {
       Cluster cluster = new Cluster(folder);
       cluster.name(
@@ -103,7 +103,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void missingLogFailsStartupInsteadOfBeingRecreated() throws Exception {
+  void startupFailsInsteadOfRecreatingMissingLog() throws Exception {
     Cluster cluster = used();
     Folders.clear(cluster.folder(1).resolve("log"));
 
@@ -140,8 +140,7 @@ class RaftFolderTest {
   }
 
   /**
-   * Rewrites the log as Ratis leaves it when a snapshot was received and the log continues after
-   * that snapshot.
+   * Rewrites the log to simulate a member that received a snapshot and then appended more entries.
    */
   private long logBehindReceived(Cluster cluster) throws IOException {
     SegmentFile open = openSegment(cluster);
@@ -200,8 +199,8 @@ class RaftFolderTest {
   }
 
   /**
-   * The log starts after the state that each initial member was seeded with, so the log alone isn't
-   * enough for a member that joins later.
+   * The initial members were seeded with a state that isn't in the log, so a member that joins
+   * later needs a snapshot.
    */
   @Test
   void joiningMemberReceivesSeededStateAsSnapshot() throws Exception {
@@ -277,8 +276,8 @@ class RaftFolderTest {
 
   @Test
   void electionSyncsDirectoriesOfVoteFiles() throws Exception {
-    // Starting the recording of syncs takes time, and no other member may start an election during
-    // that time.
+    // The sync recorder is slow to start, and no other member may start an election in the
+    // meantime.
     try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
       long next = cluster.aFollower();
       try (Syncs syncs = new Syncs()) {
@@ -376,7 +375,7 @@ class RaftFolderTest {
   }
 
   @Test
-  void logFilesBeforeAlreadyAppliedGapAreDeleted() throws Exception {
+  void logFilesBeforeGapAreDeletedIfMissingEntriesWereApplied() throws Exception {
     Cluster cluster = restarted();
     cluster.ledger(1).persist();
     List<SegmentFile> files = new LogFiles(openSegment(cluster).path().getParent()).list();

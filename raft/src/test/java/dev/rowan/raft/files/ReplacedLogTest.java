@@ -49,11 +49,11 @@ class ReplacedLogTest {
   }
 
   /**
-   * Simulates a process that exited after receiving a snapshot whose last index is also the last
-   * index of a log file.
+   * Simulates a process that exited after receiving a snapshot. The snapshot ends exactly at the
+   * end of a log file.
    */
   @Test
-  void entriesAfterConflictingEntryAreNotAppliedToSnapshot() throws Exception {
+  void conflictingLogIsNotReplayedOnTopOfSnapshot() throws Exception {
     RaftConfig.Limits smallFiles =
         new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 1_000, 4 << 10);
     Cluster cluster = new Cluster(folder, smallFiles, null).begin(1);

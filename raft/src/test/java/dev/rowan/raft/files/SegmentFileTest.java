@@ -42,8 +42,8 @@ class SegmentFileTest {
   }
 
   /**
-   * Returns a file of ten entries, each slightly larger than a sector, in which the given sector
-   * never reached the disk.
+   * Returns a log file in which the given sector never reached the disk. The file has ten entries,
+   * each slightly larger than a sector.
    */
   private SegmentFile without(int sector) throws IOException {
     SegmentFile file = tenEntries(SECTOR, 0);

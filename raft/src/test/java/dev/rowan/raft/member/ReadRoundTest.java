@@ -41,7 +41,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void leaderAndReaderFormMajorityOfThreeWithoutFurtherCalls() {
+  void leaderAndReaderAloneFormMajorityOfThreeVoters() {
     var index = index(stable(voters(1, 2, 3)), new ReadRound.Reader(2, TERM));
 
     assertThat(index).isCompletedWithValue(COMMITTED);

@@ -21,7 +21,7 @@ class ElectionTimeoutTest {
   }
 
   @Test
-  void lateVotesExtendTimeoutUpToLimitUntilLeaderIsKnown() {
+  void timeoutIsExtendedByLateVotesAndResetOnceLeaderIsKnown() {
     assertThat(timeout.allowFor(Duration.ofSeconds(2))).isTrue();
     assertThat(timeout.allowFor(Duration.ofSeconds(5))).isTrue();
     timeout.leaderKnown();

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Ci
 class VotesTest {
   /**
-   * Heartbeats are slow enough that members respond to each other within two of them, even on a
-   * busy host.
+   * Timing under which members respond to each other within two heartbeat intervals, even on a busy
+   * host.
    */
   private static final RaftConfig.Timing SLOW_HEARTBEATS =
       new RaftConfig.Timing(Duration.ofMillis(200), Duration.ofSeconds(1), Cluster.PATIENCE);
@@ -64,10 +64,7 @@ class VotesTest {
     }
   }
 
-  /**
-   * With two members, the follower must have voted for the leader, and that is the last vote that
-   * it cast.
-   */
+  /** With only two members, the follower's last vote must have been for the leader. */
   @Test
   void candidateSyncsOwnVoteBeforeRequestingVotes() throws Exception {
     try (Syncs syncs = new Syncs();

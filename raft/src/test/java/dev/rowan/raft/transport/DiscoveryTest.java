@@ -65,7 +65,7 @@ class DiscoveryTest {
   }
 
   @Test
-  void descriptionIsAcceptedUpToMaximumSizeAndRejectedAboveIt() throws Exception {
+  void memberDescriptionIsRejectedOnlyAboveSizeLimit() throws Exception {
     try (Cluster cluster = Cluster.of(1, folder)) {
       ByteString greatest = ByteString.copyFrom(new byte[PeerCalls.DESCRIPTION_BYTES_MAX]);
       cluster.asked(1).description(greatest);

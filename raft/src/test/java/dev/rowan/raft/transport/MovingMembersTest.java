@@ -66,7 +66,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void memberAtUnlistedAddressCanFollowLeadAndSendSnapshots() throws Exception {
+  void memberAtUnlistedAddressWorksAsFollowerAndAsLeader() throws Exception {
     try (Cluster cluster = new Cluster(folder, SHORT_LOG, tls()).begin(3)) {
       restart(cluster, 3, new Listener(Ports.freeAddress(), true));
       allServe(cluster, "follows");
@@ -212,7 +212,7 @@ class MovingMembersTest {
   }
 
   @Test
-  void everyMemberCountsSendFailuresToStoppedPeer() throws Exception {
+  void failedSendsToStoppedPeerAreCountedByEveryMember() throws Exception {
     try (Cluster cluster = Cluster.of(3, folder)) {
       long down = cluster.aFollower();
       Map<Long, Long> before = new HashMap<>();

@@ -23,15 +23,15 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the {@link Credentials} of a call to its context, and rejects the call if its {@link
- * CallRule} doesn't allow it. Every server of etcd's services must use this interceptor, whether it
- * listens on a port or runs in-process. Thread-safe. While auth is disabled, most calls cost only
- * one field read, and the rest cost a metadata lookup.
+ * Adds the {@link Credentials} of a call to its context, and rejects calls that violate their
+ * {@link CallRule}. Every server of etcd's services must use this interceptor, whether it listens
+ * on a port or runs in-process. Thread-safe. While auth is disabled, most calls cost only one field
+ * read, and the rest cost a metadata lookup.
  *
  * <p>With a shared log, this instance may see the writes of other instances half a second late. It
- * therefore catches up before it rejects a call, and before it allows a call that isn't checked
- * again later. A member without a majority can't catch up, so it authorizes maintenance calls based
- * on its local copy of the store.
+ * therefore catches up before rejecting a call. It also catches up before allowing a call, unless
+ * the call is checked again later. A member without a majority can't catch up, so it authorizes
+ * maintenance calls based on its local copy of the store.
  */
 public final class AuthInterceptor {
   private static final Metadata.Key<String> TOKEN =
@@ -135,8 +135,8 @@ public final class AuthInterceptor {
         store.whenCurrent(read);
         return;
       }
-      // Calls other than Snapshot wait less, because etcdctl allows them only 5 s and they don't
-      // promise to reflect acknowledged writes.
+      // Calls other than Snapshot use a shorter wait, because etcdctl times them out after 5 s.
+      // They also aren't guaranteed to reflect acknowledged writes.
       boolean snapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
       survivor.whenCurrentOrAlone(snapshot ? SurvivorGate.SNAPSHOT_ELECTIONS : 1, read);
     }

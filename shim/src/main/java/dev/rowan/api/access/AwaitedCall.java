@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  * instances. Events that arrive before then are buffered, and delivered in order when the call
  * starts.
  *
- * <p>Events are delivered and the call is started on different threads, each of which may hold
- * locks that the other needs. This class therefore never delivers an event while holding its own
- * lock.
+ * <p>One thread delivers events, and another starts the call. Each may hold locks that the other
+ * needs, so this class never delivers an event while holding its own lock.
  */
 final class AwaitedCall<Q> extends ServerCall.Listener<Q> {
   private List<Consumer<ServerCall.Listener<Q>>> kept = new ArrayList<>();

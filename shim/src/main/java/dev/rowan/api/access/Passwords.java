@@ -19,8 +19,8 @@ public final class Passwords {
   private static final int BYTES_MAX = 72;
 
   /**
-   * bcrypt version 2a, modified to allow 72-byte passwords, which Go accepts but the library's
-   * version 2a doesn't.
+   * bcrypt version 2a, modified to accept 72-byte passwords as Go does. The library's own version
+   * 2a rejects them.
    */
   private static final Version GO =
       new Version(

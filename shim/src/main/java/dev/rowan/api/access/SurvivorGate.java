@@ -35,8 +35,8 @@ public record SurvivorGate(
   private static final Duration PERIOD = Duration.ofMillis(100);
 
   /**
-   * The number of election timeouts for which a snapshot waits for a leader. A split vote takes up
-   * to two.
+   * How long a snapshot waits for a leader, in election timeouts. A split vote takes up to two
+   * timeouts.
    */
   static final int SNAPSHOT_ELECTIONS = 3;
 

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Restricts a loopback site, which every user of the host can reach, to a single browser. The
- * browser exchanges a one-time token for a cookie. Because browsers send a host's cookies to all of
- * its ports, the site and its cookie are also scoped to a random path that other local servers
- * don't know. Thread-safe.
+ * Restricts a loopback site to a single browser, because every user of the host can reach the port.
+ * The browser exchanges a one-time token for a cookie. Browsers send a host's cookies to all of its
+ * ports, so the site and its cookie are also scoped to a random path that other local servers don't
+ * know. Thread-safe.
  */
 final class BrowserSession {
   private static final String COOKIE = "rowan-console";

@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A connection that carries an {@link Exchange}. It reads one message at a time, and only when the
- * exchange is ready for it, which applies backpressure to a client that sends faster than its
- * request is processed. This is the last handler in the pipeline, and it runs on the connection's
- * event loop.
+ * exchange is ready. This applies backpressure to a client that sends too fast. The connection is
+ * the last handler in the pipeline, and runs on its event loop.
  */
 abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implements Responder {
   private @Nullable ChannelHandlerContext context;
@@ -85,7 +84,8 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   }
 
   private void read() {
-    // A WebSocket handler may have replaced this handler, in which case it issues its own reads.
+    // A WebSocket handler may have replaced this handler. The WebSocket handler issues its own
+    // reads.
     if (!context().isRemoved()) {
       reading = Reading.PENDING;
       context().read();

@@ -24,19 +24,19 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   private static final Logger log = LoggerFactory.getLogger(GatewayReplies.class);
 
   /**
-   * The size in bytes of the largest message that is converted to JSON directly on the event loop.
+   * The maximum size, in bytes, of a message that is converted to JSON directly on the event loop.
    */
   private static final int IN_PLACE_BYTES_MAX = GatewayExchange.IN_PLACE_BYTES_MAX;
 
   /**
-   * The number of stream messages that are requested in advance, so that a burst isn't delayed by
-   * requesting each message separately.
+   * The number of stream messages to prefetch. Requesting messages one at a time would slow down
+   * bursts.
    */
   private static final int AHEAD_MAX = 8;
 
   /**
-   * The number of messages requested from a call that has a single reply. gRPC's stubs also request
-   * two, because a second reply would be an error.
+   * The number of messages requested from a unary call. Like gRPC's stubs, this class requests two
+   * so that an erroneous second reply is detected.
    */
   private static final int OF_ONE = 2;
 

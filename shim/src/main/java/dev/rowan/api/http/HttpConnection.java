@@ -94,7 +94,7 @@ final class HttpConnection extends ExchangeConnection {
   /** The head of the next request, if it arrived before the current response was sent. */
   private @Nullable HttpRequest next;
 
-  // These fields describe the current request.
+  // The following fields describe the current request.
   private HttpVersion version = HttpVersion.HTTP_1_1;
   private @Nullable String readableFor;
   private boolean keepAlive;

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * @param hosts the host names that clients may use to reach a server without TLS. This blocks DNS
  *     rebinding, in which a page's own host name is made to resolve to the server's address
  * @param certificatesAreUsers whether a client certificate's common name identifies a user. The
- *     gateway does not support that, so it rejects requests that may rely on it
+ *     gateway can't authenticate users this way, so it then rejects certificates that have a common
+ *     name
  */
 public record HttpOrigins(
     Set<String> origins, Set<String> hosts, BooleanSupplier certificatesAreUsers) {
@@ -67,17 +68,17 @@ public record HttpOrigins(
   }
 
   /**
-   * Returns whether the web page that made a browser send this request is allowed to do so.
-   * Browsers send a plain POST and open a WebSocket without a preflight request, so response
-   * headers cannot prevent either. Clients other than browsers send no Origin header.
+   * Returns whether the request's origin is allowed. Browsers send no preflight request for a plain
+   * POST or a WebSocket, so response headers cannot block either. Clients other than browsers send
+   * no Origin header.
    */
   private boolean allowsOrigin(HttpHeaders headers, boolean tls) {
     String given = headers.get(HttpHeaderNames.ORIGIN);
     if (given == null || allows(origins, normalized(given))) {
       return true;
     }
-    // The browser's own verdict takes precedence, because a proxy may have changed the host and the
-    // scheme.
+    // The browser's Sec-Fetch-Site header takes precedence, because a proxy may have changed the
+    // host and the scheme.
     String site = headers.get("Sec-Fetch-Site");
     if (site != null) {
       return site.equals("same-origin");

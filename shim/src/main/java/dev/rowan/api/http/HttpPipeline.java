@@ -32,7 +32,7 @@ public final class HttpPipeline implements HttpHandlers {
   /** The maximum size of the chunks in which a request body is delivered, in bytes. */
   private static final int PIECE_BYTES_MAX = 64 * 1024;
 
-  /** How long a client may go without reading any of the data sent to it. */
+  /** How long a client may stop reading before its connection is closed. */
   private static final Duration STALL_MAX = Duration.ofSeconds(60);
 
   private volatile Site site;

@@ -13,9 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A large message that is being sent to an HTTP client. It reserves memory from a budget for both
- * the message and its JSON form until it is released. Only one thread prints it, but any thread may
- * release it.
+ * A large message that is being sent to an HTTP client. Memory for both the message and its JSON
+ * form stays reserved in a budget until this object is released. Only one thread prints the
+ * message, but any thread may release it.
  */
 final class JsonAnswer {
   /**

@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves a read-only console for a remote server on 127.0.0.1, restricted to a single browser.
- * Thread-safe.
+ * Serves a read-only console on 127.0.0.1 for browsing a remote server. Access is restricted to a
+ * single browser. Thread-safe.
  */
 public final class LoopbackConsole implements AutoCloseable {
   private static final String HOST = "127.0.0.1";

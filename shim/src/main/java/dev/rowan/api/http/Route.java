@@ -103,8 +103,8 @@ record Route(
   }
 
   /**
-   * Returns a route that rejects the request and closes the connection, because a client that has
-   * violated the HTTP protocol once may do so again in its next request.
+   * Returns a route that rejects the request and closes the connection, because the client's next
+   * request may be malformed too.
    */
   private static Route malformed(String text) {
     Answer answer = Answer.error(HttpResponseStatus.BAD_REQUEST, text);

@@ -12,8 +12,8 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * The pages served while the process is still starting. They report that it is alive but not ready,
- * and what it is waiting for. Thread-safe.
+ * The pages served during startup. They report that the process is alive but not ready, and show
+ * what startup is waiting for. Thread-safe.
  */
 public final class StartPages {
   private final HealthMetrics health;
@@ -63,7 +63,7 @@ public final class StartPages {
     return pages;
   }
 
-  /** Responds to a request for any other path with an error that clients retry. */
+  /** Responds to a request for any other path with a retryable error. */
   void notYet(Map<String, List<String>> query, Consumer<Answer> reply) {
     reply.accept(Gateway.error(Status.UNAVAILABLE.withDescription(stage.text)));
   }
@@ -85,8 +85,8 @@ public final class StartPages {
 
   /**
    * Reports all checks as failed, even those that the request excludes. The checks aren't run, so
-   * they aren't counted either; otherwise the metrics would indicate a CORRUPT alarm that was never
-   * raised.
+   * the failures aren't recorded in the metrics, where they would suggest a CORRUPT alarm that was
+   * never raised.
    */
   private void notReady(List<String> checks, Consumer<Answer> reply) {
     String reason = stage.text;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A call with a stream of request messages. The call starts immediately. Each JSON object in the
- * body is sent once it is complete and the service is ready for it, and reading of the body is
- * paused while an object waits to be sent.
+ * body is sent once it is complete and the service is ready. Reading pauses while an object is
+ * waiting to be sent.
  */
 final class StreamExchange extends GatewayExchange {
   /**

@@ -67,7 +67,7 @@ final class WebSocketUpgrade implements Exchange {
         return;
       }
     } catch (WebSocketHandshakeException e) {
-      // A failed handshake gets the same response below as an unsupported version.
+      // Fall through, because a failed handshake gets the same response as an unsupported version.
     }
     responder.whole(
         Answer.error(HttpResponseStatus.BAD_REQUEST, "Bad Request")

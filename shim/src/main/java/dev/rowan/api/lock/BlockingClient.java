@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A client of the KV, Lease and Watch services that executes one Lock or Election call with the
- * caller's credentials. Each call runs on its own virtual thread, which the methods of this class
- * block.
+ * caller's credentials. Each call runs on its own virtual thread, and the methods of this class
+ * block that thread.
  *
- * <p>When the caller cancels the call, its watches fail with an error. Its other requests run to
+ * <p>When the caller cancels the call, the call's watches fail with an error. Other requests run to
  * completion, because a change can only be undone if its outcome is known.
  */
 final class BlockingClient {
@@ -40,7 +40,7 @@ final class BlockingClient {
   private final Context.CancellableContext untilCancelled =
       Context.current().fork().withCancellation();
 
-  /** Released when the caller is ready for another response, and when it cancels the call. */
+  /** Released whenever the caller becomes ready for another response or cancels the call. */
   private final Semaphore wakeups = new Semaphore(0);
 
   private BlockingClient(Channel channel, StreamObserver<?> reply) {

@@ -76,8 +76,8 @@ final class Contender implements AutoCloseable {
 
   /**
    * Waits until no older key remains. A serializable read is sufficient: this instance has seen the
-   * contender's key, so it has also seen all older keys, and the watch reports any that have since
-   * been deleted.
+   * contender's key, so it has also seen all older keys. If the read returns a key that has since
+   * been deleted, the watch reports the deletion.
    */
   void awaitTurn() throws StatusException, InterruptedException {
     var before =

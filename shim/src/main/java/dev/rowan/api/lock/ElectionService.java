@@ -22,7 +22,7 @@ import io.grpc.stub.StreamObserver;
 
 /**
  * The Election service (EL-1, EL-2). The oldest key under an election's name belongs to the leader,
- * and its value is the value that the leader has proclaimed.
+ * and stores the leader's proclaimed value.
  */
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private final Channel channel;
@@ -91,9 +91,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
   }
 
   /**
-   * Returns the leader key of a request, with a newly granted lease if it doesn't specify one.
-   * Resigning doesn't need a lease, but etcd grants one in that case too, and clients can observe
-   * it.
+   * Returns the leader key of a request, granting a new lease if the key has none. Resign doesn't
+   * need a lease, but etcd grants one anyway, and clients can observe that lease.
    */
   private static LeaderKey withLease(BlockingClient client, boolean given, LeaderKey leader)
       throws StatusException {

@@ -63,14 +63,14 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
     /**
-     * Identifies this stream to a mirror, which relays each client stream's renewals on separate
-     * upstream streams.
+     * Identifies this stream to a mirror. A mirror uses separate upstream streams to relay the
+     * renewals of each client stream.
      */
     private final Context.CancellableContext session = Context.current().withCancellation();
 
     /**
-     * Completes once all requests received so far have been responded to. Only accessed by the
-     * call's thread.
+     * Completes once a response has been sent for every request received so far. Only accessed by
+     * the call's thread.
      */
     private CompletableFuture<Void> answered = CompletableFuture.completedFuture(null);
 

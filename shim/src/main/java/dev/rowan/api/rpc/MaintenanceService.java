@@ -50,8 +50,8 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   /**
-   * Lists or changes alarms (M-2). An unknown action is rejected, whereas it makes an etcd process
-   * exit.
+   * Lists or changes alarms (M-2). An unknown action is rejected; in etcd, it terminates the
+   * process.
    */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> reply) {

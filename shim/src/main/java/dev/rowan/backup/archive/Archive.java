@@ -144,10 +144,7 @@ public final class Archive implements AutoCloseable {
     }
   }
 
-  /**
-   * Records that, up to the revision of a point, the only changes to the generation's store were
-   * lease expirations.
-   */
+  /** Records that the store's only changes up to the point's revision were lease expirations. */
   public void markExpiredOnly(Point point) throws IOException {
     put(point.generation().name() + "/" + EXPIRED + point.revision(), ByteSource.empty());
   }
@@ -291,8 +288,8 @@ public final class Archive implements AutoCloseable {
   public @Nullable Point newest(List<Generation> generations) throws BucketException {
     Point newest = null;
     for (Generation generation : generations.reversed()) {
-      // All of the last writer's generations are searched, because a writer keeps appending to its
-      // old generation until a new one replaces it, and that may fail repeatedly.
+      // Search all generations of the last writer. A writer keeps appending to its old generation
+      // until a new one is ready, and creating a new one may fail repeatedly.
       if (newest != null && generation.writer() != newest.generation().writer()) {
         break;
       }
@@ -305,8 +302,8 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Returns a warning if the writer archived or started anything after the latest remaining point,
-   * and otherwise an empty string.
+   * Returns a warning if a newer generation is unfinished or the last archived object is missing.
+   * Otherwise returns an empty string.
    */
   public String unfinished() throws BucketException {
     List<Long> claims = claims();
@@ -318,8 +315,8 @@ public final class Archive implements AutoCloseable {
           + last
           + " was started later but contains no backup: it is unfinished or was deleted\n";
     }
-    // The heartbeat is read before the listing, so that the object it names was uploaded in time to
-    // be listed.
+    // Read the heartbeat before listing the bucket, so that the listing can't predate the object
+    // named in the heartbeat.
     Pulse pulse = pulseIfReadable();
     String archived = pulse == null ? "" : pulse.getNewest();
     int slash = archived.indexOf('/') + 1;
@@ -412,8 +409,8 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Returns the same archive with the key file reloaded, so that it has the keys that a restore
-   * would use.
+   * Returns this archive with its key file reloaded, so that it uses the same keys as a restore
+   * would.
    */
   public Archive withKeysOnDisk() throws IOException {
     return new Archive(bucket, keys.readAgain(), url);
@@ -516,9 +513,9 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * A stream that records whether it has failed. Libraries wrap the exceptions of the stream they
-   * read from, so the exception alone doesn't distinguish an interrupted download from a damaged
-   * object. Not thread-safe.
+   * A stream that records whether it has failed. Libraries wrap the stream's exceptions, so the
+   * exception alone doesn't distinguish an interrupted download from a damaged object. Not
+   * thread-safe.
    */
   private static final class WatchedStream extends InputStream {
     private final Source source;

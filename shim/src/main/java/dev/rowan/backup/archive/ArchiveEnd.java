@@ -72,8 +72,8 @@ public record ArchiveEnd(
   }
 
   /**
-   * Returns whether a generation's store was restored from another store's backup, and had received
-   * no client writes before the generation started.
+   * Returns whether a generation's store was restored from another store's backup, with no client
+   * writes between the restore and the start of the generation.
    */
   public static boolean inheritsFromAnotherStore(Ready ready) {
     return ready.getInheritedRevision() != 0

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * The archived state of a store at one point in time. It is downloaded into temporary files and
  * fully verified before anything is restored. Not thread-safe.
  *
- * <p>A segment only contains the final state of its meta rows. An image at a revision in the middle
- * of a segment therefore gets the users and leases from before that segment, plus the leases that
- * the segment's new keys need.
+ * <p>A segment only contains the final state of its meta rows. If the revision falls in the middle
+ * of a segment, the image therefore uses the users and leases from before that segment. It also
+ * includes the leases that the segment's new keys need.
  */
 public final class ArchiveImage implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
@@ -300,8 +300,8 @@ public final class ArchiveImage implements AutoCloseable {
     private final Map<ByteString, Long> newest = new HashMap<>();
 
     /**
-     * The remaining memory budget. Once it is exhausted, the rows of additional keys are all
-     * restored, and the server prunes them later.
+     * The remaining memory budget. Once it is exhausted, no more keys are tracked. All rows of
+     * untracked keys are restored, and the server prunes them later.
      */
     private long bytesLeft;
 

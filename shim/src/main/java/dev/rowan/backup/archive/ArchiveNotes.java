@@ -34,7 +34,7 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
     return of(MetaRows.read(log).all(), log.head().clusterId());
   }
 
-  /** Reads the current records from the database of a running store. */
+  /** Reads the current notes from the database of a running store. */
   public static ArchiveNotes read(BackupAccess log) throws LogException {
     return of(log.metaRows().all(), log.head().clusterId());
   }

@@ -31,7 +31,7 @@ public final class ArchiveRestore {
   /**
    * The result of a completed restore.
    *
-   * @param warning a line that warns of later writes that may have been lost, or an empty string
+   * @param warning a warning that later writes may have been lost, or an empty string
    */
   public record Restored(Chain chain, RestoreReport report, String warning) {}
 
@@ -91,8 +91,8 @@ public final class ArchiveRestore {
     } else {
       RestoreTarget.checkNew(member);
     }
-    // The end of the archive is read before the chain, so that if the archive grows in between, the
-    // restored store cannot continue writing to it.
+    // Read the end of the archive before the chain. If the archive grows between the two reads, the
+    // restored store is then barred from writing to the archive.
     ArchiveEnd end = ArchiveEnd.read(archive);
     Chain chain = Chain.find(archive, at);
     if (chain == null) {

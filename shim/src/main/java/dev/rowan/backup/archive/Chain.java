@@ -33,8 +33,7 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * Returns the chain to a point that its writer has archived, based on the current contents of the
-   * bucket.
+   * Returns the chain to an already archived point, based on the current contents of the bucket.
    *
    * @throws ArchiveException if that point is missing
    */
@@ -112,8 +111,9 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * Returns the last point of the writer's previous generation if it has the same revision but
-   * later changes to leases or users. Otherwise returns {@code newest}.
+   * Returns {@code newest}, unless the writer's previous generation ends at the same revision with
+   * more recent changes to leases or users. In that case, returns the last point of the previous
+   * generation.
    */
   private static Point withLaterMeta(Archive archive, List<Generation> generations, Point newest)
       throws IOException {
@@ -136,8 +136,8 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * Returns the last point that isn't preceded by a gap, searching the generations before {@code
-   * later}. Returns null if there is no such point.
+   * Returns the last restorable point of the generations before {@code later}, or null if there is
+   * none.
    */
   private static @Nullable Point lastBefore(
       Archive archive, List<Generation> generations, Generation later) throws BucketException {
@@ -222,8 +222,8 @@ public record Chain(List<Point> points, long revision) {
   }
 
   /**
-   * Describes the first object that the listing shows to be missing, or returns null if the chain
-   * is complete.
+   * Describes the first object that is missing from the listing, or returns null if the chain is
+   * complete.
    */
   public @Nullable String gap() {
     for (Point point : points.subList(0, unbroken())) {

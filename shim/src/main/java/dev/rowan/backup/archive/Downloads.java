@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Downloads implements AutoCloseable {
   /**
-   * The number of objects to prefetch, which is the number of connections per host that the JDK
-   * keeps open.
+   * The number of objects to prefetch. It matches the JDK's limit on keep-alive connections per
+   * host.
    */
   private static final int AHEAD = 5;
 

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param name the generation's number followed by the random id of its writer
  * @param complete whether the {@code ready} object exists
  * @param ready the content of that object, or null if it is missing, damaged or unreadable
- * @param unreadable the reason why the bucket can't return that object or this version can't read
- *     it; otherwise null
+ * @param unreadable the error if that object can't be fetched, or can't be read by this version of
+ *     Rowan; otherwise null
  */
 public record Generation(
     String name, boolean complete, @Nullable Ready ready, @Nullable IOException unreadable) {

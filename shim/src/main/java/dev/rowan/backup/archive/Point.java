@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * An archived state of the store: either a generation's snapshot or the end of a segment.
  *
  * @param number the segment number, starting at 1, or 0 for the snapshot
- * @param time a timestamp that no write in this state is later than
+ * @param time an upper bound on the time of every write in this state
  * @param bytes the size of the object in the bucket
  */
 public record Point(Generation generation, int number, long revision, Instant time, long bytes) {

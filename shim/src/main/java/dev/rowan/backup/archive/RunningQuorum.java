@@ -9,8 +9,8 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * Prevents a member that is restored late from getting a different state than the other members of
- * its quorum, which are already running and have added to the archive.
+ * Prevents a member from being restored to a different state than the rest of its quorum. That
+ * could happen if the other members are already running and have extended the archive.
  */
 final class RunningQuorum {
   private static final Duration LOOK_PAUSE = Duration.ofMillis(500);
@@ -18,9 +18,9 @@ final class RunningQuorum {
   private RunningQuorum() {}
 
   /**
-   * Checks whether the quorum is already running, waiting for at most two heartbeat periods. A
-   * writer that sends no heartbeat may still be running, but in that case the member detects at
-   * startup that its store differs.
+   * Checks whether the quorum is already running, waiting for at most two heartbeat periods. This
+   * check misses a running writer that sends no heartbeat, but the restored member then detects the
+   * mismatch at startup.
    *
    * @param newest a generation with the cluster ID that the member will be given
    * @throws ArchiveException if that generation's writer is running

@@ -54,8 +54,8 @@ public final class AwsHttp implements SdkHttpService {
 
     @Override
     public ExecutableHttpRequest prepareRequest(HttpExecuteRequest request) {
-      // The Expect header is removed because it makes Java discard the body of an early error
-      // response, which contains the error code.
+      // Remove the Expect header. With that header, Java discards the body of an early error
+      // response, and the error code would be lost.
       SdkHttpRequest sent = request.httpRequest().toBuilder().removeHeader("Expect").build();
       return byProxy
           .computeIfAbsent(proxies.of(sent.protocol(), sent.host(), sent.port()), this::open)

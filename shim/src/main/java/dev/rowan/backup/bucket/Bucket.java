@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * methods block.
  */
 public interface Bucket extends AutoCloseable {
-  /** Creates the storage location, for bucket types where Rowan is responsible for that. */
+  /** Creates the storage location, if this type of bucket is created by Rowan. */
   default void prepare() throws BucketException {}
 
   /**
@@ -76,7 +76,7 @@ public interface Bucket extends AutoCloseable {
     }
   }
 
-  /** Aborts the uploads to a directory that were interrupted by a crash, freeing their space. */
+  /** Aborts the incomplete uploads that a crash left in a directory, freeing their space. */
   void abortUploads(String folder) throws BucketException;
 
   @Override

@@ -11,10 +11,7 @@ public final class BucketException extends IOException {
   public enum Kind {
     /** The network or the server failed, or the server is throttling requests. */
     TEMPORARY,
-    /**
-     * The object exists, and a lock or a limit on its number of versions prevents it from being
-     * changed.
-     */
+    /** The object exists but can't be changed, because it is locked or has too many versions. */
     LOCKED,
     /**
      * The call will keep failing until an operator changes a permission, a setting or the bucket.

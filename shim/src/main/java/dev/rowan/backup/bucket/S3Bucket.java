@@ -55,7 +55,7 @@ final class S3Bucket implements Bucket {
   private static final int PARTS_MAX = 10_000;
 
   /**
-   * The time limit for one request, which aborts an upload that the server has stopped reading.
+   * The time limit for one request. It aborts an upload if the server has stopped reading.
    * Uploading one part within this limit requires 0.5 Mbit/s.
    */
   private static final Duration REQUEST_MAX = Duration.ofMinutes(5);
@@ -68,8 +68,8 @@ final class S3Bucket implements Bucket {
   private static final HashFunction MD5 = Hashing.md5();
 
   /**
-   * The maximum number of consecutive retries for a command-line tool. Each follows the SDK's own
-   * retries and a pause.
+   * The maximum number of consecutive retries of a throttled request in a command-line tool. Each
+   * retry comes after the SDK's own retries and a pause.
    */
   private static final int THROTTLED_MAX = 10;
 
@@ -380,8 +380,8 @@ final class S3Bucket implements Bucket {
   }
 
   /**
-   * Deletes a single object. Batch deletes aren't used, because servers differ in the checksum that
-   * they require for them.
+   * Deletes a single object. Batch deletes aren't used, because different servers require different
+   * checksums for them.
    */
   @Override
   public void delete(String name) throws BucketException {

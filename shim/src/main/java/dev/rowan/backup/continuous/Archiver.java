@@ -54,8 +54,8 @@ final class Archiver {
   private static final int SNAPSHOT_PAUSE_FACTOR = 10;
 
   /**
-   * The number of consecutive intervals with successful uploads but failed checks after which a new
-   * generation is started.
+   * A new generation is started if the check fails in this many consecutive intervals while uploads
+   * succeed.
    */
   private static final int FAILED_CHECKS_MAX = 30;
 
@@ -147,8 +147,8 @@ final class Archiver {
   }
 
   /**
-   * Returns a future that completes once the store has first been compared with the archive, or the
-   * comparison has turned out to be impossible.
+   * Returns a future that completes once the first comparison of the store with the archive has
+   * finished or proved impossible.
    */
   CompletableFuture<Void> examined() {
     return examined;
@@ -208,7 +208,7 @@ final class Archiver {
     if (writer == null || writer.isEnded()) {
       return true;
     }
-    // A former leader finishes its generation with the changes that it has, all of which are
+    // A former leader finishes its generation by uploading its remaining changes, all of which are
     // committed.
     boolean last = !role.isLeading();
     boolean written = attempt(BackupTask.SEGMENT, () -> write(writer));
@@ -219,7 +219,7 @@ final class Archiver {
   }
 
   /**
-   * Checks the current generation between segments, which is needed if the backup interval is
+   * Checks the current generation between two segments. This is needed if the backup interval is
    * longer than the check period.
    */
   synchronized void checkGeneration() {
@@ -295,13 +295,13 @@ final class Archiver {
     if (stopping && !heartbeat.isHolding()) {
       return;
     }
-    // A former leader gets one more heartbeat period to upload its last segment, because its disk
-    // may be stalled.
+    // A former leader gets one more heartbeat period to upload its last segment. The wait is
+    // limited because its disk may be stalled.
     boolean ledBefore = led;
     boolean leads = role.isLeading();
-    // An instance that can't reach its database can't find out that another instance has become the
-    // leader, so it also yields. It keeps sending heartbeats, because otherwise a spare would
-    // restore the archive during a database outage.
+    // An instance that can't reach its database also yields, because it would not notice a change
+    // of leader. It keeps sending heartbeats, because otherwise a standby would restore from the
+    // archive during a database outage.
     led = leads && !(role.shared() && store.isStalled());
     Pulse.State state = led || (ledBefore && isWriting()) ? Pulse.State.RUNS : Pulse.State.YIELDED;
     if (!leads && state == Pulse.State.YIELDED) {
@@ -380,8 +380,8 @@ final class Archiver {
     }
     Point before = offer.end().newest();
     if (newest == null && before != null) {
-      // The lag starts from the latest archived point, so that a crash loop doesn't reset it to 0
-      // at every startup.
+      // Measure the lag from the latest archived point, so that a crash loop doesn't reset the lag
+      // to 0 at every startup.
       status.lagAtLeast(Duration.between(before.time(), clocks.now()));
     }
     if (offer.writer() == Liveness.Verdict.UNKNOWN) {
@@ -431,8 +431,8 @@ final class Archiver {
       long bytes = taken.upload(archive);
       status.addUploaded(bytes);
       fence.check(name);
-      // The running time is recorded after the upload. It must not be too early, because earlier
-      // generations may expire once this one is old enough.
+      // Record the running time after the upload. An earlier value would make this generation look
+      // older, so that previous generations could expire too soon.
       Ready.Builder completed = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis());
       if (shared.hasOnlyExpired(taken.ready(), completed.getHead().getRevision())) {
         completed.setInheritedRevision(completed.getHead().getRevision());
@@ -517,9 +517,9 @@ final class Archiver {
               drills.deleteOld(archive.bucket(), expiry.kept());
               // If the bucket failed, the audit has no result, so it is retried sooner.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
-              // After a deletion, the checks run once more on the remaining generations. They are
-              // repeated only once, because MinIO keeps listing a deleted directory in a versioned
-              // bucket, so every pass may delete something.
+              // After a deletion, the remaining generations are checked again, but only once.
+              // Otherwise the checks could repeat forever, because MinIO keeps listing deleted
+              // directories in a versioned bucket.
               rechecking = !rechecking && expiry.kept().size() < before;
               retention.after(rechecking ? Duration.ZERO : pause);
             });

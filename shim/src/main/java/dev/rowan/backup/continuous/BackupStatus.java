@@ -82,8 +82,8 @@ public final class BackupStatus {
   }
 
   /**
-   * Clears the lag and the failures of the writer's tasks, because another instance writes the
-   * archive and reports on it.
+   * Clears the lag and the failures of the writer's tasks. Called when another instance is the
+   * archive's writer and reports that status instead.
    */
   synchronized void follow() {
     archivedAt = clocks.millis();

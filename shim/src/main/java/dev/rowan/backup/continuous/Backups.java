@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The continuous backup of a store. Its threads read the log as another instance would, so that no
- * commit ever waits for the bucket. It must be started and closed by the same thread.
+ * commit ever waits for the bucket. The backup must be started and closed by the same thread.
  */
 public final class Backups implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backups.class);

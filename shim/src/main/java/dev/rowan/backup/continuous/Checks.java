@@ -25,8 +25,8 @@ final class Checks {
   private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
 
   /**
-   * How long the archive may go without a heartbeat before this is reported. It is longer than a
-   * leader change takes.
+   * How long the archive may go without a heartbeat before a missing writer is reported. This
+   * allows enough time for a leader change.
    */
   private static final Duration WRITERLESS_MAX = Duration.ofMinutes(2);
 
@@ -71,8 +71,8 @@ final class Checks {
   }
 
   /**
-   * Returns whether the archive is new. Only then may its directory be created: if the directory of
-   * an existing archive is missing, its disk isn't mounted.
+   * Returns whether the archive is new. The directory may only be created for a new archive. For an
+   * existing archive, a missing directory means that the disk isn't mounted.
    */
   private boolean isNewArchive() throws LogException {
     Store store = shared.store();

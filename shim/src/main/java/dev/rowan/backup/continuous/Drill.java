@@ -190,15 +190,17 @@ final class Drill {
     }
   }
 
-  /** Counts and checksums the rows up to the head that clients of the live store can read. */
+  /**
+   * Counts and checksums the rows that are visible to clients of the live store, up to the head.
+   */
   private final class Digest implements LogScans.ScanVisitor {
     private final RowChecksum checksum = new RowChecksum();
     private long rows;
     private long compactRevision;
 
     /**
-     * The keys whose latest row before the compaction is a put that isn't visible in the live
-     * store.
+     * The keys that the live store has deleted or changed, but that still have an obsolete put as
+     * their latest row before the compaction.
      */
     private final Set<ByteString> surplus = new HashSet<>();
 

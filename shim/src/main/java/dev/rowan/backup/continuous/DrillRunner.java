@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which restore drills to run, and records their outcomes. Every generation is read in full
- * after it is closed. In addition, one generation a day is restored and compared with the store: a
- * generation that has just been closed, or otherwise the current one. Used by one thread; its
- * methods block.
+ * after it is closed. In addition, one generation per day is restored and compared with the store.
+ * A newly closed generation is preferred for this; otherwise the current one is used. Used by one
+ * thread; its methods block.
  */
 final class DrillRunner {
 

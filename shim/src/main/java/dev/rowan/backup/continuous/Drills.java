@@ -89,8 +89,8 @@ record Drills(List<Mark> marks, Instant now) {
   }
 
   /**
-   * Returns the latest mark that matches the predicate, ignoring marks written by a clock that was
-   * ahead.
+   * Returns the latest mark that matches the predicate, ignoring marks with a timestamp in the
+   * future.
    */
   private @Nullable Mark last(Predicate<Mark> wanted) {
     return marks.reversed().stream()
@@ -127,8 +127,8 @@ record Drills(List<Mark> marks, Instant now) {
   }
 
   /**
-   * Returns the mark of the latest generation that was checked after it was closed, or null if
-   * there is none.
+   * Returns the mark of the newest closed generation that has been checked, or null if there is
+   * none.
    */
   @Nullable Mark lastEnded() {
     return marks.stream()

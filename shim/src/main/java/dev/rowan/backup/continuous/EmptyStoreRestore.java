@@ -159,8 +159,8 @@ public final class EmptyStoreRestore {
   }
 
   /**
-   * Fails unless the archive has never contained a backup. The first writer may have exited before
-   * it completed its first snapshot, in which case its heartbeat shows that nothing was archived.
+   * Fails if the archive has ever contained a backup. If the first writer exited before completing
+   * its first snapshot, its heartbeat shows that nothing was archived.
    */
   private static void proveNoBackup(Archive archive) throws IOException {
     Permissions.proveListing(archive);

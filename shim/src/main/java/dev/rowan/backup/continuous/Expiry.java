@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * This class writes nothing, so it also works when the bucket is full.
  *
  * <p>Every startup creates a generation, so a crash loop creates many. A generation is
- * <i>redundant</i> if its neighbours start at the same revision as it does, and another process
- * started the next generation within an hour. Only the first five and the last five redundant
- * generations are retained.
+ * <i>redundant</i> if two conditions hold: it starts at the same revision as its neighbours, and
+ * another process started the next generation within an hour. Only the first five and the last five
+ * redundant generations are retained.
  */
 final class Expiry {
 
@@ -41,7 +41,7 @@ final class Expiry {
   /**
    * Reads the archive's claims and generations.
    *
-   * @param own a generation number below which no generation is still being created
+   * @param own a generation number. Unfinished generations with lower numbers have been abandoned
    */
   Expiry(Archive archive, long own) throws BucketException {
     this.archive = archive;
@@ -83,8 +83,8 @@ final class Expiry {
     long needed = 0;
     long running = 0;
     for (int i = 0; i <= ready.size() - NEWEST_KEPT; i++) {
-      // The running time can decrease, because a writer that has lost it restarts from a lower
-      // value.
+      // Use the maximum, because a writer that loses track of the running time restarts it from a
+      // lower value.
       running = Math.max(running, ready(ready.get(i)).getRunningMs());
       needed = running <= fromMillis ? ready.get(i).number() : needed;
     }
@@ -136,8 +136,8 @@ final class Expiry {
   }
 
   /**
-   * Deletes a claim and aborts the uploads of its generation. They have to be found through the
-   * claim, because S3 lists no directory for a snapshot whose upload was interrupted.
+   * Deletes a claim and aborts the uploads of its generation. The uploads must be found through the
+   * claim, because S3 lists no directory for an interrupted snapshot upload.
    */
   private void deleteClaim(long number) throws BucketException {
     Claim claim = archive.claimIfReadable(number);

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether this store may write to the archive, and detects when a newer writer has claimed
  * it. Only the archive is fenced, not the stores: a store that is refused keeps serving clients,
- * and retries later. Its methods block.
+ * and retries later. The methods of this class block.
  *
- * <p>A store may claim the archive if it contains the last archived write ({@link Succession}) and
- * the previous writer has stopped ({@link Liveness}). A store that was wrongly presumed dead
- * reclaims its archive, provided that clients are writing to this store and no client has written
- * to its replacement.
+ * <p>A store may claim the archive if the store contains the last archived write ({@link
+ * Succession}) and the previous writer has stopped ({@link Liveness}). A store that was wrongly
+ * presumed dead reclaims its archive, provided that clients are writing to this store and no client
+ * has written to its replacement.
  */
 final class Fence {
 
@@ -97,8 +97,8 @@ final class Fence {
         && shared
         && claim != null
         && claim.getClusterId() == clusterId) {
-      // An IOException isn't treated as a refusal of this store, so the check is retried soon and
-      // notices quickly when the other instance stops.
+      // Throw a plain IOException instead of refusing this store. The check is then retried soon,
+      // so it quickly detects when the other instance stops.
       throw new IOException(
           "another instance of this store, or of a copy of it, is still writing to " + archive);
     }
@@ -146,8 +146,8 @@ final class Fence {
       running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
     }
     Pulse pulse = archive.pulseIfReadable();
-    // Only trust a heartbeat from the claim's owner. A replaced writer may have written the last
-    // heartbeat, with running time that its successor doesn't include.
+    // Only trust a heartbeat from the claim's owner. The last heartbeat may come from a replaced
+    // writer, and include running time that the new writer never inherited.
     if (pulse != null
         && claim != null
         && pulse.getWriter() == Generation.writer(claim.getGeneration())) {
@@ -187,9 +187,9 @@ final class Fence {
   }
 
   /**
-   * Resumes writing an archive that this process has yielded, unless another process has claimed it
-   * since. This is needed because a leader may lose and regain its leadership while it takes a
-   * snapshot. May be called from any thread.
+   * Resumes writing to the archive after this process has yielded it, unless another process has
+   * claimed it since. This is needed because a leader may lose and regain its leadership while
+   * taking a snapshot. May be called from any thread.
    */
   void resume() throws BucketException {
     if (heartbeat.hasYielded()) {

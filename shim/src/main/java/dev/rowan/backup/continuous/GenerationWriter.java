@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * During an outage, later changes remain in the log, where a pruning hold protects them.
  */
 final class GenerationWriter {
-  /** How long pruning waits for the archive at most, in addition to one backup interval. */
+  /** The maximum time that pruning waits for the archive, on top of one backup interval. */
   private static final Duration HOLD_MAX = Duration.ofHours(1);
 
   /**
@@ -43,9 +43,9 @@ final class GenerationWriter {
   private static final int SEGMENTS_MAX = 10_000;
 
   /**
-   * The segments of a generation may add up to the store's current size or to this value, whichever
-   * is larger. A store that only grows therefore needs no new snapshot, which would be no smaller
-   * than the segments.
+   * The minimum limit on the total size of a generation's segments. If the store is larger, its
+   * current size is the limit instead. A store that only grows therefore needs no new snapshot,
+   * which would be no smaller than the segments.
    */
   private static final long BYTES_MIN = 256L << 20;
 
@@ -60,7 +60,9 @@ final class GenerationWriter {
   private volatile boolean doubted;
   private @Nullable Spooled spooled;
 
-  /** The highest revision that is marked in the archive as not being a client's write. */
+  /**
+   * The highest revision that the archive marks as a lease expiration rather than a client write.
+   */
   private long markedRevision;
 
   /** The total size of all uploaded objects. */
@@ -80,8 +82,8 @@ final class GenerationWriter {
       Heartbeat heartbeat,
       Runnable writeSoon) {
     /**
-     * Returns whether the store was restored and its only changes up to the given revision are
-     * lease expirations, so that no client has written to it.
+     * Returns whether the store was restored and has received no client writes up to the given
+     * revision. Lease expirations don't count as client writes.
      */
     boolean hasOnlyExpired(Ready ready, long revision) {
       return ArchiveEnd.inheritsFromAnotherStore(ready)
@@ -145,8 +147,8 @@ final class GenerationWriter {
     upload();
     spool();
     upload();
-    // Check again, because the store may have reported a lease expiration only after its commit was
-    // read.
+    // Check again, because the store may report a lease expiration only after the commit has
+    // already been read from the log.
     markIfExpiredOnly(archived.point);
   }
 
@@ -169,7 +171,7 @@ final class GenerationWriter {
       holdAt(before.head);
       return;
     }
-    Instant read = timeAfter(before.point); // before disk I/O, which may stall
+    Instant read = timeAfter(before.point); // The time is read before disk I/O, which may stall.
     int number = before.point.number() + 1;
     TempFile file = TempFile.openShortLived(shared.config.folder());
     try {
@@ -268,8 +270,8 @@ final class GenerationWriter {
 
   /**
    * Returns whether the next generation should be started. This generation stays in use until the
-   * next one is ready. A new generation is also needed after the clock has been set back, because
-   * only a new one can have correct timestamps.
+   * next one is ready. Also returns true after the clock has been set back, because only a new
+   * generation can have correct timestamps.
    */
   boolean isFull() {
     Archived end = archived;

@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.security.SecureRandom;
 
 /**
- * Writes the heartbeats that show that this process is the archive's writer, and tracks the
- * archive's running time, which is the total time for which its writers have run. The running time
- * is independent of the wall clock, and never exceeds the real elapsed time. Thread-safe.
+ * Writes the heartbeats that identify this process as the archive's writer. Also tracks the
+ * archive's running time, which is the total uptime of its writers. The running time is independent
+ * of the wall clock, and never exceeds the real elapsed time. Thread-safe.
  */
 final class Heartbeat {
 
@@ -25,16 +25,14 @@ final class Heartbeat {
   private long beats;
 
   /**
-   * The number of this process's last claim. The next field is true if each heartbeat has to be
-   * written under its own name.
+   * The number of this process's last claim. The next field records whether each heartbeat needs a
+   * unique object name.
    */
   private long claim;
 
   private boolean numbered;
 
-  /**
-   * The running time that the previous writer left in the archive, and when this writer read it.
-   */
+  /** The running time inherited from the previous writer, and the time at which it was read. */
   private volatile Inherited inherited = new Inherited(-1, 0);
 
   private record Inherited(long runningMillis, long foundMillis) {}

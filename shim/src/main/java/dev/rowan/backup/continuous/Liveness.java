@@ -51,7 +51,8 @@ final class Liveness {
    * The store on whose behalf the check is made.
    *
    * @param place identifies the store's file, in the same way as in a claim
-   * @param silent the writer's activity marker that stayed unchanged before this store was restored
+   * @param silent the last activity marker of a writer that was found to be inactive before this
+   *     store was restored
    */
   record Asker(long clusterId, long place, String silent) {
     /** A store that doesn't exist yet. */
@@ -63,7 +64,7 @@ final class Liveness {
   private String probe = Permissions.probeName(new SecureRandom().nextLong());
 
   /**
-   * Whether probe objects can't be deleted from the bucket. If so, a probe is only written after a
+   * Whether the bucket refuses to delete probe objects. If so, a probe is only written after a
    * missed heartbeat.
    */
   private boolean keepsProbes;
@@ -78,10 +79,7 @@ final class Liveness {
   private long silentMillis;
   private long writableMillis;
 
-  /**
-   * Whether the writer has been seen alive. If so, a shutdown that it announces may be part of a
-   * restart.
-   */
+  /** Whether the writer has been seen alive. If so, an announced shutdown may be only a restart. */
   private boolean witnessed;
 
   Liveness(BackupConfig config, Clocks clocks) {
@@ -118,7 +116,8 @@ final class Liveness {
     }
     Pulse pulse = pulse(archive);
     boolean pulseless = claim != null && claim.getPulseMs() == 0;
-    // A writer that has yielded may still be running, but that matters only to other stores.
+    // A writer that has yielded may still be running, but it has offered the archive to the other
+    // instances of its own store.
     boolean offered =
         claim != null
             && claim.getClusterId() == asker.clusterId

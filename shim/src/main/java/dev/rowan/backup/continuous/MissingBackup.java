@@ -30,11 +30,10 @@ public final class MissingBackup {
   }
 
   /**
-   * Starts reporting a missing backup. Called once, at the startup of a server that has no backup
-   * configured.
+   * Starts reporting a missing backup. Called once at startup if no backup is configured.
    *
-   * @param ended whether the operator has turned the backup off, in which case the store's record
-   *     of its archive is cleared instead
+   * @param ended whether the operator has turned the backup off. If so, nothing is reported, and
+   *     the store's record of its archive is cleared
    */
   public static void watch(Store store, boolean ended, Registrar register) {
     var missing = new MissingBackup(store);

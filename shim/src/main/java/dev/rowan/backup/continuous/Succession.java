@@ -75,9 +75,9 @@ final class Succession {
   }
 
   /**
-   * Records that an unshared store's file contains no writes of its earlier writers beyond its
-   * current revision. This is done at startup because the file may be an old copy, and later writes
-   * would hide that fact.
+   * Records the current revision of an unshared store as the last revision that it has from its
+   * earlier writers. This must happen at startup, because the store's file may be an old copy, and
+   * new writes would hide that.
    */
   void begin() throws IOException, LogException {
     if (!begun && !shared) {
@@ -161,9 +161,9 @@ final class Succession {
   }
 
   /**
-   * Returns the revision in the restored store that corresponds to the archive's last write. It can
-   * be later than the restored revision, because an earlier process of this store may have archived
-   * lease expirations.
+   * Returns the revision in the restored store that corresponds to the archive's last write. The
+   * result can exceed the restored revision, because an earlier process of this store may have
+   * archived lease expirations.
    */
   private static long restoredRevision(ArchiveEnd end, ArchiveNote note) {
     Point newest = end.newest();
@@ -214,7 +214,7 @@ final class Succession {
   /**
    * Fails if the archive contains writes that this store doesn't have.
    *
-   * @param kept the last revision before the revisions that the store skipped
+   * @param kept the store's last revision before it skipped a range of revisions
    */
   private void checkNotStale(
       LastWrite last,
@@ -234,8 +234,8 @@ final class Succession {
       return;
     }
     if (possible) {
-      // Record the mismatch, because the store will later pass the archive's revision with
-      // different writes.
+      // Record the mismatch now, because new writes will eventually take the store past the
+      // archive's revision and hide the mismatch.
       long through = Math.max(1, Math.min(revision, last.getRevision() - 1));
       save(
           notes.note(),
@@ -262,8 +262,8 @@ final class Succession {
   }
 
   /**
-   * Returns whether the last writer may belong to this store although the archive note doesn't list
-   * it. Older versions of Rowan don't record writers, and a database failover may lose the note.
+   * Returns whether the last writer may belong to this store despite being missing from the archive
+   * note. Older versions of Rowan don't record writers, and a database failover may lose the note.
    */
   private boolean mayBeUnnoted(LastWrite last, @Nullable Point newest, ArchiveNotes notes) {
     Ready ready = newest == null ? null : newest.generation().ready();
@@ -274,9 +274,9 @@ final class Succession {
   }
 
   /**
-   * Returns false if there is evidence that the store was an old copy that has since passed the
-   * archive's revision. Pruning or damage can remove the evidence; the result is then true, because
-   * neither may stop the backup.
+   * Returns false if there is evidence that the store has diverged from the archive: it started
+   * from an old copy and has since passed the archive's revision. Returns true if pruning or damage
+   * has removed the evidence, so that the backup continues.
    */
   private boolean continues(Point newest) throws IOException, LogException {
     Ready ready = newest.generation().ready();
@@ -336,8 +336,8 @@ final class Succession {
   }
 
   /**
-   * Records the archive in the store's note, and records that both this process and the process
-   * that made the archive's last write belong to this store.
+   * Records the archive in the store's note. Also records two writers as belonging to this store:
+   * this process, and the process that made the archive's last write.
    */
   void note(ArchiveEnd end, ArchiveNotes notes) throws IOException {
     ArchiveNote note = notes.note();

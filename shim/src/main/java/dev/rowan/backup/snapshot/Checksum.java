@@ -8,9 +8,9 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
- * The SHA-256 checksum at the end of a saved snapshot. As in etcd's tool, a file is assumed to have
- * a checksum if its size isn't a multiple of the sector size, because pages always consist of whole
- * sectors.
+ * The SHA-256 checksum at the end of a saved snapshot. Pages always consist of whole sectors. Like
+ * etcd's tool, this class therefore assumes that a file has a checksum if its size isn't a multiple
+ * of the sector size.
  */
 final class Checksum {
   private static final int BYTES = 32;

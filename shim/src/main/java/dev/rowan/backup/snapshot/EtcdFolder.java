@@ -31,8 +31,8 @@ public final class EtcdFolder {
   private EtcdFolder() {}
 
   /**
-   * Returns whether a directory contains etcd data. Also returns true if the current user doesn't
-   * have the permission to find out.
+   * Returns whether a directory contains etcd data. Also returns true if the current user isn't
+   * permitted to inspect the directory.
    */
   public static boolean isAt(Path folder) {
     return !Files.notExists(folder.resolve(STORE));
@@ -129,8 +129,8 @@ public final class EtcdFolder {
   }
 
   /**
-   * Returns the members of the etcd cluster that have been started. etcd's flags may list other
-   * members.
+   * Returns the etcd cluster's members, except those that have never started. etcd's flags may list
+   * other members.
    */
   public static List<RestoredEtcd.Member> members(Path folder) throws IOException {
     List<RestoredEtcd.Member> members = new ArrayList<>();
@@ -199,8 +199,8 @@ public final class EtcdFolder {
 
   /**
    * Returns whether a process has locked the file, as a running etcd server does with flock(2). On
-   * macOS, that lock conflicts with Java's file locks. On Linux it doesn't, but the kernel lists
-   * it.
+   * macOS, that lock is detected because it conflicts with Java's file locks. On Linux, it is
+   * looked up in the kernel's list of locks.
    */
   private static boolean isLocked(Path file) throws IOException {
     if (!Files.isReadable(LOCKS)) {

@@ -156,8 +156,8 @@ final class EtcdLog {
 
   /**
    * Returns whether a request may change data that Rowan restores. Requests for the v2 store are
-   * excluded, because etcd 3.4 writes some at every startup and doesn't record that it has applied
-   * them.
+   * excluded, because etcd 3.4 logs such requests at every startup without recording them as
+   * applied.
    */
   private static boolean isOfKeys(CodedInputStream request) throws IOException {
     int tag = request.readTag();

@@ -34,8 +34,8 @@ public final class Export {
   private static final int BUFFER_BYTES = 1 << 20;
 
   /**
-   * The Raft term that is written to the file. It is etcd's first term, because there is no server
-   * to supply another.
+   * The Raft term that is written to the file. etcd's first term is used, because no running server
+   * can supply the current term.
    */
   private static final long TERM = 2;
 

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Collects the imported keys whose latest value is too large for a request, so that they can be
- * reported: clients wouldn't be able to update them. Not thread-safe.
+ * Collects the imported keys whose latest value is too large for a request. These keys are reported
+ * because clients can't update them. Not thread-safe.
  */
 final class OversizedKeys {
   /** An upper bound for the size of a transaction's fields other than keys and values. */

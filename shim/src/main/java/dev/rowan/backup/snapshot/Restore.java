@@ -115,7 +115,7 @@ public final class Restore {
 
   /**
    * Fails if the file was modified during the restore. An etcd server in another container may be
-   * using the file, because its lock isn't visible from here.
+   * using the file, and its lock would not be visible to this process.
    */
   private static void checkSame(Path file, FileTime written) throws IOException, CommandException {
     if (!Files.getLastModifiedTime(file).equals(written)) {

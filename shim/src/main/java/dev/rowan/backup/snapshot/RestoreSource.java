@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *     directory
  * @param skipHashCheck whether to accept a file without its SHA-256
  * @param bumpRevision the amount to add to the latest revision. If it is positive, the store is
- *     also compacted at the new revision, so that clients that have seen later revisions reload
- *     everything
+ *     also compacted at the new revision. This forces clients that have seen later revisions to
+ *     reload everything
  */
 public record RestoreSource(
     Path path, @Nullable Path walDir, boolean skipHashCheck, long bumpRevision) {

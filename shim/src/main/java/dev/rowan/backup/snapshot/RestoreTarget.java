@@ -17,9 +17,9 @@ import java.nio.file.Files;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An empty store into which a restore, a copy or an import loads data in a single transaction.
- * After the commit, the store is read back once and compared with what was written. Not
- * thread-safe.
+ * The empty target store of a restore, a copy or an import. The data is loaded in a single
+ * transaction. After the commit, the store is read back once and compared with what was written.
+ * Not thread-safe.
  */
 public final class RestoreTarget implements AutoCloseable {
   private final String name;
@@ -100,8 +100,8 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   /**
-   * Rejects a store that isn't empty, so that a long download for it can be avoided. This method
-   * creates nothing, and {@link #open} repeats the check.
+   * Rejects a non-empty store early, to avoid a long and useless download. This method creates
+   * nothing, and {@link #open} repeats the check.
    *
    * @throws LogException.Conflict if the store isn't empty
    */
@@ -114,8 +114,8 @@ public final class RestoreTarget implements AutoCloseable {
   }
 
   /**
-   * Overrides the default request size limit above which a key is listed in the report. Must be
-   * called before any row is added.
+   * Overrides the default request size limit. Keys that exceed the limit are listed in the report.
+   * Must be called before any row is added.
    */
   public void limitRequests(long bytesMax) {
     oversized = new OversizedKeys(bytesMax);

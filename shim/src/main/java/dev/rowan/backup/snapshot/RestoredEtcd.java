@@ -21,10 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A data directory that {@code etcdutl snapshot restore} wrote, and from which etcd has never
- * served requests. Its log contains one entry for each member, all in term 1, and a snapshot at the
- * last of these entries. In contrast, an etcd server that has found a leader adds an entry with a
- * later term.
+ * A data directory written by {@code etcdutl snapshot restore} and never used to serve requests.
+ * Its log contains one entry for each member, all in term 1, and a snapshot at the last of these
+ * entries. In contrast, an etcd server that has found a leader adds an entry with a later term.
  *
  * @param memberId the member for which the directory was restored
  */
@@ -38,8 +37,7 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
   private static final int RECORD_BYTES_MAX = 1 << 16;
 
   /**
-   * These constants are the two relevant kinds of log record, and the entry type that adds a
-   * member.
+   * METADATA and ENTRY are kinds of log record. CONF_CHANGE is the entry type that adds a member.
    */
   private static final int METADATA = 1;
 

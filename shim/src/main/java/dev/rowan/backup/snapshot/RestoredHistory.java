@@ -12,8 +12,8 @@ import dev.rowan.proto.mvccpb.KeyValue;
 /**
  * Validates and restores the key changes in a snapshot, in revision order. Above the compact
  * revision, no revision may be missing. Below it, any revision may be present or missing, because
- * an unfinished compaction leaves obsolete rows behind. The pruner deletes those after the next
- * startup.
+ * an unfinished compaction leaves obsolete rows behind. The pruner deletes those rows after the
+ * next startup.
  */
 final class RestoredHistory implements BoltReader.Visitor<LogException> {
   private final long compactRevision;

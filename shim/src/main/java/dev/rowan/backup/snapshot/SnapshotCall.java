@@ -14,15 +14,15 @@ import java.util.function.LongSupplier;
  */
 final class SnapshotCall {
   /**
-   * The maximum time for which a client may stop reading. It is limited because each snapshot
-   * occupies a file as large as the store, and one of only a few threads.
+   * How long a client may stop reading. The limit is needed because each snapshot ties up one of
+   * only a few threads, and a file as large as the store.
    */
   private static final Duration STALL_MAX = Duration.ofMinutes(5);
 
   /**
-   * The minimum average speed of a client, which is also allowed {@link #STALL_MAX} of extra time.
-   * Without this limit, a client could occupy the file and the thread indefinitely by reading a
-   * little now and then. At this speed, 2 GiB take 2.3 hours.
+   * The minimum average download speed. A client also gets a grace period of {@link #STALL_MAX}.
+   * Without this limit, a very slow client could tie up the file and the thread indefinitely. At
+   * this speed, downloading 2 GiB takes 2.3 hours.
    */
   private static final long BYTES_PER_SECOND_MIN = 256L << 10;
 

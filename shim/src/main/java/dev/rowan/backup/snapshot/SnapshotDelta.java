@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The difference between a mirror and a later snapshot of its source, for the case that the source
- * was compacted past the mirror's revision. Not thread-safe.
+ * The difference between a mirror and a later snapshot of its source. It is needed when the source
+ * has been compacted past the mirror's revision. Not thread-safe.
  *
- * <p>The snapshot's rows keep their revisions. The compaction has removed every trace of some
- * deleted keys, so their deletions are assigned the first free IDs in the gap between the mirror's
- * revision and the compact revision.
+ * <p>The snapshot's rows keep their revisions. Some deleted keys leave no trace in the snapshot
+ * because of the compaction. Their deletions are assigned the first free row IDs in the gap between
+ * the mirror's revision and the compact revision.
  *
  * <pre>
  * mirror at 5                a put at 2, b put at 3, c put at 4
@@ -91,7 +91,10 @@ public final class SnapshotDelta {
         content, bytes, copy.revision(), compactRevision, rows.revision(), keys.deleted());
   }
 
-  /** Finds which of the mirror's keys the snapshot accounts for at its compact revision. */
+  /**
+   * Determines which of the mirror's keys still have a row in the snapshot, up to the compact
+   * revision.
+   */
   private static final class KeptKeys {
     private final StoreView copy;
     private final long compactRevision;
@@ -99,8 +102,8 @@ public final class SnapshotDelta {
     private final BitSet kept = new BitSet();
 
     /**
-     * The keys whose latest snapshot row so far is at or below the mirror's revision, but doesn't
-     * match the mirror's row.
+     * The keys whose snapshot row differs from the mirror's row. Only each key's most recently read
+     * row is compared, and only if it is at or below the mirror's revision.
      */
     private final Set<ByteString> differing = new HashSet<>();
 
@@ -118,8 +121,8 @@ public final class SnapshotDelta {
       boolean later = row.revision() > copy.revision();
       boolean same = row.deleted() ? live <= 0 : live > 0 && RowId.revision(live) == row.revision();
       if (!later && !same) {
-        // This doesn't prove a divergence yet: an unfinished compaction also leaves such rows, but
-        // they are followed by a later row.
+        // A mismatch doesn't prove divergence yet. An unfinished compaction also leaves outdated
+        // rows, but a later row for the same key follows them.
         differing.add(ByteString.copyFrom(row.key().toByteArray()));
         return;
       }
@@ -187,7 +190,9 @@ public final class SnapshotDelta {
     var _ = filling.finish(revision, compactRevision, compactRevision);
   }
 
-  /** Merges the deletions into the snapshot's rows that are newer than the mirror. */
+  /**
+   * Writes the snapshot rows that are newer than the mirror's revision, merged with the deletions.
+   */
   private final class Writer {
     private final Batching batching;
     private final Iterator<ByteString> deletions = deleted.iterator();

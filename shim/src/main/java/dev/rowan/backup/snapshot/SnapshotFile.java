@@ -22,9 +22,8 @@ import org.jspecify.annotations.Nullable;
  * same writes and a finished compaction.
  *
  * <p>The scan sees one consistent state of the database, while compaction and pruning continue
- * (T-4). The file omits the rows that the compaction made unreadable, to the extent that the index
- * view can identify them. Such rows would only matter for a store without live keys, whose HashKV
- * includes all rows.
+ * (T-4). Rows that compaction has made unreadable are omitted if the index view can identify them.
+ * Leftover rows matter only in a store without live keys, because HashKV then includes all rows.
  */
 final class SnapshotFile implements LogScans.ScanVisitor {
   /**
@@ -42,9 +41,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
   /** The compact revision up to which the view can identify unreadable rows. */
   private long prunedTo = -1;
 
-  /**
-   * The latest revision if it is compacted and none of its rows has been written yet; otherwise 0.
-   */
+  /** The latest revision, while it is compacted and has no row in the file yet; otherwise 0. */
   private long revisionWithoutRow;
 
   private ExpectedRows expected = ExpectedRows.NONE;
@@ -188,7 +185,7 @@ final class SnapshotFile implements LogScans.ScanVisitor {
      * Returns the rows that a scan must contain.
      *
      * @param view an index view that was published before the scan started
-     * @param head the head of the scan
+     * @param head the head of the log, as seen by the scan
      */
     static ExpectedRows of(StoreView view, Head head) {
       if (head.compactRevision() > view.revision()) {

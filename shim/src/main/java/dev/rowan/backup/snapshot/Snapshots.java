@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class Snapshots {
   private static final Logger log = LoggerFactory.getLogger(Snapshots.class);
 
-  /** The number of file bytes in each message, which is the same as in etcd. */
+  /** The chunk size of the snapshot stream, in bytes. etcd uses the same size. */
   private static final int BLOB_BYTES = 32 << 10;
 
   /** The maximum time for which writing a snapshot may delay pruning. */

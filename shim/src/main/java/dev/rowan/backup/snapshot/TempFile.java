@@ -31,8 +31,8 @@ public final class TempFile implements AutoCloseable {
   private static final long UNSYNCED_BYTES = 1L << 20;
 
   /**
-   * A short-lived file isn't synced up to this size, because it is usually deleted before its data
-   * has to reach the disk.
+   * The size up to which a short-lived file isn't synced. Such a file is usually deleted before its
+   * data has to reach the disk.
    */
   private static final long SHORT_LIVED_BYTES = 256L << 20;
 
@@ -171,8 +171,8 @@ public final class TempFile implements AutoCloseable {
   }
 
   /**
-   * Closes the file, freeing its space in several steps. The file system may discard the freed
-   * blocks on the disk, and commits are delayed while it does so.
+   * Closes the file. Its space is freed in several steps, because the file system may discard
+   * (TRIM) the freed blocks, which delays database commits.
    */
   @Override
   public void close() throws IOException {

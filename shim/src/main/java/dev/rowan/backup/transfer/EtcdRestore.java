@@ -64,9 +64,9 @@ public final class EtcdRestore {
   }
 
   /**
-   * Records the import with two empty marker files: first one in etcd's directory, then one next to
-   * the store. The missing first marker is the only way to recognize a later restore of the same
-   * snapshot.
+   * Records the import by creating two empty marker files, first in etcd's directory and then next
+   * to the store. If the same snapshot is restored again, the marker in etcd's directory
+   * disappears, which is the only way to detect that restore.
    */
   private static void mark(RestoredEtcd restored, Path store) {
     try {
@@ -97,8 +97,7 @@ public final class EtcdRestore {
   }
 
   /**
-   * Returns whether this directory is a new restore that has replaced a directory that was already
-   * imported into the store.
+   * Returns whether etcd's directory has been restored again since it was imported into the store.
    */
   public static boolean isRepeated(RestoredEtcd restored, Path store) {
     return Files.exists(markOf(store)) && Files.notExists(markOf(restored));

@@ -42,8 +42,8 @@ public final class KineImport {
   private static final Duration QUIET = Duration.ofSeconds(3);
 
   /**
-   * The longer idle period for a database server that contains leases. Another kine server on that
-   * database may serve only a kube-apiserver, whose only writes are lease renewals.
+   * The longer idle period that applies if kine uses a database server and has leases. Another kine
+   * server may share the database, and its only writes may be kube-apiserver's lease renewals.
    */
   private static final Duration QUIET_WITH_LEASES = Duration.ofSeconds(11);
 
@@ -61,18 +61,20 @@ public final class KineImport {
     /** A database failed, or the target store wasn't empty. */
     record DatabaseFailed(String message, LogException cause) implements Takeover {}
 
-    /** A kine server is still writing, or the store doesn't contain what was written to it. */
+    /**
+     * The import was rejected because a kine server is still writing, or because the store doesn't
+     * match the imported data.
+     */
     record Rejected(String message) implements Takeover {}
   }
 
   /**
-   * Imports the data of the kine server that this process replaces into a new store. kine's table
-   * is left unchanged. Several instances may do this concurrently, in which case the first one
-   * loads the store.
+   * Imports kine's data into a new store when this process replaces a kine server. kine's table is
+   * left unchanged. If several instances do this concurrently, the first one loads the store.
    *
    * @param requestBytesMax the server's request size limit; the import reports the keys that exceed
    *     it
-   * @param stopAsked completes to abort the wait for kine to be idle, in which case the import is
+   * @param stopAsked when completed, aborts the wait for kine to become idle, and the import is
    *     rejected
    */
   public static Takeover takeOver(
@@ -177,7 +179,7 @@ public final class KineImport {
       }
       return revisionOf(kine) != imported.head().revision();
     } catch (LogException e) {
-      return false; // the import itself has already succeeded
+      return false; // The import itself has already succeeded.
     }
   }
 
@@ -244,8 +246,8 @@ public final class KineImport {
   }
 
   /**
-   * Returns the origin record for a store that replaced kine's table when the table and the store
-   * had the given revisions.
+   * Returns the origin record of a store that replaced kine's table. It contains the revisions of
+   * the table and the store at that time.
    */
   public static Origin origin(Endpoint from, long revision, long storeRevision) {
     String place =

@@ -35,7 +35,8 @@ public final class LiveImport {
   private static final int PART_SECONDS = 120;
 
   /**
-   * How long a download waits for data before it checks whether the server is known to have failed.
+   * How long a download waits for data before it checks whether the server has been reported as
+   * failed.
    */
   private static final int CHECK_SECONDS = 3;
 

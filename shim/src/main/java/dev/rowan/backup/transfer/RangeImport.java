@@ -154,7 +154,7 @@ final class RangeImport {
         kv.getKey(),
         kv.getValue(),
         kv.getCreateRevision(),
-        // kine doesn't report versions, so the version is at least 1.
+        // kine doesn't report versions, so a missing version defaults to 1.
         Math.max(1, kv.getVersion()),
         kv.getLease());
   }

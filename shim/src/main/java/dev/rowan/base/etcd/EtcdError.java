@@ -89,9 +89,11 @@ public enum EtcdError {
       Code.UNKNOWN, "auth: authentication failed, password was given for no password user"),
   PASSWORD_TOO_LONG(Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
   VERIFY_ONLY(Code.UNKNOWN, "auth: token signing attempted with verify-only key"),
-  /** Specific to Rowan: such a request crashes etcd (M-2). */
+  /** Specific to Rowan: etcd crashes on an unknown alarm action (M-2). */
   UNKNOWN_ALARM_ACTION(Code.INVALID_ARGUMENT, "rowan: unknown action in an alarm request"),
-  /** Specific to Rowan: etcd would add the member. */
+  /**
+   * Specific to Rowan: a member can't be added to a server without peers, whereas etcd allows this.
+   */
   NO_PEERS(
       Code.FAILED_PRECONDITION,
       "rowan: this server has no peers. On SQLite, restart it once with --initial-cluster"
@@ -116,9 +118,7 @@ public enum EtcdError {
   REFUSED(
       Code.INVALID_ARGUMENT,
       "rowan: the database refuses what the request contains, see the server's log"),
-  /**
-   * Specific to Rowan: a mirror's users and version must remain the same as those of its source.
-   */
+  /** Specific to Rowan: a mirror's users and version must match those of its source. */
   NOT_OWNER(
       Code.FAILED_PRECONDITION,
       "rowan: this store is a mirror, or is frozen. Make this change after running rowan switch"),

@@ -6,9 +6,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The host and the port of a URL, parsed in the same way as in Go. {@link URI} reports neither if
- * the host contains an underscore or its last label starts with a digit, which happens with names
- * in Docker Compose and Istio.
+ * The host and port of a URL, parsed as Go does. {@link URI} can't parse a host name that contains
+ * an underscore or whose last label starts with a digit. Docker Compose and Istio use such names.
  *
  * @param host a name, an IPv4 address, or an IPv6 address in brackets
  * @param port the port, or -1 if the URL has none

@@ -9,8 +9,8 @@ import java.util.function.LongSupplier;
 
 /**
  * The cluster ID, member ID and term in the header of every response (C-5, C-6). The IDs survive
- * restarts. An instance's term increases by one at each startup, whereas a quorum member reports
- * its Raft term.
+ * restarts. A quorum member reports its Raft term. For any other instance, the term increases by
+ * one at each startup.
  */
 public final class Identity {
   private final long clusterId;

@@ -43,8 +43,8 @@ public final class KeyRange {
   }
 
   /**
-   * Returns the {@code range_end} that selects all keys with the given prefix. This is the first
-   * key that sorts after those keys, or {@link #NO_END} if there is no such key.
+   * Returns the {@code range_end} for a prefix: the first key that sorts after all keys with the
+   * prefix, or {@link #NO_END} if there is none.
    */
   public static ByteString endOf(ByteString prefix) {
     int length = prefix.size();

@@ -42,8 +42,8 @@ final class Budget {
   static final Duration TIME_MAX = Duration.ofSeconds(10);
 
   /**
-   * The number of units into which the stack is divided, because JSON embedded in protobuf shares
-   * the stack with the enclosing message. This number is divisible by both depth limits.
+   * The stack budget, in abstract units. Protobuf and the JSON embedded in it share one stack but
+   * have different depth limits, so this number is divisible by both limits.
    */
   private static final int STACK_PARTS = 1600;
 
@@ -78,8 +78,8 @@ final class Budget {
   }
 
   /**
-   * Enters a nesting level of a format that has a lower depth limit, because each of its levels
-   * uses more stack.
+   * Enters a nesting level, using a lower depth limit. This is for formats that need more stack per
+   * level.
    */
   void enter(int depthMax) {
     stack += STACK_PARTS / depthMax;

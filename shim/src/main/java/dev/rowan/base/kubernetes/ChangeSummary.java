@@ -17,8 +17,8 @@ public final class ChangeSummary {
   private static final int DIFFERENCES_MAX = 5;
 
   /**
-   * The maximum size, in bytes, up to which values other than Kubernetes objects are compared. The
-   * limit exists because parsing them as YAML is slow.
+   * The size limit, in bytes, for comparing values that aren't Kubernetes objects. Parsing such
+   * values as YAML is slow.
    */
   private static final int TEXT_BYTES_MAX = 64 << 10;
 
@@ -74,8 +74,8 @@ public final class ChangeSummary {
             summary);
       }
     } catch (IOException | LimitException e) {
-      // The error can be ignored here, because the key's own page shows the value along with the
-      // reason.
+      // The error is ignored because the key's detail page shows the value and explains why it
+      // can't be decoded.
     }
     return summary;
   }

@@ -5,10 +5,10 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 
 /**
- * Handles gates: objects that other objects depend on, but that can also cause them to be rejected.
- * A namespace may enforce a Pod Security level, and a LimitRange has bounds as well as defaults.
- * The manifests therefore apply a gate twice: without its restrictions before the workloads, and in
- * full at the end.
+ * Handles gates. A gate is an object that other objects depend on, but whose restrictions may
+ * reject them. For example, a namespace may enforce a Pod Security level, and a LimitRange has
+ * bounds as well as defaults. The manifests therefore apply a gate twice: without its restrictions
+ * before the workloads, and in full at the end.
  */
 final class Gates {
   private static final String ENFORCE = "pod-security.kubernetes.io/enforce";

@@ -52,8 +52,8 @@ final class GeneratedObjects {
   private GeneratedObjects() {}
 
   /**
-   * Returns whether the object's controller is a built-in controller that creates objects of this
-   * kind. Any other controller may merely have adopted an object that a user created.
+   * Returns whether the object is managed by a built-in controller that creates objects of its
+   * kind. Other controllers may merely have adopted a user's object.
    */
   static boolean hasOwnController(KubernetesObject object) {
     Metadata.Owner controller = object.controller();
@@ -63,8 +63,8 @@ final class GeneratedObjects {
   }
 
   /**
-   * Returns the reason why an object can't be applied, regardless of which other objects exist, or
-   * null if it can be applied.
+   * Returns why an object can't be applied, or null if it can. The result doesn't depend on which
+   * other objects exist.
    */
   static @Nullable Omission omission(KubernetesObject object, JsonObject tree) {
     if (!object.isBuiltIn()) {
@@ -108,8 +108,8 @@ final class GeneratedObjects {
           isOfApiserver(object)
               || Json.text(labels, "endpointslice.kubernetes.io/managed-by")
                   .endsWith("-controller.k8s.io");
-      // Such a claim is generated for a single pod, and a pod doesn't start unless it owns the
-      // claim of its ephemeral volume.
+      // A claim that a pod controls was generated for that pod. A recreated pod wouldn't start with
+      // a restored claim, because it must own the claim of its ephemeral volume.
       case "PersistentVolumeClaim", "ResourceClaim" -> object.controller().kind().equals("Pod");
 
       case "Pod" -> annotations.has("kubernetes.io/config.mirror");
@@ -150,9 +150,9 @@ final class GeneratedObjects {
   }
 
   /**
-   * Returns whether a pod has finished, so that recreating it would repeat its work. The kubelet
-   * also moves every deleted pod to a terminal phase, but a deleted pod whose restart policy is
-   * Always was running until its deletion, and doesn't count as finished.
+   * Returns whether a pod has finished, in which case recreating it would repeat its work. A
+   * terminal phase alone isn't enough, because the kubelet also moves deleted pods to one. A
+   * deleted pod with the restart policy Always was still running, so it doesn't count as finished.
    */
   private static boolean hasEnded(JsonObject pod) {
     String phase = Json.text(Json.object(pod, "status"), "phase");

@@ -14,7 +14,7 @@ final class GoText {
   /** Go's zero time (the first second of year 1), in seconds since the Unix epoch. */
   private static final long NO_TIME = -62_135_596_800L;
 
-  /** The lower bound of the range that Go's int64 and uint64 cover together. */
+  /** The smallest value that fits in Go's int64 or uint64. */
   private static final BigDecimal INTEGER_MIN = BigDecimal.valueOf(Long.MIN_VALUE);
 
   private static final BigDecimal INTEGER_MAX = new BigDecimal("18446744073709551615");

@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A rollout that is on hold: the workload keeps some pods on an older template than its current
- * one. The controller cannot recreate that state, so the objects that represent it are restored as
- * well, and the controller adopts them.
+ * A rollout that is on hold, so that some of the workload's pods still use an older template. The
+ * controller cannot recreate that state. The objects of the older revision are therefore restored
+ * as well, and the controller adopts them.
  *
  * @param newest the name of a StatefulSet's latest revision; empty for other kinds
  */
@@ -48,8 +48,8 @@ record HeldRollout(String newest) {
   }
 
   /**
-   * Returns whether an object that the workload controls has to be restored. Objects of the latest
-   * revision don't, because the controller recreates them.
+   * Returns whether a dependent of the workload has to be restored. Dependents of the latest
+   * revision are skipped, because the controller recreates them.
    */
   boolean needs(KubernetesObject dependent) {
     JsonObject tree = newest.isEmpty() ? null : dependent.tree();
@@ -59,8 +59,8 @@ record HeldRollout(String newest) {
   }
 
   /**
-   * Adds a note to the entry that explains how the workload is restored. A StatefulSet also needs a
-   * patch command, because it records its old revision only in its status.
+   * Explains in the entry how the workload is restored. A StatefulSet also needs a patch command,
+   * because only its status records its old revision.
    */
   static void describe(KubernetesObject workload, JsonObject tree, ManifestEntry.Builder entry) {
     JsonObject spec = Json.object(tree, "spec");

@@ -63,8 +63,8 @@ public final class KubernetesObject {
   }
 
   /**
-   * Returns the object in a value whose key is unknown, or null if the value is not recognized as
-   * an object.
+   * Returns the object in a stored value, or null if the value is not recognized as an object. Use
+   * this method when the key is unknown.
    */
   public static @Nullable KubernetesObject of(ByteString value) {
     return of(ByteString.EMPTY, value);
@@ -137,8 +137,8 @@ public final class KubernetesObject {
 
   /**
    * Returns the object in a JSON or YAML value, or null if there is none. A value that exceeds a
-   * limit is still treated as an object if its kind was read before the limit was reached. So is a
-   * damaged Secret.
+   * limit still counts as an object if its kind could be read. A damaged Secret also counts as an
+   * object.
    */
   private static @Nullable KubernetesObject ofText(ByteString key, ByteString text, Format format) {
     JsonObject head = new JsonObject();
@@ -152,7 +152,7 @@ public final class KubernetesObject {
     } catch (IOException e) {
       damaged = true;
     } catch (LimitException e) {
-      // This can be ignored here, because printing the object hits the same limit and reports it.
+      // The exception is ignored, because printing the object hits the same limit and reports it.
     }
     String apiVersion = ServedVersion.of(Json.text(head, "apiVersion"));
     String kind = Json.text(head, "kind");

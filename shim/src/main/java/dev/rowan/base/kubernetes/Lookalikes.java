@@ -5,8 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
 /**
- * Uses keys and raw bytes to recognize objects and Secrets that can't be decoded because they are
- * in CBOR, are damaged, or exceed a limit. When in doubt, a value is treated as a Secret.
+ * Recognizes objects and Secrets that can't be decoded, using only their keys and raw bytes. Such
+ * values are in CBOR, are damaged, or exceed a limit. When in doubt, a value is treated as a
+ * Secret.
  */
 public final class Lookalikes {
   /** The prefix of the values that kube-apiserver stores with CBORServingAndStorage. */
@@ -28,8 +29,8 @@ public final class Lookalikes {
       Pattern.compile("\\x02v1\\x12\\x06Secret|\\AazhzAAoMCgJ2MRIGU2VjcmV0");
 
   /**
-   * Matches the kind Secret in JSON and YAML, and in CBOR, where it follows the header of a
-   * six-byte string.
+   * Matches {@code kind: Secret} in JSON, YAML and CBOR. In CBOR, the word Secret is preceded by
+   * the header of a six-byte string.
    */
   private static final Pattern KIND =
       Pattern.compile("kind(?:[\\s\"':]++Secret\\b|[Ff]Secret|[Xx]\\x06Secret)");
@@ -66,8 +67,8 @@ public final class Lookalikes {
   }
 
   /**
-   * Returns whether an object of another kind is stored under the key of a Secret, in which case
-   * its kind may be damaged.
+   * Returns whether the key is a Secret's key although the object has a different kind. The object
+   * may then be a Secret with a damaged kind field.
    */
   static boolean isAtSecretKey(ByteString key, KubernetesObject object) {
     return key.startsWith(SECRETS)

@@ -27,8 +27,8 @@ record ManagedFields(List<Entry> entries) {
   private static final String KUBECTL = "kubectl";
 
   /**
-   * The protobuf field numbers of metadata in the message of every kind, and of managedFields in
-   * ObjectMeta.
+   * The protobuf field numbers of an object's metadata (the same for every kind) and of
+   * ObjectMeta's managedFields.
    */
   private static final int METADATA = 1;
 
@@ -82,8 +82,8 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * Reads the managed fields from the protobuf message of any kind. {@link MessageTypes} doesn't
-   * describe these fields, because they are never printed.
+   * Reads the managed fields from an object's protobuf message, regardless of its kind. {@link
+   * MessageTypes} doesn't describe these fields, because they are never printed.
    */
   static ManagedFields ofProtobuf(ByteString object) throws IOException {
     List<Entry> entries = new ArrayList<>();
@@ -135,8 +135,8 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * Returns whether a client may have set the given field of the spec. This is always assumed if
-   * the object has no field managers.
+   * Returns whether a client may have set the given spec field. Always returns true if the object
+   * has no field managers.
    */
   boolean mayBeChosen(String specField) {
     return entries.isEmpty()
@@ -196,9 +196,9 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * Returns the manager that made a change, or an empty string if that is uncertain. A change
-   * normally updates the timestamp of its manager's entry. Timestamps have a resolution of one
-   * second, so if none of them changed, the owner of the changed field is returned instead.
+   * Returns the manager that made a change, or an empty string if it can't be determined. A change
+   * normally updates the timestamp of its manager's entry, but timestamps have a resolution of only
+   * one second. If no timestamp changed, the owner of the changed field is returned.
    *
    * @param path the path of the changed field, as returned by {@link ValueChanges#firstPath}
    */

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param yaml a document or a comment, ending with a line break; empty if nothing is written for
  *     the object
- * @param entry the report on the object; null for the first document of an object that has two
+ * @param entry the object's report entry; if an object has two documents, this is null for the
+ *     first
  */
 public record Manifest(String yaml, @Nullable ManifestEntry entry) {
   /**

@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 
 /**
  * Defines the order in which objects are applied. Each object comes after the objects that it
- * refers to, and before the objects that could cause it to be rejected, because it may predate a
- * limit or a policy that forbids it.
+ * refers to. Limits and policies come after the objects that they restrict, because they might
+ * reject an object that predates them.
  */
 final class ManifestOrder {
   private static final List<String> FIRST =
@@ -74,8 +74,8 @@ final class ManifestOrder {
   private ManifestOrder() {}
 
   /**
-   * Returns the object's position in the order. Custom resources and unlisted kinds rank between
-   * the two lists.
+   * Returns the object's position in the apply order. Unlisted kinds and most custom resources rank
+   * between {@link #FIRST} and {@link #LAST}.
    */
   static int rank(KubernetesObject object) {
     if (!object.isBuiltIn()) {

@@ -146,7 +146,9 @@ final class ManifestPrinter {
       JsonObject tree = object.decode();
       boolean hidden = !showSecrets && object.isSecret();
       if (hidden) {
-        SecretValues.hideCopies(tree); // This must come first, because the edit may remove a token.
+        // Copies must be hidden before the edit, because the edit may remove a token that an
+        // annotation also contains.
+        SecretValues.hideCopies(tree);
       }
       ManifestEntry.Builder entry = Manifest.entry(object).setFate(fate);
       if (!edit.apply(tree, entry)) {

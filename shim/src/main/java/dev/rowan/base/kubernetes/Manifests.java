@@ -35,7 +35,7 @@ public final class Manifests {
           .thenComparing(document -> document.object.namespace())
           .thenComparing(document -> document.object.name());
 
-  /** The heap size in bytes of a name in a set, excluding its characters. */
+  /** The memory overhead of each entry in a set of names, in bytes. */
   private static final int NAME_BYTES = 80;
 
   private final Owners owners = new Owners();
@@ -56,7 +56,7 @@ public final class Manifests {
    */
   private final Set<String> services = new HashSet<>();
 
-  /** The restored workloads whose rollout is on hold, by UID. */
+  /** The restored workloads that have a rollout on hold, keyed by UID. */
   private final Map<String, HeldRollout> held = new HashMap<>();
 
   private long bytes;
@@ -181,9 +181,9 @@ public final class Manifests {
   }
 
   /**
-   * Registers an object to restore, without keeping it in memory. The caller adds the object once
-   * all other objects are known. At that point its value isn't needed if {@link #isControlled} is
-   * true for it.
+   * Registers an object to restore, without keeping it in memory. The caller adds the object later,
+   * once all other objects are known. The object's value isn't needed if {@link #isControlled} then
+   * returns true.
    */
   public void expect(KubernetesObject object) {
     bytes += expected.add(object.uid()) ? NAME_BYTES + object.uid().length() : 0;
@@ -258,7 +258,8 @@ public final class Manifests {
   }
 
   /**
-   * Registers an existing object as {@link #addOwner} does, and omits the objects that it controls.
+   * Registers an existing object like {@link #addOwner}. In addition, any objects that it controls
+   * are omitted from the manifests.
    */
   public void addExisting(KubernetesObject object) {
     addOwner(object);
@@ -304,8 +305,8 @@ public final class Manifests {
   }
 
   /**
-   * Returns whether the controller that recreates the object either exists or is restored by the
-   * manifests.
+   * Returns whether a controller will recreate the object. That controller must either exist or be
+   * restored by the manifests.
    */
   public boolean isControlled(KubernetesObject object) {
     Metadata.Owner controller = object.controller();

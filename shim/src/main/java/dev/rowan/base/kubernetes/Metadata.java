@@ -60,7 +60,7 @@ record Metadata(
     return name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "…";
   }
 
-  /** Reads the metadata from a protobuf message, where it is field 1 for every kind. */
+  /** Reads the metadata from an object's protobuf message. The metadata is field 1 in all kinds. */
   static Metadata ofProtobuf(ByteString object) {
     try {
       CodedInputStream input = object.newCodedInput();

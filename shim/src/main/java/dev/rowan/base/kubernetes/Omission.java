@@ -43,8 +43,9 @@ public record Omission(Fate fate, String reason) {
   }
 
   /**
-   * Returns the omission for an object that no longer existed at the given revision, which is the
-   * last one before the deletion of its namespace started.
+   * Returns the omission for an object that was deleted before its namespace.
+   *
+   * @param revision the last revision before the deletion of the namespace started
    */
   public static Omission deletedEarlier(long revision) {
     return new Omission(

@@ -41,8 +41,9 @@ final class Owners {
   }
 
   /**
-   * Returns the current UID of the owner of an object in the given namespace, or null if the owner
-   * doesn't exist.
+   * Returns an owner's current UID, or null if the owner doesn't exist.
+   *
+   * @param namespace the namespace of the dependent object
    */
   @Nullable String uidNow(Metadata.Owner owner, String namespace) {
     if (uids.contains(owner.uid())) {
@@ -73,9 +74,11 @@ final class Owners {
   }
 
   /**
-   * Restores the former owner references of a recreated object if their targets were recreated too,
-   * and returns whether any were restored. An owner that was never deleted is skipped: the
-   * manifests included that reference, so the object must have been created without it on purpose.
+   * Restores the former owner references of a recreated object if the owners were recreated too.
+   * Returns whether any reference was restored.
+   *
+   * <p>Owners that were never deleted are skipped. The manifests already included those references,
+   * so they must have been removed on purpose.
    */
   boolean giveBack(JsonObject tree, JsonObject former, String namespace) {
     JsonArray all = new JsonArray();

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Removes the fields that kube-apiserver and the scheduler add to a pod that has no controller. */
+/**
+ * Removes server-set fields from a pod that has no controller. These are the fields that
+ * kube-apiserver and the scheduler add.
+ */
 final class PodFields {
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 

@@ -55,8 +55,8 @@ enum ScalarStyle {
   }
 
   /**
-   * Returns whether YAML allows the character within a line, and a terminal displays it without
-   * interpreting it. Returns false for a tab.
+   * Returns whether the character is printable: YAML allows it within a line, and terminals don't
+   * interpret it. Tabs don't count as printable.
    */
   static boolean isPrintable(int c) {
     return (c >= 0x20 && c <= 0x7E)

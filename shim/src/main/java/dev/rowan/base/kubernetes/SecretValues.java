@@ -12,14 +12,14 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Hides the values of a Secret, but not its keys. It also hides annotations that may contain copies
- * of the values: kubectl and Kubernetes operators store the whole object in an annotation, and
- * OpenShift stores a token there.
+ * Hides the values of a Secret, but not its keys. Annotations that may contain copies of the values
+ * are hidden too. For example, kubectl and Kubernetes operators store the whole object in an
+ * annotation, and OpenShift stores a token in one.
  */
 final class SecretValues {
   /**
-   * The maximum length of an annotation that is shown, in characters. A longer annotation may be a
-   * whole object or a token.
+   * The maximum length of a visible annotation, in characters. Longer annotations are hidden,
+   * because they may contain a whole object or a token.
    */
   private static final int ANNOTATION_MAX = 100;
 
@@ -32,7 +32,8 @@ final class SecretValues {
   private static final Set<String> MAPS = Set.of("data", "stringData");
 
   /**
-   * The fields that are shown. If the Secret is damaged, any other field may contain its values.
+   * The fields that are shown. All other fields are hidden, because in a damaged Secret they may
+   * contain secret values.
    */
   private static final Set<String> SHOWN =
       Set.of("apiVersion", "kind", "metadata", "type", "immutable");
@@ -88,9 +89,9 @@ final class SecretValues {
   }
 
   /**
-   * Returns whether an annotation may contain secret values. Checking its length and the current
-   * values isn't enough, because a copy of the whole object may be short and contain earlier
-   * values.
+   * Returns whether an annotation may contain secret values. It isn't enough to check the length
+   * and search for the current values, because a copy of the whole object may be short and contain
+   * only earlier values.
    */
   private static boolean mayBeCopy(String key, JsonElement value, NavigableSet<String> values) {
     if (!value.isJsonPrimitive()) {
@@ -104,9 +105,9 @@ final class SecretValues {
   }
 
   /**
-   * Returns the values that would fit in a short annotation, in both stored and decoded form. A
-   * value is omitted if another value is a prefix of it, because a search for the prefix finds
-   * both.
+   * Returns the values that would fit in a short annotation, in both stored and decoded form. If
+   * one value is a prefix of another, only the shorter value is kept, because searching for it
+   * finds both.
    */
   private static NavigableSet<String> shortValues(JsonObject secret) {
     NavigableSet<String> all = new TreeSet<>();
@@ -132,9 +133,8 @@ final class SecretValues {
   }
 
   /**
-   * Returns whether the text contains any of the values. Because no value is a prefix of another,
-   * the only candidate at each offset is the greatest value that doesn't sort after the remaining
-   * text.
+   * Returns whether the text contains any of the values. No value is a prefix of another, so there
+   * is only one candidate at each offset: the floor of the remaining text in the sorted set.
    */
   private static boolean containsAny(String text, NavigableSet<String> values) {
     for (int at = 0; at < text.length(); at++) {

@@ -24,8 +24,8 @@ final class ServedVersion {
   private static final String DEFINITIONS = "apiextensions.k8s.io/";
 
   /**
-   * Maps stored versions and kinds that kube-apiserver no longer serves to the versions that
-   * replace them.
+   * Maps each stored version and kind that kube-apiserver no longer serves to its replacement
+   * version.
    */
   private static final Map<String, String> REPLACED =
       Map.of(
@@ -61,10 +61,7 @@ final class ServedVersion {
     }
   }
 
-  /**
-   * Converts an object that is stored in a version that is no longer served, so that it can be
-   * applied.
-   */
+  /** Converts an object from an obsolete API version to a served one, so that it can be applied. */
   static void replace(JsonObject object) {
     String kind = Json.text(object, "kind");
     String version = REPLACED.get(Json.text(object, "apiVersion") + " " + kind);

@@ -9,15 +9,15 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Removes the fields that kube-apiserver and controllers set, because they may reject an object
- * that already has these fields. Fields that a client set are kept. Not thread-safe.
+ * Removes the fields that kube-apiserver and controllers set, because a new object may be rejected
+ * if it already has them. Client-set fields are kept. Not thread-safe.
  */
 final class ServerFields {
   private static final String ACCOUNT_TOKEN = "kubernetes.io/service-account-token";
 
   /**
-   * The annotations that contain a copy of the applied object. kubectl would overwrite its
-   * annotation with the whole manifest.
+   * The annotations that contain a copy of the last applied object. They are removed because
+   * kubectl would overwrite its annotation with the whole manifest.
    */
   private static final Set<String> LAST_APPLIED =
       Set.of("kubectl.kubernetes.io/last-applied-configuration", "objectset.rio.cattle.io/applied");
@@ -33,8 +33,8 @@ final class ServerFields {
           "batch.kubernetes.io/job-tracking",
           "deprecated.daemonset.template.generation",
           "kubernetes.io/service-account.uid",
-          // With these annotations, a restored claim would be marked as lost, because the volume is
-          // not bound to its new UID.
+          // These annotations would cause a restored claim to be marked as lost, because the volume
+          // is not bound to the claim's new UID.
           "pv.kubernetes.io/bind-completed",
           "pv.kubernetes.io/bound-by-controller",
           "volume.beta.kubernetes.io/storage-provisioner",
@@ -214,8 +214,8 @@ final class ServerFields {
 
   /**
    * Removes the selector and the generated labels, which refer to the Job's old UID. The Job's own
-   * labels are removed if they equal those of its template, because Kubernetes copies them from the
-   * template again.
+   * labels are also removed if they equal the template's labels, because Kubernetes copies them
+   * from the template again.
    */
   private static void removeJobFields(JsonObject spec, JsonObject metadata) {
     if (!Json.text(spec, "manualSelector").equals("true")) {

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Determines from the remaining objects why a namespace is stuck terminating. Not thread-safe. */
+/**
+ * Determines why a namespace is stuck in Terminating, based on its remaining objects. Not
+ * thread-safe.
+ */
 public final class Termination {
   private static final int NAMED_MAX = 20;
 
@@ -98,8 +101,8 @@ public final class Termination {
   }
 
   /**
-   * Returns commands that remove the objects without running their clean-up. The first commands
-   * retain the volumes, which would otherwise be deleted along with their claims.
+   * Returns commands that force the removal of the objects, skipping their clean-up. The first
+   * commands mark the volumes as retained, so that they aren't deleted along with their claims.
    */
   public List<String> commands() {
     return Stream.concat(retains.stream(), commands.stream()).toList();

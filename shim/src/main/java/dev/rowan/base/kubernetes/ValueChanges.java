@@ -42,7 +42,7 @@ public final class ValueChanges {
   private List<String> firstPath = List.of();
 
   /**
-   * Whether a named list item that exists on only one side is reported as a single difference,
+   * Whether an added or removed list item that has a name is reported as a single difference,
    * rather than field by field.
    */
   private final boolean brief;
@@ -122,8 +122,10 @@ public final class ValueChanges {
    */
   private interface Visitor {
     /**
-     * @param value the value in the visited tree, or null for an entire list item that the other
-     *     tree doesn't have
+     * Receives one pair of values.
+     *
+     * @param value the value in the visited tree, or null if a whole list item is missing from the
+     *     other tree
      */
     void visit(@Nullable String value, @Nullable String other);
   }
@@ -249,8 +251,8 @@ public final class ValueChanges {
   }
 
   /**
-   * Returns an item's name or type, which identifies an item in a Kubernetes list better than its
-   * index does.
+   * Returns an item's name or type. In a Kubernetes list, these identify an item more reliably than
+   * its index.
    */
   private static @Nullable String name(JsonElement item) {
     if (item instanceof JsonObject object) {

@@ -10,9 +10,11 @@ import java.util.TreeMap;
 
 /**
  * Prints a tree as YAML in kubectl's style: keys are in kubectl's order, lists aren't indented, and
- * long strings are folded. There is one difference. kubectl escapes a multi-line string onto a
- * single line if it contains a tab, a trailing space or an emoji, whereas this printer keeps the
- * line breaks, so that two versions can be compared line by line. Not thread-safe.
+ * long strings are folded. Not thread-safe.
+ *
+ * <p>Unlike kubectl, this printer keeps the line breaks of a multi-line string that contains a tab,
+ * a trailing space or an emoji, so that two versions can be compared line by line. kubectl prints
+ * such a string escaped on a single line.
  */
 final class YamlPrinter {
   /** The column after which a string is folded. */

@@ -27,8 +27,8 @@ import org.snakeyaml.engine.v2.events.SequenceStartEvent;
  */
 final class YamlReader {
   /**
-   * The maximum size of the parser's buffer. It is large because the parser copies a long token
-   * again for each buffer that the token spans.
+   * The maximum size of the parser's buffer. It is large because the parser copies an unfinished
+   * token each time it refills the buffer.
    */
   private static final int BUFFER_CHARS_MAX = 512 << 10;
 
@@ -59,8 +59,8 @@ final class YamlReader {
   static JsonObject read(ByteString yaml, JsonObject root) throws IOException {
     Budget.requireDecodable(yaml.size());
     String text = yaml.toStringUtf8();
-    // These characters are rejected because Go's YAML 1.1 treats them as line breaks and indents
-    // the text after them, whereas this parser would keep that indentation as part of the string.
+    // These characters are rejected because Go's YAML 1.1 library treats them as line breaks and
+    // indents the following text. This parser would read that indentation as part of the string.
     require(text.chars().noneMatch(c -> c == 0x85 || c == 0x2028 || c == 0x2029));
     new YamlReader(text).document(root);
     return root;
@@ -81,7 +81,8 @@ final class YamlReader {
     try {
       return events.next();
     } catch (RuntimeException e) {
-      // An invalid escape throws exceptions other than YamlEngineException.
+      // Catching YamlEngineException isn't enough, because an invalid escape sequence causes other
+      // exceptions.
       throw new IOException("the value is not YAML", e);
     }
   }

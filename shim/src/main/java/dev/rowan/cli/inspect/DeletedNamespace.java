@@ -9,12 +9,12 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most recent deletion of the namespace that a command refers to.
+ * The most recent deletion of the namespace that is named on the command line.
  *
  * @param before the last revision before the deletion started
  * @param ended whether the deletion has finished, meaning that the namespace's key was deleted
- * @param current whether this is the namespace's latest state, meaning that it had not been
- *     recreated
+ * @param current whether the deletion is the namespace's latest change; false if the namespace was
+ *     recreated afterwards
  */
 record DeletedNamespace(long before, boolean ended, boolean current) {
   /**

@@ -13,9 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks that Kubernetes keeps the encrypted objects that an undelete has written. The check is
- * needed because Rowan cannot read their owner references, and Kubernetes deletes an object whose
- * owner has a new UID. Not thread-safe.
+ * Checks that encrypted objects aren't garbage-collected after an undelete. Rowan cannot read their
+ * owner references, and Kubernetes deletes an object if its owner has been recreated with a new
+ * UID. Not thread-safe.
  */
 final class EncryptedObjects {
   /**
@@ -71,8 +71,8 @@ final class EncryptedObjects {
   }
 
   /**
-   * Returns a command that recreates the object without its owner references. The command lists the
-   * object at a revision at which it existed, so that kube-apiserver decrypts it.
+   * Returns a command that recreates the object without its owner references. The command reads the
+   * object through kube-apiserver, which decrypts it, at a revision where it still existed.
    */
   private static String remedy(String key, long revision) {
     Matcher parts = CORE_KEY.matcher(key);

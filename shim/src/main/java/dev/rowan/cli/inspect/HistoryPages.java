@@ -24,8 +24,9 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
   private static final Moment EVER = Moment.getDefaultInstance();
 
   /**
-   * Returns these pages, or the pages of all known changes if the history starts after {@code
-   * since}. A request for manifests is left unchanged, and is rejected later.
+   * Clamps the query to the retained history. If {@code since} is before the start of the history,
+   * returns pages that cover all known changes; otherwise returns this object. A request for
+   * manifests is never clamped, and fails later instead.
    *
    * @param notes receives a note that states where the history starts
    */
@@ -62,8 +63,8 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
   }
 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
-    // A request for manifests is never clamped, because manifests for other deletions would restore
-    // objects that the user didn't ask for.
+    // A request for manifests is never clamped, because the manifests could then restore objects
+    // that the user didn't ask for.
     if (since.equals(EVER) || asked.output().isForKubectl()) {
       return true;
     }
@@ -94,8 +95,8 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
   }
 
   /**
-   * Visits all rows. Changes are visited from newest to oldest, and the keys of a state in key
-   * order.
+   * Visits all rows. Changes are visited from newest to oldest. The rows of a point-in-time query
+   * are visited in key order.
    */
   void forEach(ValueForm form, Visitor visitor) throws CommandException {
     switch (asked.question()) {

@@ -92,8 +92,8 @@ public final class Inspector {
   }
 
   /**
-   * Reports the revision just before the deletion of a namespace started, because most of its
-   * objects are already missing at later revisions.
+   * Reports the last revision before the namespace's deletion started. At later revisions, most of
+   * the namespace's objects are already missing.
    */
   private static void noteBeginning(
       DeletedNamespace deleted, Inspection asked, Consumer<String> notes) {
@@ -156,8 +156,8 @@ public final class Inspector {
   }
 
   /**
-   * Delays all output until the first row arrives, so that other keys can be tried if there are no
-   * rows.
+   * Delays all output until the first row arrives, so that other candidate keys can be tried if the
+   * result is empty.
    */
   private static final class Printing implements HistoryPages.Visitor {
     private final HistoryPages pages;

@@ -69,8 +69,7 @@ public record KeyNames(String text, String namespace, String etcdPrefix) {
   }
 
   /**
-   * Returns the candidate ranges for the name that can be determined without reading the store,
-   * with the most likely first.
+   * Returns the key ranges that the name may refer to, most likely first. Doesn't read the store.
    *
    * @param prefix whether to treat the name as a prefix even if it doesn't end with a slash
    */

@@ -22,9 +22,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tries each possible interpretation of a name from the command line. If nothing is found, it
- * explains why, distinguishing a name that Rowan doesn't understand from a key that didn't exist.
- * Not thread-safe.
+ * Tries each possible interpretation of a name from the command line. If nothing is found, the
+ * error explains whether the name wasn't recognized or the key didn't exist. Not thread-safe.
  */
 final class KeySearch {
   private static final String DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions/";
@@ -55,7 +54,7 @@ final class KeySearch {
   }
 
   /**
-   * Runs the attempt on each candidate range until it finds something, and returns whether it did.
+   * Tries each candidate range in turn until one yields a result. Returns false if none does.
    *
    * @param prefix whether to treat the name as a prefix even if it doesn't end with a slash
    */
@@ -93,7 +92,8 @@ final class KeySearch {
         }
       } catch (CommandException e) {
         requireDenied(e);
-        denials.add(e); // The user may have meant a later candidate, and be allowed to read it.
+        // The search continues, because the user may have permission to read a later candidate.
+        denials.add(e);
       }
     }
     return false;
@@ -124,7 +124,8 @@ final class KeySearch {
         definitions.keySet().stream()
             .filter(definition -> plurals.contains(ResourcePaths.Name.of(definition).word()))
             .collect(Collectors.toCollection(ArrayList::new));
-    // Definitions are large, so their other names are read only if no plural name matches.
+    // CRDs are large, so their singular names, kinds and short names are read only if no plural
+    // name matches.
     for (Map.Entry<String, HistoryRow> each : definitions.entrySet()) {
       if (found.isEmpty() && otherNames(each.getValue()).contains(name.word())) {
         found.add(each.getKey());

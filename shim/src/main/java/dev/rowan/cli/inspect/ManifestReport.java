@@ -31,8 +31,8 @@ final class ManifestReport {
   private final Map<String, Integer> generatedKinds = new TreeMap<>();
 
   /**
-   * The comments in the YAML. They are the only record of omitted objects when the server is an
-   * older version that sends no entries.
+   * The comments in the YAML. Older servers send no report entries, so the comments are then the
+   * only record of omitted objects.
    */
   private final Set<String> comments = new LinkedHashSet<>();
 

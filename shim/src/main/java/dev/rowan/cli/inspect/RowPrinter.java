@@ -30,7 +30,7 @@ interface RowPrinter {
     return row.getTimeMs() == 0 ? "-" : Instant.ofEpochMilli(row.getTimeMs()).toString();
   }
 
-  /** Returns whether the row created, changed or deleted its key, as a word. */
+  /** Returns a word that describes the row's change: a creation, an update or a deletion. */
   static String change(HistoryRow row) {
     KeyValue kv = row.getKv();
     return row.getDeleted()
@@ -59,8 +59,8 @@ interface RowPrinter {
   }
 
   /**
-   * Prints each value as a separate document, preceded by a comment with its key unless only one
-   * key is printed.
+   * Prints each value as a separate document. If there are several keys, each document is preceded
+   * by a comment with its key.
    */
   final class Documents implements RowPrinter {
     private final Consumer<String> out;
@@ -145,8 +145,8 @@ interface RowPrinter {
     private final Consumer<String> out;
 
     /**
-     * The previous row, which is held back until the next older change of the same key arrives to
-     * compare it with.
+     * The previous row. It is buffered until the key's next older change arrives, so that the two
+     * can be compared.
      */
     private @Nullable HistoryRow newer;
 

@@ -57,7 +57,7 @@ final class ServedHistory implements HistorySource {
   public void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
       throws CommandException {
     if (request.getOwnership()) {
-      requireCurrent(); // An older server would silently ignore this field.
+      requireCurrent(); // An older server would silently ignore the ownership field.
     }
     var _ =
         call(channel -> {
@@ -69,7 +69,7 @@ final class ServedHistory implements HistorySource {
         });
   }
 
-  /** Fails unless the server implements all of this version's History service. */
+  /** Fails if the server is too old to support the full History service. */
   void requireCurrent() throws CommandException {
     var _ =
         call(channel ->

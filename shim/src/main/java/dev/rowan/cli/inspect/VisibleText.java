@@ -31,8 +31,8 @@ final class VisibleText {
   }
 
   /**
-   * Like {@link #lines}, but also preserves CR LF line endings, which can't overwrite anything on a
-   * terminal.
+   * Like {@link #lines}, but also preserves CR LF line endings. Unlike a lone CR, they can't
+   * overwrite text on a terminal.
    */
   static String file(String text) {
     return Stream.of(text.split("\r\n", -1))

@@ -33,13 +33,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Trains the JVM's class cache, which speeds up later startups and the first minute after each. It
- * runs a single server or a three-member quorum on a temporary store and simulates a restart in a
- * cluster: the store is loaded, and then clients with certificates connect, list, watch and write.
- * The launcher runs this once after a build.
+ * Trains the JVM's class cache, which speeds up startup and the first minute of operation. The
+ * launcher runs this once after a build.
  *
- * <p>The client runs in a separate process. Inside the server's process it would distort the
- * profiles of classes that both use, and fill the cache with its own classes.
+ * <p>The training runs a single server or a three-member quorum on a temporary store, and simulates
+ * a restart in a cluster: the store is loaded, and then clients with certificates connect, list,
+ * watch and write.
+ *
+ * <p>The client runs in a separate process. Otherwise it would distort the profiles of the classes
+ * that it shares with the server, and fill the cache with its own classes.
  */
 public final class Warmup {
   private static final long DEADLINE_SECONDS = 300;
@@ -87,16 +89,17 @@ public final class Warmup {
   }
 
   /**
-   * Runs command lines that exit immediately, including invalid ones. This is needed because the
-   * cache omits classes that were loaded but not linked, and all classes that refer to them.
+   * Runs commands that exit immediately, including invalid ones, so that their classes are linked.
+   * The cache omits any class that was loaded but not linked, along with all classes that refer to
+   * it.
    */
   private static void commandLine() throws InterruptedException {
     var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     for (String argument : List.of("--version", "--help", "--unknown", "--name", "argument")) {
       var _ = Main.run(List.of(argument), Map.of(), nowhere, nowhere);
     }
-    // Main also installs signal handlers when it runs a server. Here a signal simply terminates the
-    // process.
+    // This mirrors the signal handlers that Main installs for a server, except that here a signal
+    // simply terminates the process.
     Signals.handle(List.of("TERM", "INT"), number -> Runtime.getRuntime().halt(number));
   }
 

@@ -43,7 +43,7 @@ public final class WarmupLoad {
   private static final int CALL_ROUNDS = 40;
   private static final int GETS = 2;
 
-  /** The number of revisions in the past at which the watchers start. */
+  /** How many revisions behind the current revision the watchers start. */
   private static final int MISSED = 20;
 
   private static final int PAGE = 100;
@@ -52,8 +52,8 @@ public final class WarmupLoad {
   private static final long DEADLINE_SECONDS = 60;
 
   /**
-   * The time limit for the workload. A slow machine is trained only on the work that it completes
-   * in this time.
+   * The time limit for the workload. On a slow machine, the training covers only the work that is
+   * completed in this time.
    */
   private static final Duration LOAD_MAX = Duration.ofSeconds(30);
 

@@ -22,7 +22,10 @@ public final class WarmupObjects {
 
   private static final int TXNS = 50;
 
-  /** One in this many objects has the size of a Pod. The rest have the size of a node's Lease. */
+  /**
+   * Every nth object has the size of a Pod, where n is this number. The rest have the size of a
+   * node's Lease.
+   */
   private static final int POD_SHARE = 8;
 
   private static final ByteString POD = ByteString.copyFrom(new byte[8 << 10]);

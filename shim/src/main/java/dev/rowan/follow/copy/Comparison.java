@@ -56,8 +56,8 @@ public final class Comparison {
 
   /**
    * Compares the hashes, and falls back to comparing the keys. Equal hashes prove that all retained
-   * revisions match. Hashes can differ despite equal keys if only one side has performed a
-   * compaction so far, or if the source was restored with --bump-revision.
+   * revisions match. Different hashes don't prove a mismatch, because only one side may have been
+   * compacted so far, or the source may have been restored with --bump-revision.
    */
   private String at(long revision) throws CommandException, InterruptedException {
     if (revision > copy.compactRevision()) {

@@ -16,9 +16,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a newly copied mirror against the source, unless that was done as part of the copy. The
- * process that made the copy may have exited before the comparison, or because the comparison
- * failed. {@link #step} runs on the thread {@code rowan-follow-check}.
+ * Verifies a newly copied mirror against the source, unless the copy has already been verified.
+ * This covers the case where the copying process exited before its own comparison, or after that
+ * comparison failed. {@link #step} runs on the thread {@code rowan-follow-check}.
  */
 public final class CopyCheck {
   /** The ID of the meta row which records that the last copy was verified against the source. */
@@ -35,8 +35,8 @@ public final class CopyCheck {
   private final @Nullable String firstResult;
 
   /**
-   * The history gaps at the time of the last attempt. Each copy is compared only once, because a
-   * comparison reads the whole source.
+   * The history gaps at the time of the last attempt, which identify the copy that was compared.
+   * Each copy is compared only once, because a comparison reads the whole source.
    */
   private @Nullable List<CopyGap> attempted;
 

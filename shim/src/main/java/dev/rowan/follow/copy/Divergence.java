@@ -5,10 +5,10 @@ import dev.rowan.follow.source.SourceLost;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persistently records that the source has diverged from the mirror, which may contain the only
- * copy of writes that the source lost. Without this record, a compaction of the source would hide
- * the divergence, and a recopy would delete those writes. The record is cleared if the source's
- * events turn out to be consistent with the mirror after all.
+ * Persistently records that the source has diverged from the mirror. The mirror may then hold the
+ * only copy of writes that the source has lost. Without this record, a compaction of the source
+ * would hide the divergence, and a recopy would delete those writes. The record is cleared if the
+ * source's events later prove to be consistent with the mirror.
  */
 public final class Divergence {
   private final LocalCopy copy;

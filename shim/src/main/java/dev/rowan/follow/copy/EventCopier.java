@@ -24,23 +24,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends the source's events to the store. With a shared database, every instance does this and
- * the first to append a revision wins, so that no instance has to wait for another that may have
- * died. {@link #step} runs on the thread {@code rowan-follow-events}.
+ * Appends the source's events to the store. With a shared database, all instances race to append
+ * each revision, so that the failure of one instance doesn't delay the others. {@link #step} runs
+ * on the thread {@code rowan-follow-events}.
  */
 public final class EventCopier implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(EventCopier.class);
 
   /**
-   * How long a watch may deliver nothing while its connection still responds to other calls, as a
-   * multiple of the response timeout. etcd sends nothing while it prepares the events of a large
-   * deletion.
+   * How long a watch may stay idle on a healthy connection, as a multiple of the response timeout.
+   * The limit is high because etcd sends nothing while it prepares the events of a large deletion.
    */
   private static final int SILENT_ANSWERS_MAX = 10;
 
   /**
-   * An append is allowed one additional request timeout for every this many events. Even an
-   * overloaded machine stores them faster than that.
+   * The number of events that extends an append's deadline by one request timeout. Even an
+   * overloaded machine stores events faster than that.
    */
   private static final int EVENTS_PER_TIMEOUT = 5_000;
 
@@ -53,7 +52,8 @@ public final class EventCopier implements AutoCloseable {
   private volatile @Nullable SourceWatch watch;
 
   /**
-   * The member that was in use, on a separate connection, when the watch started; null if unknown.
+   * The source member that was in use when the watch started, or null if unknown. The watch itself
+   * has a separate connection.
    */
   private @Nullable Member watchedWith;
 
@@ -150,7 +150,7 @@ public final class EventCopier implements AutoCloseable {
 
   /**
    * Returns the current watch, opening one if necessary. A new watch starts at the mirror's latest
-   * revision, so that the store can compare that revision with its own.
+   * revision, so that the store can check the source's events for that revision against its own.
    */
   private @Nullable SourceWatch watch(Ownership ownership) {
     Member member = watch == null ? source.ready(ownership) : null;
@@ -185,9 +185,9 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Returns whether the watch is delivering nothing although the source has newer revisions. A
-   * watch that still delivers events is kept even if its member is no longer in use, because a new
-   * watch would race with the next compaction.
+   * Returns whether the watch has stalled although the source has newer revisions. An active watch
+   * is kept even if its member is no longer in use, because a new watch would race with the next
+   * compaction.
    */
   private boolean isSilent(SourceWatch open, Ownership ownership) {
     if (open.hasProgressed()) {
@@ -214,9 +214,11 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Records that the source has been compacted past the mirror, so that the source serves the
-   * clients, unless another instance appends the compact revision in the meantime. A watch could
-   * start at that revision, but etcd before 3.5.16 omits the revision's deletions.
+   * Records that the source has been compacted past the mirror, so that reads are forwarded to the
+   * source. Nothing is recorded if another instance reaches the compact revision in the meantime.
+   *
+   * <p>Restarting the watch at the compact revision isn't safe, because etcd before 3.5.16 omits
+   * that revision's deletions.
    */
   private void noteOvertaken(long compactRevision) throws InterruptedException {
     for (long seen = 0;
@@ -239,8 +241,8 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Stores the pending events. Returns false if they refer to unknown leases and no member is
-   * available to fetch those from.
+   * Stores the pending events. Returns false if unknown leases have to be fetched first and no
+   * member is available.
    */
   private boolean store(Ownership ownership) throws InterruptedException {
     Map<Long, Long> granted = new HashMap<>();
@@ -261,8 +263,8 @@ public final class EventCopier implements AutoCloseable {
   private Set<Long> append(Map<Long, Long> granted) throws InterruptedException {
     try {
       var command = new Command.Copy(takeovers, Map.copyOf(granted), unstored, Set.of(), -1);
-      // The timeout grows with the batch, because a command that times out is still applied and
-      // retrying it would only fill the queue.
+      // The timeout grows with the batch size. A command that times out is still applied, so a
+      // retry would only fill the queue.
       Duration atMost = timing.requestMax().multipliedBy(1 + unstored.size() / EVENTS_PER_TIMEOUT);
       return Calls.await(copy.mirrorStore.submit(command, atMost));
     } catch (EtcdException e) {

@@ -37,9 +37,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Performs the initial copy, which loads the source's snapshot into an empty store. A watch on the
- * same member is opened before the snapshot and buffers the later events, because the source could
- * compact them during a long import. Used by the thread that starts the server.
+ * Performs the initial copy, which loads the source's snapshot into an empty store. Before
+ * requesting the snapshot, it opens a watch on the same member to buffer later events, because the
+ * source could compact them during a long import. Used by the thread that starts the server.
  */
 public final class FirstCopy implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FirstCopy.class);
@@ -182,7 +182,9 @@ public final class FirstCopy implements AutoCloseable {
           .log("copied the source");
       comparison = imported.isVerified() ? imported.note() : null;
       if (imported.report().head().revision() < header.getRevision()) {
-        close(); // Behind a load balancer, the snapshot may come from a lagging member.
+        // The watch is discarded because it would miss the events right after the snapshot. This
+        // can happen behind a load balancer, where the snapshot may come from a lagging member.
+        close();
       }
     } catch (CancellationException e) {
       throw new CommandException("shutdown was requested during the initial copy", e);

@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Tracks how far the mirror lags behind the source. Each poll of the source's revision is a sample.
- * The time lag is the age of the oldest sample that the mirror hasn't reached, or that hasn't
- * received a response. Thread-safe.
+ * A sample is outstanding until the source has responded and the mirror has reached the returned
+ * revision. The time lag is the age of the oldest outstanding sample. Thread-safe.
  */
 public final class Lag {
   /**

@@ -78,10 +78,10 @@ public final class LocalCopy {
   }
 
   /**
-   * Waits until the store has reached a revision of the source. If a takeover happens, the wait is
-   * limited to the revisions that were taken over.
+   * Waits until the store has reached a revision of the source. After a takeover, it waits only for
+   * the revisions that the takeover included.
    *
-   * @param under the ownership that was in effect when the source had the revision
+   * @param under the ownership that was in effect when the source reported the revision
    * @return a future that fails with OWNER_CHANGED if the source is compacted past the mirror
    *     before the mirror reaches the revision
    */
@@ -175,10 +175,9 @@ public final class LocalCopy {
   }
 
   /**
-   * Updates the information about the source that is stored in the ownership. Blocks until the
-   * update is committed.
+   * Updates the source's details in the ownership record. Blocks until the update is committed.
    *
-   * @return false if the ownership was no longer {@code seen}, or a switch is in progress
+   * @return false if the ownership no longer equals {@code seen}, or a switch is in progress
    */
   boolean update(Ownership seen, UnaryOperator<Ownership.Builder> change)
       throws InterruptedException {

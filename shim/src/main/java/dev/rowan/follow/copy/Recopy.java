@@ -39,20 +39,20 @@ public final class Recopy {
   private static final Logger log = LoggerFactory.getLogger(Recopy.class);
 
   /**
-   * The maximum backoff after a failure, as a multiple of the lease comparison interval. This
-   * amounts to five minutes.
+   * The maximum backoff after a failure, as a multiple of {@link Timing#compare} (five minutes in
+   * total).
    */
   private static final int PAUSE_COMPARES_MAX = 30;
 
   /**
-   * The number of comparison intervals for which a non-leader instance leaves the recopy to the
-   * leader.
+   * How long other instances wait for the leader to perform the recopy, as a multiple of {@link
+   * Timing#compare}.
    */
   private static final int LEADER_COMPARES = 6;
 
   /**
-   * The maximum number of attempts to write one snapshot. Any batch that another instance appends
-   * makes the current attempt fail.
+   * The maximum number of attempts to write one snapshot. An attempt fails if another instance
+   * appends a batch concurrently.
    */
   private static final int WRITES_MAX = 5;
 
@@ -172,9 +172,9 @@ public final class Recopy {
           InterruptedException {
     StatusResponse status = member.status();
     long missed = member.checked(status.getHeader()).getRevision() - copy.revision();
-    // In etcd, every revision needs a Raft log entry, except for revisions skipped by a restore.
-    // The check doesn't apply to a proxy, which lists no members and may have a Rowan server behind
-    // it.
+    // This detects a restore that skipped revisions, because every other revision in etcd needs a
+    // Raft log entry. Proxies, which list no members, are exempt because they may forward to a
+    // Rowan server.
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
           ("the source is %d revisions ahead of the mirror, but its Raft log has had only "
@@ -197,7 +197,8 @@ public final class Recopy {
         throw new CommandException(member + " denies permission to take a snapshot");
       }
       write(snapshot, "the snapshot of " + member);
-      // Behind a load balancer, the snapshot may come from a lagging member.
+      // The watch is kept only if it continues from the snapshot without a gap. Behind a load
+      // balancer, the snapshot may come from a lagging member.
       kept = copy.revision() >= watchedAfter ? watch : null;
       return kept;
     } finally {
@@ -208,8 +209,9 @@ public final class Recopy {
   }
 
   /**
-   * Returns whether the download should be abandoned: another connection is working, while the
-   * snapshot's connection leads to a different member or doesn't respond.
+   * Returns whether the download should be abandoned. That is the case if the mirror has a working
+   * connection to the source, and the downloading member is either no longer in use or
+   * unresponsive.
    */
   private boolean hasFailed(Member member) {
     Member inUse = source.ready(copy.ownership());

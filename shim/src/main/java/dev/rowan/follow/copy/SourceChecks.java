@@ -36,8 +36,8 @@ public final class SourceChecks {
   private static final Duration PROBE_MAX = Duration.ofMinutes(1);
 
   /**
-   * If Rowan's limits exceed these values, they aren't compared with the source's, because the
-   * probe would put too much load on the source.
+   * The highest limits that are probed. Higher limits aren't compared with the source's, because
+   * the probe would put too much load on the source.
    */
   private static final int PROBED_BYTES_MAX = 32 << 20;
 
@@ -150,7 +150,7 @@ public final class SourceChecks {
         : null;
   }
 
-  /** Fails if the source has any alarm other than a fence that belongs to the given ownership. */
+  /** Fails if the source has any alarm other than this store's own fences. */
   public static void checkAlarms(Member member, Ownership own) throws CommandException {
     for (AlarmMember alarm : member.alarms()) {
       if (own.getPhase() == Ownership.Phase.FROZEN && alarm.getMemberID() == own.getFence()) {

@@ -87,8 +87,8 @@ public final class SourceKeeper {
       // certificate identifies a user.
       noteAuthentication(copy, ownership, SourceChecks.authenticates(member));
     }
-    // The status is checked first because it also reports alarms and, unlike listing them, causes
-    // no write on the source.
+    // The status is checked first because it also reports alarms. Listing the alarms would cause a
+    // write on the source.
     foreignAlarms = member.status().getErrorsCount() > 0 ? disarmAbandoned(member) : List.of();
     if (due) {
       learnMembers(member, ownership);
@@ -158,9 +158,8 @@ public final class SourceKeeper {
   }
 
   /**
-   * Disarms the fences that the log records as abandoned. Such a fence can no longer lead to a
-   * takeover, and each fence has its own member ID, so a delayed disarm request never lifts a newer
-   * fence.
+   * Lifts the fences that the log records as abandoned, which can no longer lead to a takeover.
+   * Each fence has its own member ID, so a delayed request never lifts a newer fence.
    *
    * @return the alarms that this store didn't raise
    */

@@ -44,8 +44,8 @@ public record SourceLeases(LocalCopy copy, Member member) {
   public void copyAll(Ownership under, boolean all) throws InterruptedException {
     Map<Long, Long> here = copy.run(new Command.ListLeases());
     Map<Long, Long> there = fetch(here, all ? Integer.MAX_VALUE : ALL_MAX);
-    // A lease that has expired or been revoked since it was listed keeps its TTL until the
-    // deletions of its keys arrive.
+    // A lease may have expired or been revoked since it was listed. It keeps its local TTL until
+    // the delete events for its keys arrive.
     there.replaceAll((id, ttlSeconds) ->
         ttlSeconds == Member.ENDED_TTL_SECONDS ? here.getOrDefault(id, ttlSeconds) : ttlSeconds);
     if (!there.equals(here)) {

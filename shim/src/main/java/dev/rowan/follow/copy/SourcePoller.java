@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the source for its current and compact revisions, both periodically and for linearizable
- * reads. One poll serves all pending reads. The responses are also used to choose the member to
- * use, measure the lag, and detect compactions. {@link #step} runs on the thread {@code
+ * reads. One poll serves all pending reads. The responses also drive member selection, lag
+ * measurement and compaction detection. {@link #step} runs on the thread {@code
  * rowan-follow-revision}.
  */
 public final class SourcePoller {
@@ -130,8 +130,8 @@ public final class SourcePoller {
   }
 
   /**
-   * Returns whether no member has responded for longer than a leader election takes. May be called
-   * from any thread.
+   * Returns whether all members have been unresponsive for longer than a leader election takes. May
+   * be called from any thread.
    */
   public boolean isLeaderless() {
     return leaderless;
@@ -161,7 +161,7 @@ public final class SourcePoller {
     }
   }
 
-  /** Polls the member in use, and fails over to another member if that fails. */
+  /** Polls the current member, and fails over to another member on an error. */
   private Member.Position ask(Ownership ownership) throws InterruptedException {
     lag.asked();
     try {
@@ -173,8 +173,8 @@ public final class SourcePoller {
           if (Member.needsLogin(e)) {
             throw e;
           }
-          // Even a response from another cluster isn't fatal here, because that cluster may have
-          // been given the address of a replaced member.
+          // Even a response from another cluster isn't fatal here, because the address of a
+          // replaced member may have been reassigned to that cluster.
           log.atInfo()
               .addKeyValue("url", chosen)
               .addKeyValue("error", e instanceof SourceLost lost ? lost.reason : Member.describe(e))

@@ -84,8 +84,8 @@ public final class Member implements AutoCloseable {
   public static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
   /**
-   * The TTL in seconds that is assigned to a lease which no longer existed when it was fetched. The
-   * deletions of its keys will arrive as watch events.
+   * The TTL, in seconds, for a lease that has already expired or been revoked when it is fetched.
+   * The deletions of its keys will arrive as watch events.
    */
   public static final long ENDED_TTL_SECONDS = 1;
 
@@ -183,9 +183,9 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Reads the source's current and compact revisions linearizably. Because compactions produce no
-   * watch event, this reads at the known compact revision, and searches for the new one if that
-   * read fails.
+   * Reads the source's current and compact revisions linearizably. Compactions produce no watch
+   * event, so this method reads at the last known compact revision. If that revision has been
+   * compacted, it searches for the new compact revision.
    */
   public Position position(long knownCompactRevision) {
     for (long compactRevision = knownCompactRevision; ; ) {
@@ -205,9 +205,9 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Finds the new compact revision by binary search. The reads are serializable, because each
-   * linearizable read would wait for the source's Raft log. The current revision is not read that
-   * way, because etcd's gRPC proxy would serve the read from its cache.
+   * Finds the new compact revision by binary search. The search uses serializable reads, which
+   * don't wait for the source's Raft log. Only the current revision is read linearizably, because
+   * etcd's gRPC proxy would otherwise return a cached result.
    */
   private long oldestAfter(long compacted) {
     long gone = compacted;
@@ -269,7 +269,7 @@ public final class Member implements AutoCloseable {
         && (!withValue || found.getFirst().getValue().equals(change.value()));
   }
 
-  /** Returns a hash of the first keys at the given revision, and of their mod revisions. */
+  /** Returns a hash of the first few keys and their mod revisions, as of the given revision. */
   public ByteString fingerprint(long revision) {
     var first =
         RangeRequest.newBuilder()
@@ -315,8 +315,8 @@ public final class Member implements AutoCloseable {
   }
 
   /**
-   * Restricts renewals to the connections that are already open, because new connections would not
-   * be checked from now on.
+   * Restricts renewals to the connections that are already open. Called when the member is dropped,
+   * because new connections would no longer be probed.
    */
   void openNoConnection() {
     renewals.connections.openNoMore();
@@ -466,8 +466,8 @@ public final class Member implements AutoCloseable {
    * acknowledged before the call.
    */
   public Set<Long> leaseIds() {
-    // A linearizable read comes first because etcd lists leases from the member's local state,
-    // however stale that is.
+    // A linearizable read comes first, because etcd lists leases from the member's local state,
+    // which may be stale.
     long _ = revision();
     return soon(LeaseGrpc::newBlockingStub)
         .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
@@ -542,8 +542,8 @@ public final class Member implements AutoCloseable {
             .withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS)
             .withMaxInboundMessageSize(answerBytesMax)
             .withExecutor(MoreExecutors.directExecutor());
-    // The call continues even if the client cancels, because the check for direct writes needs to
-    // know its revision.
+    // The call continues even if the client cancels, because direct-write detection needs the
+    // revision in the response.
     Context.ROOT.run(() ->
         ClientCalls.asyncUnaryCall(
             etcd.channel().newCall((MethodDescriptor<Message, R>) method, options),

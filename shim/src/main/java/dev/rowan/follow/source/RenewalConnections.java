@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections that carry lease renewals to one member. Because a server may limit the number of
- * streams per connection, they are separate from the connection for writes, and another one is
- * opened when they are all full. Thread-safe.
+ * The connections that carry lease renewals to one member. They are separate from the connection
+ * for writes, because a server may limit the number of streams per connection. A new connection is
+ * opened when all existing ones are full. Thread-safe.
  */
 final class RenewalConnections implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RenewalConnections.class);
@@ -68,8 +68,8 @@ final class RenewalConnections implements AutoCloseable {
 
   /** Reserves a stream and returns its connection, or throws {@link StatusRuntimeException}. */
   LiveEtcd reserve() {
-    // Lost connections are dropped because gRPC would reconnect automatically, and by then the host
-    // name may resolve to this Rowan server itself.
+    // Lost connections are dropped so that gRPC doesn't reconnect them automatically. By then, the
+    // host name may resolve to this Rowan server itself.
     proven.stream().filter(each -> !each.isConnected()).toList().forEach(this::drop);
     LiveEtcd connection = reserveStream();
     if (connection != fallback && !proven.contains(connection)) {

@@ -27,15 +27,14 @@ import org.jspecify.annotations.Nullable;
  * Sends lease renewals to one member, without waiting for earlier renewals to complete. Thread-safe
  * and non-blocking.
  *
- * <p>etcd processes the renewals on a stream one at a time, in order, and a member that isn't the
- * leader forwards each of them. The renewal of an expired lease even blocks its stream until the
- * lease is revoked. Each client stream therefore gets several long-lived streams of its own, which
- * are closed when the client's stream is.
+ * <p>etcd processes the renewals on a stream sequentially, and a follower forwards each one to the
+ * leader. Renewing an expired lease even blocks the stream until the lease is revoked. Each client
+ * stream therefore gets several long-lived streams to the source, which are closed along with it.
  *
- * <p>etcd's gRPC proxy responds immediately only to the first renewal of a lease on a stream. It
- * delays the next response by up to a third of the TTL, and cancels a stream that is half-closed.
- * So until the member is known not to be a proxy, each renewal gets its own stream, which stays
- * open until the response arrives.
+ * <p>etcd's gRPC proxy responds immediately only to the first renewal of a lease on a stream, and
+ * delays the next response by up to a third of the TTL. It also cancels half-closed streams. As
+ * long as the member might be a proxy, each renewal therefore gets its own stream, which stays open
+ * until the response arrives.
  */
 final class Renewals {
   /**

@@ -32,8 +32,8 @@ public final class Source implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Source.class);
 
   /**
-   * The configured members get a head start over the discovered ones, equal to the response timeout
-   * divided by this number.
+   * The head start that configured members get over discovered ones, as a divisor of the response
+   * timeout.
    */
   private static final int HEAD_START_PART = 6;
 
@@ -165,9 +165,10 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Builds the exception for when no member is usable. The source isn't declared lost while any
-   * member is unresponsive, because that member may still belong to it. An advertised address may
-   * lead anywhere, so only authentication errors from configured URLs are trusted.
+   * Builds the exception to throw when no member is usable. The source is declared lost only if
+   * every URL leads to a different cluster, because an unresponsive member may still belong to the
+   * source. Authentication errors count only if they come from configured URLs, because an
+   * advertised URL may lead to an unrelated server.
    */
   private static RuntimeException noneServes(List<Probed> failed, List<URI> configured) {
     List<Throwable> ofConfigured =
@@ -247,9 +248,9 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Opens a second connection to a member, so that a large transfer doesn't delay the short calls.
-   * If the new connection doesn't respond, this starts a search for another member, because the URL
-   * may lead elsewhere by now even though the first connection still works.
+   * Opens a second connection to a member, so that a large transfer doesn't delay short calls. If
+   * the new connection doesn't respond, a search for another member starts, because the URL may now
+   * point to a different server even though the first connection still works.
    */
   public Member connectAgain(Member member, Ownership ownership) {
     Member again = connect(member.etcd.endpoint(), ownership.getSourceClusterId());

@@ -37,8 +37,8 @@ public record SourceUrls(List<URI> configured, List<SourceMember> members) {
   }
 
   /**
-   * Returns the members that have no URL usable from this host. A sole member is never included,
-   * because the configured URLs must lead to it.
+   * Returns the members that have no URL that is usable from this host. A single-member cluster
+   * yields an empty list, because the configured URLs must lead to its only member.
    */
   public List<SourceMember> unaddressable() {
     return members.size() == 1
@@ -47,8 +47,8 @@ public record SourceUrls(List<URI> configured, List<SourceMember> members) {
   }
 
   /**
-   * Returns a member's usable URLs. etcd advertises localhost by default, which points to the wrong
-   * host unless the source runs on this one.
+   * Returns a member's usable URLs. etcd advertises localhost by default, which is usable only if
+   * the source runs on the same host as Rowan.
    */
   private List<URI> usable(SourceMember member) {
     boolean runsHere = configured.stream().anyMatch(SourceUrls::isLocal);

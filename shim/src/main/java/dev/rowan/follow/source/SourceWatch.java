@@ -49,8 +49,8 @@ public final class SourceWatch
   private static final Logger log = LoggerFactory.getLogger(SourceWatch.class);
 
   /**
-   * The maximum size of the responses buffered in memory, and of the events that one call of {@link
-   * #take} returns.
+   * The size limit for the responses buffered in memory. It also limits the events returned by one
+   * call of {@link #take}.
    */
   private static final long MEMORY_BYTES_MAX = 4L << 20;
 
@@ -62,8 +62,8 @@ public final class SourceWatch
       (int) Math.max(32 << 20, MemoryBudget.ofHeap().responseBytes() / 2);
 
   /**
-   * The maximum size of the temporary file. If the file reaches this size, the watch fails after
-   * the file has been read.
+   * The maximum size of the temporary file. If the file fills up, the watch delivers the buffered
+   * events and then fails.
    */
   private static final long FILE_BYTES_MAX = 8L << 30;
 
@@ -84,7 +84,7 @@ public final class SourceWatch
   private @Nullable RuntimeException ended;
   private @Nullable ClientCallStreamObserver<WatchRequest> call;
 
-  /** The first events of a revision whose remaining events will arrive in the next fragment. */
+  /** The events received so far for a revision that continues in the next fragment. */
   private List<Event> unfinished = new ArrayList<>();
 
   private volatile boolean ownsConnection;
@@ -123,8 +123,8 @@ public final class SourceWatch
 
   /**
    * Opens a watch, optionally with fragmented responses. Without fragmentation, an oversized
-   * response fails the watch with RESOURCE_EXHAUSTED. With it, etcd takes minutes to send the
-   * deletion of many keys.
+   * response fails the watch with RESOURCE_EXHAUSTED. With fragmentation, etcd takes minutes to
+   * send a large range deletion.
    */
   public static SourceWatch open(Member member, long fromRevision, Path folder, boolean fragments) {
     return open(member, from(fromRevision).setFragment(fragments), folder);
@@ -298,9 +298,9 @@ public final class SourceWatch
   }
 
   /**
-   * Returns whether the last probe of the watch's connection failed, and otherwise starts the next
-   * probe. The watch's own connection is probed because, behind a load balancer, other connections
-   * may lead to other members. Doesn't block.
+   * Returns whether the last probe of the watch's connection failed. If it didn't fail, the next
+   * probe is started. The watch probes its own connection, because behind a load balancer other
+   * connections may lead to other members. Doesn't block.
    */
   public boolean isConnectionLost() {
     if (probe != null && !probe.getNow(true)) {

@@ -31,11 +31,11 @@ import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 
 /**
- * Detects clients that put or delete keys, or renew leases, directly on the source. After the
- * switch, such a client would fail or read stale keys. The methods block.
+ * Detects clients that bypass the mirror and write keys or renew leases directly on the source.
+ * After the switch, such a client would fail or read stale keys. The methods block.
  *
- * <p>A check watches the source for a while. It then stores the observed revision range and the
- * renewed leases in a meta row as a query, and each instance stores a reply that lists those it
+ * <p>A check watches the source for a while, and then stores the observed revision range and the
+ * renewed leases in a meta row. Each instance replies with the revisions and renewals that it
  * relayed. If an instance doesn't reply, its writes appear to be direct, so a missing reply can
  * never make a check pass.
  */
@@ -66,8 +66,8 @@ public final class DirectWrites {
     final BitSet puts = new BitSet();
 
     /**
-     * The revisions that contain only deletions, keyed by the lease of the deleted keys, or by 0 if
-     * they didn't all have the same lease.
+     * The revisions that contain only deletions, grouped by the lease of the deleted keys.
+     * Revisions with mixed leases are grouped under 0.
      */
     final Map<Long, BitSet> deletions = new HashMap<>();
 
@@ -189,12 +189,12 @@ public final class DirectWrites {
 
   /**
    * Removes the writes and leases that any instance has relayed. Waits for the instances' replies,
-   * and for relayed responses that are still in flight.
+   * and for responses to relayed requests that are still in flight.
    */
   private void removeRelayed(BitSet writes, long first, Set<Long> leases, long beganNanos)
       throws InterruptedException {
     // The age includes a margin, because a renewal may have been sent before the check started, and
-    // the query takes time to reach the instances.
+    // because the other instances see the check's request with a delay.
     Duration age = timing.clock().since(beganNanos).plus(timing.answerMax().multipliedBy(2));
     var span =
         RelayedSpan.newBuilder()
@@ -228,8 +228,8 @@ public final class DirectWrites {
   }
 
   /**
-   * Stores this instance's reply to the current query if the reply has changed. Returns whether a
-   * query is pending.
+   * Stores this instance's reply to the current check, unless the reply is unchanged. Returns
+   * whether a check is pending.
    */
   boolean answer() throws InterruptedException {
     Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
@@ -265,7 +265,7 @@ public final class DirectWrites {
   }
 
   /**
-   * Returns a message fragment that names a key changed at the given revision, which usually
+   * Returns a message fragment with a key that changed at the given revision. The key usually
    * identifies the client. Returns an empty string if the revision has been compacted.
    */
   private String key(Member member, long revision) throws InterruptedException {

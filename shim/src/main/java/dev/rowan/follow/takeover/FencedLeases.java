@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the store's leases alive for as long as they are alive on the fenced source. The fence
- * doesn't stop renewals, so a client that is still connected to the source would believe that it
- * still holds its lock.
+ * doesn't stop renewals, so a client that is still connected to the source believes that it holds
+ * its lock. Its lease must therefore not expire in this store.
  *
  * <p>After each check, a lease expires no earlier in this store than on the source. The next check
  * is due after half of the lease's remaining TTL. Used by the thread of the {@link FormerSource}.
@@ -36,8 +36,8 @@ final class FencedLeases {
   private static final Duration ROUNDING = Duration.ofSeconds(1);
 
   /**
-   * The maximum number of leases checked per pass, so that many long leases don't delay the check
-   * of a short one.
+   * The maximum number of leases checked per pass, so that many leases with long TTLs don't delay
+   * the check of one with a short TTL.
    */
   private static final int PASS_MAX = 1_000;
 

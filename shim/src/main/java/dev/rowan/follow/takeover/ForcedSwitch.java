@@ -35,8 +35,8 @@ record ForcedSwitch(LocalCopy copy, Source source, Lag lag, EventCopier copier, 
           + "while it was frozen";
     }
     if (ownership.getSourceAuthenticates()) {
-      // This request needs no authentication, but the mirror contains secrets that the source
-      // protected with authentication.
+      // The switch is refused because anyone can request it, and it would expose secrets that the
+      // source protected with authentication.
       throw new CommandException(
           "the source has authentication on, and a switch would open its keys to everyone. If the source is lost, stop Rowan, run rowan export on its store, and restore that file");
     }

@@ -28,8 +28,8 @@ public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);
 
   /**
-   * The number of comparison intervals (ten minutes in total) after which an unresponsive source is
-   * no longer checked at every poll interval.
+   * How long the source must be unresponsive before it is checked less often, as a multiple of
+   * {@link Timing#compare} (ten minutes in total).
    */
   private static final int ABSENT_COMPARES = 60;
 
@@ -85,8 +85,8 @@ public final class FormerSource {
       answeredNanos = timing.clock().nanoTime();
       return more ? Duration.ZERO : timing.poll();
     } catch (StatusRuntimeException | SourceLost e) {
-      // This is expected: either the source has been stopped, as it should be, or another instance
-      // can reach it.
+      // This failure is expected: either the source has been shut down as intended, or only another
+      // instance can reach it.
       log.atDebug().setCause(e).log("the former source doesn't respond");
       changed = Member.needsLogin(e);
       if (changed && loggedChange.passes()) {
@@ -107,8 +107,8 @@ public final class FormerSource {
 
   /**
    * Raises the source's fence again if necessary, and detects writes after the switch. The source
-   * is never fenced after a forced switch, because if that switch was a mistake, a fence would stop
-   * the live cluster.
+   * is never fenced after a forced switch, because that switch may have been a mistake, and a fence
+   * would then stop the live cluster.
    */
   private void guard(Member member, SourceFingerprint fingerprint) throws InterruptedException {
     Ownership ownership = fingerprint.ownership();
@@ -127,8 +127,8 @@ public final class FormerSource {
     if (writable && fences && Calls.await(copy.confirmed()).equals(ownership)) {
       member.fence(AlarmAction.ACTIVATE, ownership.getFence());
       if (!member.isFenced()) {
-        // The fence is disarmed and raised again because etcd 3.5 ignores an existing CORRUPT alarm
-        // after a NOSPACE alarm has been raised or disarmed.
+        // The fence is lifted and raised again, because etcd 3.5 ignores an existing CORRUPT alarm
+        // once a NOSPACE alarm has been raised or disarmed.
         member.fence(AlarmAction.DEACTIVATE, ownership.getFence());
         member.fence(AlarmAction.ACTIVATE, ownership.getFence());
       }

@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 record LeaseTimes(
     Map<Long, LeaseTimeToLiveResponse> leases, long term, long beganNanos, long endedNanos) {
-  /** Clients renew a lease after its TTL divided by this number has elapsed. */
+  /** The number of times per TTL that clients renew a lease. */
   private static final int RENEWAL_PART = 3;
 
   /** Fetches the TTLs from a member. This call blocks. */
@@ -37,8 +37,7 @@ record LeaseTimes(
   }
 
   /**
-   * Returns the leases that have more time left than they could have had without a renewal since an
-   * earlier pass.
+   * Returns the leases that were renewed since an earlier pass, judging by their remaining TTLs.
    */
   Set<Long> renewedSince(LeaseTimes before) {
     double passedSeconds = (beganNanos - before.endedNanos) / 1e9;

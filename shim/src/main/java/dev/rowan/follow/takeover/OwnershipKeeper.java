@@ -9,10 +9,9 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs the mirror's maintenance tasks that involve only the local store. It abandons a switch
- * that doesn't finish, keeps the format marker up to date, and replies to the queries of a check
- * for direct writes. {@link #step} runs on the thread {@code rowan-follow-ownership}, and never
- * waits for the source.
+ * Performs the mirror's maintenance tasks that involve only the local store. It abandons stalled
+ * switches, keeps the format marker up to date, and replies to direct-write checks. {@link #step}
+ * runs on the thread {@code rowan-follow-ownership}, and never waits for the source.
  */
 public final class OwnershipKeeper {
   private final LocalCopy copy;

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Distinguishes the former source from another cluster at the same address, by comparing the keys
- * at the revision of the switch. The cluster ID isn't sufficient, because etcd derives it from its
- * flags. Thread-safe; the methods block.
+ * at the revision of the switch. The cluster ID isn't sufficient, because etcd clusters that are
+ * started with the same flags get the same ID. Thread-safe; the methods block.
  *
  * @param ownership the ownership that resulted from the switch
  */
@@ -88,8 +88,8 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   /** Deletes the fingerprints left behind by earlier and abandoned switches. */
   void deleteOthers() throws InterruptedException {
     Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
-    // A later switch changes the ownership before it writes its rows, so this check avoids deleting
-    // them.
+    // This check protects the rows of a later switch, which changes the ownership before it writes
+    // any rows.
     if (copy.ownership().equals(ownership)) {
       for (ByteString id : rows.keySet()) {
         if (id.toStringUtf8().startsWith(ROW_PREFIX) && !id.equals(id())) {

@@ -16,9 +16,9 @@ import java.util.List;
 import javax.net.ssl.SSLException;
 
 /**
- * Checks that no member of the source is running, before a switch without a fence. Only a refused
- * connection proves this, because an unresponsive member may just be stalled, or may still be
- * serving other clients. The check blocks.
+ * Checks that all members of the source are stopped before a forced switch. Only a refused
+ * connection proves that a member is stopped, because an unresponsive member may just be stalled,
+ * or may still be serving other clients. The check blocks.
  */
 final class StoppedSource {
   private StoppedSource() {}

@@ -188,9 +188,9 @@ public final class Switch {
   }
 
   /**
-   * Compares the source's request limits with Rowan's. Clients that connected through Rowan have
-   * stayed within its limits, but a value stored on the source may be larger, and could then never
-   * be written again.
+   * Compares the source's request limits with Rowan's. Requests relayed by Rowan are within its
+   * limits, but the source may already store a larger value, which clients couldn't rewrite after
+   * the switch.
    */
   private void checkLimits(Member member, Consumer<String> report) throws CommandException {
     String larger = SourceChecks.largerRequests(member, copy.store.limits());
@@ -340,8 +340,8 @@ public final class Switch {
       throw new CommandException(
           "Rowan still follows, and the source has every write. Point the clients at the source");
     }
-    // The snapshot would carry authentication and alarms over into the new etcd cluster, which
-    // Rowan then couldn't follow.
+    // Authentication and alarms are refused because the new etcd cluster would inherit them from
+    // the snapshot, and Rowan then couldn't follow that cluster.
     if (copy.store.authenticator().enabled()) {
       throw new CommandException("authentication is on. Run etcdctl auth disable first");
     }
@@ -358,8 +358,8 @@ public final class Switch {
   }
 
   /**
-   * Starts following either a new source that has the same keys as the frozen store, or the current
-   * source at different URLs.
+   * Starts following the given URLs. They may lead to a new source with the same keys as the frozen
+   * store, or be new addresses of the current source.
    */
   private void follow(Ownership ownership, List<String> urls, Consumer<String> report)
       throws CommandException, InterruptedException {
@@ -390,8 +390,8 @@ public final class Switch {
             .addAllUrls(urls)
             .clearMembers()
             .addAllMembers(members)
-            // A delayed request may raise the old fence on a new source that has the same cluster
-            // ID.
+            // The old fence is recorded as abandoned, because a delayed request may still raise it
+            // on a new source with the same cluster ID.
             .clearAbandoned()
             .addAllAbandoned(abandonedWithFence(ownership))
             .build();

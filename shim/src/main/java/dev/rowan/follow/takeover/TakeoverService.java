@@ -44,8 +44,7 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
   }
 
   /**
-   * Returns the service for a server that runs without {@code --follow}, which refuses every
-   * request.
+   * Returns a service that refuses every request, for a server that runs without {@code --follow}.
    */
   public static BindableService absent() {
     return new TakeoverGrpc.TakeoverImplBase() {

@@ -50,8 +50,9 @@ public final class CallGate implements ServerInterceptor {
 
   /**
    * Returns a gate that rejects calls with {@code hasleader: true} in their metadata while there is
-   * no leader (C-7). Open streams are closed later, because their clients then have to start over.
-   * That happens after three checks without a leader, with one check per election timeout.
+   * no leader (C-7). Open streams are closed only after three consecutive checks without a leader,
+   * because closing them forces their clients to start over. There is one check per election
+   * timeout.
    */
   public static CallGate requiringLeader(BooleanSupplier leaderKnown) {
     return new CallGate(CallGate::requiresLeader, leaderKnown, EtcdError.NO_LEADER, LEADERLESS_MAX);
@@ -147,7 +148,7 @@ public final class CallGate implements ServerInterceptor {
     }
   }
 
-  /** A listener that reports a stream closed by the gate to its service as cancelled. */
+  /** A listener that notifies the service of a cancellation when the gate closes the stream. */
   private final class Events<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Stream<Q, ?> stream;
 

@@ -32,10 +32,7 @@ public interface CallTracers {
     };
   }
 
-  /**
-   * Returns an empty set of tracers, for internal calls made on behalf of a call that is already
-   * observed.
-   */
+  /** Returns an empty set of tracers, for internal calls whose parent call is already traced. */
   static CallTracers none() {
     return List::of;
   }

@@ -95,8 +95,8 @@ public final class ClientPort implements AutoCloseable {
    * Starts listening on the port's addresses. HTTP is served immediately, while gRPC clients wait
    * until {@link #begin} is called. Must be called only once.
    *
-   * @throws StartException if the port cannot listen on a URL, which the message names. The port
-   *     then listens on no address at all.
+   * @throws StartException if the port cannot listen on a URL; the message includes that URL. In
+   *     that case the port doesn't listen on any address.
    */
   public void listen() throws StartException {
     try {
@@ -160,11 +160,11 @@ public final class ClientPort implements AutoCloseable {
   }
 
   /**
-   * Serves HTTP only on additional addresses, with the same TLS files and limits, until the port
-   * stops. Must not be called concurrently with {@link #stop}.
+   * Serves HTTP (but not gRPC) on additional addresses until the port stops. The port's TLS files
+   * and limits apply. Must not be called concurrently with {@link #stop}.
    *
    * @return the URLs with their actual ports
-   * @throws StartException if the port cannot listen on a URL, which the message names
+   * @throws StartException if the port cannot listen on a URL; the message includes that URL
    */
   public List<URI> serve(List<URI> elsewhere, HttpHandlers handlers) throws StartException {
     var served = new HttpConnections(handlers);

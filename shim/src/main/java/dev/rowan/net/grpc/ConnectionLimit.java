@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Closes new connections while the process already has as many as it can serve. Connections to all
- * addresses count towards the limit. Thread-safe.
+ * Closes new connections while the process is at its connection limit. Connections to all addresses
+ * count towards the limit. Thread-safe.
  */
 @Sharable
 final class ConnectionLimit extends ChannelInboundHandlerAdapter {

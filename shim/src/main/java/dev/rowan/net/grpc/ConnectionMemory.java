@@ -30,15 +30,18 @@ final class ConnectionMemory {
   /** The size at or above which a response, or a frame of a response, is always counted. */
   static final int LARGE_BYTES = 4 * 1024;
 
-  /** The maximum error in the total, in bytes per connection. */
+  /**
+   * The granularity, in bytes, at which a connection updates the total. This is also the maximum
+   * error per connection.
+   */
   private static final int STEP_BYTES = 16 * 1024;
 
   /** The call attribute that refers to the memory tracker of the call's connection. */
   static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("rowan.memory");
 
   /**
-   * All connections together may use the heap size divided by this number. Netty's buffers can grow
-   * as large as the heap.
+   * The memory limit for all connections together, as a divisor of the heap size. Without a limit,
+   * Netty's buffers could grow as large as the heap.
    */
   private static final int HEAP_PART = 2;
 
@@ -73,9 +76,9 @@ final class ConnectionMemory {
   }
 
   /**
-   * Accounts for a response before it is passed to gRPC. This is needed because gRPC writes
-   * responses to the connection only after the event loop has handled all received requests, and a
-   * single read may deliver thousands of them. May be called from any thread.
+   * Accounts for a response before it is passed to gRPC. gRPC doesn't write responses until the
+   * event loop has handled all received requests, and a single read may deliver thousands of
+   * requests. May be called from any thread.
    */
   void making(int answerBytes) {
     limit.changed(answerBytes);

@@ -69,7 +69,7 @@ public record EventLoops(
     return Runnable::run;
   }
 
-  /** Returns the address to bind a socket from {@link #newServer} to. */
+  /** Returns the bind address for a socket created by {@link #newServer}. */
   SocketAddress bindAddress(ListenAddress address) {
     return address.unix() && !epoll
         ? UnixDomainSocketAddress.of(address.path())

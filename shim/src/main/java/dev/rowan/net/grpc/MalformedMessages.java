@@ -12,8 +12,8 @@ import io.grpc.Status;
 import java.io.InputStream;
 
 /**
- * Rejects messages that aren't valid Protobuf in the same way as etcd. By default, gRPC for Java
- * would return UNKNOWN and log a stack trace for each such message.
+ * Rejects invalid Protobuf messages in the same way as etcd. By default, gRPC for Java would return
+ * UNKNOWN and log a stack trace for each such message.
  */
 final class MalformedMessages {
   private static final String TEXT = "grpc: error unmarshalling request: ";

@@ -81,7 +81,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     private long length;
     private long bytesLeft;
 
-    /** The number of bytes of an incomplete message that gRPC buffers until the rest arrives. */
+    /** The number of bytes that gRPC has buffered for an incomplete message. */
     private long held;
 
     /** Scans a frame. Returns the length of an oversized message, or -1 if there is none. */

@@ -8,8 +8,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Rejects requests that are too large (C-9) on a {@link LocalChannel}, where messages are objects
- * and {@link MessageSizeGuard} has no bytes to count.
+ * Rejects oversized requests on a {@link LocalChannel} (C-9). {@link MessageSizeGuard} can't check
+ * them, because that channel passes messages as objects rather than bytes.
  */
 final class MessageSizeLimit implements ServerInterceptor {
   private final int messageBytesMax;

@@ -7,9 +7,9 @@ import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * Charges the response bytes that the client hasn't read yet to the connection's memory. Small
- * responses on idle streams aren't charged, because the fixed charge for each stream already covers
- * them. Runs on the connection's event loop.
+ * Counts unread response bytes towards the connection's memory usage. Small responses on idle
+ * streams aren't counted, because the fixed per-stream overhead already covers them. Runs on the
+ * connection's event loop.
  */
 final class OutboundFlow implements Http2RemoteFlowController {
   private final Http2RemoteFlowController flow;

@@ -29,8 +29,8 @@ final class ProtocolDetection extends Detection {
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
   /**
-   * The maximum number of bytes that a client may send while its connection is held. HTTP/2 lets a
-   * client send 64 KiB of data, plus headers, before the server's first frame.
+   * The maximum number of bytes that a client may send while it waits for the server to become
+   * ready. HTTP/2 lets a client send 64 KiB of data, plus headers, before the server's first frame.
    */
   private static final int HELD_BYTES_MAX = 96 * 1024;
 

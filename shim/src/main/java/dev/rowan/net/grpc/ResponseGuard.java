@@ -9,8 +9,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 
 /**
- * Charges large responses to their connection's memory as soon as a service returns them. Drops the
- * responses for a connection that is being closed because it uses too much memory.
+ * Counts a large response towards its connection's memory usage as soon as a service returns it.
+ * Drops the response if the connection is being closed for using too much memory.
  */
 final class ResponseGuard implements ServerInterceptor {
   @Override

@@ -20,9 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The methods of a gRPC server. Calls to any other method are rejected with the same text as in
- * etcd's gRPC library. The client port opens before its services are ready, and {@link
- * HeldConnections} holds back calls until then. Thread-safe.
+ * The methods of a gRPC server. Calls to any other method are rejected with the same error message
+ * as in etcd. The client port opens early, so {@link HeldConnections} delays calls until the
+ * services are ready. Thread-safe.
  */
 final class ServedMethods extends HandlerRegistry {
   private volatile Set<String> services = Set.of();

@@ -35,7 +35,7 @@ final class Authorities {
 
   private final Set<X509Certificate> trusted;
 
-  /** The origin of the certificates, for use in messages. */
+  /** Describes where the certificates were loaded from, for use in messages. */
   private final String source;
 
   /**

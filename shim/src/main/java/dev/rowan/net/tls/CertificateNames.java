@@ -93,8 +93,8 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
   }
 
   /**
-   * Matches a host name against a pattern. A wildcard matches exactly one label, which must be the
-   * first. A trailing dot is ignored in the host but not in the pattern.
+   * Matches a host name against a pattern. A wildcard is allowed only as the first label, and
+   * matches exactly one label. A trailing dot is ignored in the host but not in the pattern.
    */
   private static boolean matches(String pattern, String host) {
     String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;

@@ -8,9 +8,9 @@ import java.util.Set;
 import javax.net.ssl.SSLContext;
 
 /**
- * Maps Go's cipher suite names, which etcd's flag accepts, to Java's. Both use the registered
- * names, and Go also accepts two short forms. Java has dropped some suites that Go still supports:
- * RC4, 3DES, and RSA key exchange.
+ * Maps Go's cipher suite names, as used in etcd's flag, to Java's names. Both languages use the
+ * IANA names, and Go also accepts two short forms. Java has dropped some suites that Go still
+ * supports: RC4, 3DES, and RSA key exchange.
  */
 public final class CipherSuites {
   private static final Set<String> NAMES =

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** A DER-encoded certificate extension, consisting of an OID, a critical flag and the content. */
 final class Extension {
-  /** OIDs under 2.5.29, as the hex form of their DER encoding. */
+  /** The OIDs of extensions under 2.5.29, DER-encoded and written in hex. */
   static final String NAMES = "551d11";
 
   static final String NAME_CONSTRAINTS = "551d1e";

@@ -18,7 +18,7 @@ import java.util.Set;
 /** The checks that Go applies to each certificate in a chain, in addition to those of PKIX. */
 final class GoRules {
   /**
-   * The side of a connection that a certificate is used for, which corresponds to its extended key
+   * The side of the connection that uses a certificate. Each side corresponds to an extended key
    * usage.
    */
   enum Purpose {
@@ -52,7 +52,10 @@ final class GoRules {
   private static final Map<String, Integer> SALT_BYTES =
       Map.of("SHA-256", 32, "SHA-384", 48, "SHA-512", 64);
 
-  /** Go has the same limit, because signatures by larger keys are slow to verify. */
+  /**
+   * The maximum RSA key size, which is the same as in Go. Larger keys make signature verification
+   * too slow.
+   */
   private static final int RSA_BITS_MAX = 8192;
 
   private GoRules() {}

@@ -75,9 +75,9 @@ final class NameConstraints {
   }
 
   /**
-   * Expands a constraint to the names that it covers in Go. There, the domain of an email address
-   * or a URI includes its subdomains, and excluding a host also excludes the wildcard that matches
-   * it.
+   * Expands a constraint so that it covers the same names as in Go. In Go, an email or URI
+   * constraint also covers subdomains, and excluding a host also excludes the matching wildcard
+   * name.
    */
   private static List<byte[]> covered(byte[] base, boolean excluded) {
     int kind = Der.tag(base);

@@ -117,8 +117,8 @@ public final class PeerContexts {
   }
 
   /**
-   * Builds the context for outgoing connections. As in etcd, it accepts any certificate if the
-   * members use self-signed certificates, since those prove nothing.
+   * Builds the context for outgoing connections. If the members use self-signed certificates, which
+   * can't prove an identity, the context accepts any certificate, as in etcd.
    */
   private static SslContext client(PeerTlsConfig config, @Nullable TrustManager members)
       throws IOException, GeneralSecurityException {

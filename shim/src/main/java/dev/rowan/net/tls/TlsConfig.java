@@ -46,8 +46,8 @@ public record TlsConfig(
    * @param required whether a client must present a certificate
    * @param trustedCaFile the PEM file with the CA certificates; null to use Java's trust store
    * @param crlFile the revocation list, in PEM or DER; null for none
-   * @param allowedHostnames the names or addresses of which the certificate must match at least
-   *     one; empty to allow any
+   * @param allowedHostnames the allowed names and addresses; empty to allow any. A certificate must
+   *     match at least one
    */
   public record Clients(
       boolean required,

@@ -14,17 +14,17 @@ import javax.net.ssl.SSLSession;
 /**
  * Provides the TLS context for new connections, built from the current files ({@link FromFiles}).
  * May be called from any thread that can block on file I/O, such as the threads of {@link
- * #executor}. Those threads also do the computation for handshakes, which would delay other
- * connections if it ran on the event loops.
+ * #executor}. The executor also runs the CPU-intensive part of each handshake, so that handshakes
+ * don't delay other connections on the event loops.
  */
 public final class TlsContexts implements AutoCloseable {
   /** The number of seconds without a handshake after which a thread exits. */
   private static final int IDLE_SECONDS = 60;
 
   /**
-   * The minimum number of handshake threads. A busy server with few processors divides them equally
-   * among its threads, so with only one handshake thread per processor, a burst of new clients
-   * would wait twice as long.
+   * The minimum number of handshake threads. On a busy server with few processors, all threads get
+   * an equal share of CPU time, so more threads give handshakes a larger share. With only one
+   * thread per processor, a burst of new clients would wait twice as long.
    */
   private static final int THREADS_MIN = 8;
 
@@ -78,10 +78,9 @@ public final class TlsContexts implements AutoCloseable {
   }
 
   /**
-   * Must be called after each handshake. If client certificates are required, invalidates the
-   * session so that it can't be resumed and the client has to present its certificate on every
-   * connection. TLS 1.3 resumes sessions only with tickets, which are disabled in that case, but
-   * TLS 1.2 could still find the session by its id.
+   * Invalidates the session if client certificates are required, so that the client has to present
+   * its certificate on every connection. Disabling session tickets isn't enough, because TLS 1.2,
+   * unlike TLS 1.3, can also resume a session by its id. Must be called after each handshake.
    */
   public void established(SSLSession session) {
     if (config.clients().required()) {

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /** Creates TLS contexts from files. Every error message names the offending file. */
 final class TlsFiles {
   /**
-   * A session timeout that stops Java from issuing session tickets, because it exceeds their
-   * maximum lifetime of seven days. Tickets are disabled because a client that resumes a session
-   * with one doesn't present its certificate again, even though the certificate may have expired.
-   * Go's servers do issue tickets, but check the expiry on each resumption.
+   * A session timeout that disables session tickets: Java issues none if the timeout exceeds the
+   * maximum ticket lifetime of seven days. A ticket would let a client resume a session after its
+   * certificate has expired. Go's servers do issue tickets, but check the certificate's expiry on
+   * each resumption.
    */
   private static final int NO_TICKETS_SECONDS = 7 * 24 * 3600 + 1;
 

@@ -82,9 +82,9 @@ final class AnswerCodec {
   }
 
   /**
-   * Returns bytes that, when appended to a response, replace the leader's ids in the header with
-   * this member's. This works because in protobuf the last value of a field wins, and the header is
-   * field 1 of every response.
+   * Returns a serialized header that contains this member's ids. Appending it to a serialized
+   * response overrides the leader's ids, because in protobuf the last value of a field wins. The
+   * header is field 1 of every response.
    */
   static ByteString ownHeader(Identity identity) {
     ResponseHeader own =
@@ -127,8 +127,8 @@ final class AnswerCodec {
   private static EtcdException rejection(String name) {
     try {
       EtcdError error = EtcdError.valueOf(name);
-      // STOPPED would be misleading because it is the leader that is stopping, not this member, and
-      // the leader may have executed the command.
+      // STOPPED would wrongly suggest that this member is stopping. Only the leader is stopping,
+      // and it may have executed the command.
       return (error == EtcdError.STOPPED ? EtcdError.TIMED_OUT_LEADER_FAILED : error).exception();
     } catch (IllegalArgumentException e) {
       log.atError()

@@ -13,7 +13,9 @@ import dev.rowan.store.request.Command;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Encodes commands and their callers for forwarding, and decodes them on the leader. */
+/**
+ * Encodes a command and the identity of its caller for forwarding, and decodes both on the leader.
+ */
 final class CommandCodec {
   private static final Map<Descriptor, FieldDescriptor> FIELDS =
       dev.rowan.proto.rowanpb.Command.getDescriptor().getFields().stream()

@@ -37,11 +37,17 @@ import org.slf4j.LoggerFactory;
  * answered   the index is published at 8
  * </pre>
  *
- * <p>A command is executed at most once. Until it times out, it is sent to the next leader in three
- * cases: it never reached the leader, it reached a member that isn't the leader, or this member
- * accepted it as the leader but lost leadership before the append. If a command's outcome is
- * unknown, its client gets an error to that effect, unless the command is safe to repeat, in which
- * case it is forwarded again.
+ * <p>A command is executed at most once. It is resent to the next leader, until it times out, in
+ * three cases:
+ *
+ * <ul>
+ * <li>It never reached the leader.
+ * <li>It reached a member that isn't the leader.
+ * <li>This member accepted it while leading, but lost leadership before the append.
+ * </ul>
+ *
+ * <p>If a command's outcome is unknown, it is resent only if it is safe to repeat. Otherwise the
+ * client gets an error that reports the unknown outcome.
  *
  * <p>Only a few calls are in flight at a time, and further commands are queued behind them. As a
  * result, the leader's batches are large under load, while a lone command is sent immediately.
@@ -51,10 +57,7 @@ import org.slf4j.LoggerFactory;
 final class CommandForwarder implements Forwarding {
   private static final Logger log = LoggerFactory.getLogger(CommandForwarder.class);
 
-  /**
-   * The margin by which a call's timeout exceeds that of its commands, so that the timer expires
-   * the commands first.
-   */
+  /** The extra time added to a call's timeout, so that its commands expire before the call does. */
   private static final Duration TIMER = Duration.ofSeconds(1);
 
   private final CommandQueue sequencer;
@@ -109,8 +112,8 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * Forwards a batch that this member couldn't append. Lease and token revocations that this member
-   * initiated are failed instead, because the new leader issues its own.
+   * Forwards a batch that this member couldn't append. Lease and token revocations initiated by
+   * this member fail instead, because the new leader issues its own revocations.
    */
   @Override
   public void takeBack(List<QueuedCommand<?>> batch) {

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes the commands that other members forward to this member while it is the leader.
- * Thread-safe and non-blocking. The replies are built on the sequencer's thread.
+ * Executes forwarded commands while this member is the leader. Thread-safe and non-blocking. The
+ * replies are built on the sequencer's thread.
  */
 final class CommandReceiver {
   private static final Logger log = LoggerFactory.getLogger(CommandReceiver.class);

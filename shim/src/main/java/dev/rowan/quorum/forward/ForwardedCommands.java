@@ -163,7 +163,8 @@ final class ForwardedCommands {
   }
 
   /**
-   * Adds commands that this member's sequencer could not append to the front of the queue.
+   * Requeues commands that this member's sequencer couldn't append. They go to the front of the
+   * queue.
    *
    * @return false if this member is the leader or is stopping, in which case the sequencer keeps
    *     the commands
@@ -202,7 +203,7 @@ final class ForwardedCommands {
 
   /**
    * Records the reply to a call. Returns false if this member is stopping, in which case the
-   * commands have already been failed.
+   * commands have already failed.
    */
   synchronized boolean arrived(SentCall call, Reply reply) {
     end(call);
@@ -232,7 +233,7 @@ final class ForwardedCommands {
   }
 
   /**
-   * Removes and returns the calls that are ready for a response once this member's index has
+   * Removes and returns the calls whose changes are now visible, because this member's index has
    * reached the given log position.
    */
   synchronized List<ArrivedCall> published(long position) {

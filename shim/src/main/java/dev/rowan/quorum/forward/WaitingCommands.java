@@ -16,9 +16,7 @@ final class WaitingCommands {
    */
   static final long BYTES_MAX = 64L << 20;
 
-  /**
-   * The maximum number of commands in a call, which is the same as in one of the leader's batches.
-   */
+  /** The maximum number of commands in a call. It matches the leader's maximum batch size. */
   static final int CALL_COMMANDS_MAX = 1_000;
 
   /**
@@ -28,8 +26,8 @@ final class WaitingCommands {
   static final long CALL_BYTES_MAX = 1L << 20;
 
   /**
-   * The maximum size of a call while several owners are writing. It is smaller because a call gets
-   * no reply until its last command has completed.
+   * The maximum size of a call while writes to several resources or namespaces are queued. This
+   * limit is lower because every command in a call has to wait for the last one to complete.
    */
   private static final long CONTENDED_CALL_BYTES_MAX = 128 << 10;
 

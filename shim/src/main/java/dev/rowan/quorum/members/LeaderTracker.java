@@ -81,8 +81,8 @@ public final class LeaderTracker implements LeadershipListener {
   }
 
   /**
-   * Returns a future that completes once the given member is the leader. A caller that stops
-   * waiting must complete the future itself, so that it is discarded.
+   * Returns a future that completes once the given member is the leader. A caller that gives up
+   * waiting must complete the future, so that the tracker discards it.
    */
   CompletableFuture<Void> whenLeads(long memberId) {
     Awaited one = new Awaited(memberId, new CompletableFuture<>());

@@ -27,8 +27,8 @@ final class MemberDecisions {
   /**
    * Creates the handler for membership changes.
    *
-   * @param settleMax how long a response may be delayed until Raft's configuration matches the
-   *     member list
+   * @param settleMax the maximum time to wait for Raft's configuration to match the member list
+   *     before responding
    */
   MemberDecisions(
       RaftMember raft,
@@ -60,8 +60,8 @@ final class MemberDecisions {
     if (!raft.status().leader()) {
       return answer(EtcdError.NOT_LEADER);
     }
-    // Check for a majority first, because the read index request below would never complete without
-    // one.
+    // Check for a majority first, because the read index request below would hang if there were no
+    // majority.
     if (check.rejection(change, membership.view()) == EtcdError.UNHEALTHY) {
       return answer(EtcdError.UNHEALTHY);
     }
@@ -110,7 +110,7 @@ final class MemberDecisions {
 
   /**
    * Delays the response until Raft's configuration has changed, so that the client's next call sees
-   * the new quorum. Until then, it isn't safe for the operator to stop a member.
+   * the new quorum. It isn't safe for the operator to stop a member before that change.
    */
   private CompletableFuture<MemberAnswer> whenSettled(long memberId, MemberAnswer answer) {
     CompletableFuture<Boolean> settled = reconciliation.settled(memberId);

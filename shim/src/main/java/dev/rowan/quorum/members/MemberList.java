@@ -78,10 +78,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
     return byId.containsKey(id) || removed.contains(id);
   }
 
-  /**
-   * Returns the voting members, including those that will only get their vote once they have
-   * started.
-   */
+  /** Returns the voting members, including members that can't vote until they have started. */
   List<Member> voters() {
     return byId.values().stream().filter(member -> !member.getLearner()).toList();
   }
@@ -124,8 +121,8 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   /**
-   * Sets the initial members. They all propose the same list, so only the first proposal takes
-   * effect.
+   * Sets the initial members. Every initial member proposes the same list, and only the first
+   * proposal takes effect.
    */
   private Outcome begin(Members first) {
     return begun()
@@ -185,8 +182,8 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   /**
-   * Removes a member, provided that at least one started voter remains. etcd stops when it removes
-   * its last voter.
+   * Removes a member, provided that at least one started voter remains. etcd differs here: it
+   * removes its last voter and then stops.
    */
   private Outcome remove(long id) {
     if (!byId.containsKey(id)) {

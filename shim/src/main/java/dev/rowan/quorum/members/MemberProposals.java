@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** Appends membership changes to the log on the leader. Thread-safe and non-blocking. */
+/**
+ * Proposes membership changes to the Raft log while this member is the leader. Thread-safe and
+ * non-blocking.
+ */
 final class MemberProposals {
   private final RaftMember raft;
   private final Membership membership;

@@ -32,9 +32,10 @@ final class MemberRequests {
   private static final int LEADERLESS_MAX = 3;
 
   /**
-   * How long to retry a change that the leader rejected because the quorum is unhealthy. Retries
-   * also stop after three election timeouts. They are needed because a healthy member on a busy
-   * host may respond to the leader late. etcdctl waits for 5 s.
+   * The maximum time to retry a change after the leader has reported an unhealthy quorum. The
+   * report may be transient, because a healthy member on a busy host can be slow to respond.
+   * Retries stop earlier if three election timeouts have passed. The limit is below etcdctl's
+   * timeout of 5 s.
    */
   private static final Duration UNHEALTHY_MAX = Duration.ofSeconds(3);
 
@@ -92,8 +93,8 @@ final class MemberRequests {
     private final MemberChange change;
 
     /**
-     * The context of the client's call. Once the call is over, the client may send the same change
-     * again.
+     * The context of the client's call. Retries stop when the call is cancelled, because the client
+     * may then resend the change itself.
      */
     private final Context call = Context.current();
 
@@ -131,8 +132,8 @@ final class MemberRequests {
     }
 
     /**
-     * Handles an attempt made while there is no leader. Only additions are rejected, because the
-     * quorum may need a removal in order to recover.
+     * Handles an attempt while there is no leader. Only member additions are rejected, because
+     * removing a member may be necessary to restore the quorum.
      */
     private void withoutLeader(LeaderTracker.Known known) {
       Duration leaderless = Duration.ofNanos(leaders.clock().nanoTime() - known.sinceNanos());

@@ -14,14 +14,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * The member list as this member has applied it. The list is part of the replicated state, so it is
- * the same on every member at a given entry. It is initially empty, and the cluster's first leader
+ * This member's copy of the member list. The list is part of the replicated state, so it is the
+ * same on every member at a given entry. It is initially empty, and the cluster's first leader
  * proposes the initial members. The leader keeps Raft's own configuration in sync with the list
  * ({@link Reconciliation}).
  *
- * <p>The list is written by the applier thread, or before that thread starts, and may be read by
- * any thread. The state machine stores {@link #toBytes} in the transaction of each change, and in
- * snapshots.
+ * <p>Once the applier thread has started, only that thread writes the list. Any thread may read it.
+ * The state machine stores {@link #toBytes} in the transaction of each change, and in snapshots.
  */
 public final class Membership {
   /**
@@ -44,9 +43,9 @@ public final class Membership {
   /**
    * Creates an empty list.
    *
-   * @param first the initial members of a new cluster, with their ids, names and peer URLs; must be
-   *     the same on all of them. Empty for a member that joins an existing cluster, and ignored
-   *     once the cluster has been initialized
+   * @param first the initial members of a new cluster, with their ids, names and peer URLs. Every
+   *     initial member must pass the same list. Empty for a member that joins an existing cluster,
+   *     and ignored once the cluster has been initialized
    */
   public Membership(Collection<Member> first) {
     this.first = MemberList.first(first);

@@ -5,7 +5,7 @@ import dev.rowan.proto.rowanpb.Member;
 import java.time.Instant;
 import java.util.List;
 
-/** Creates a member to add to the list. */
+/** Builds the member list entry for a new member. */
 final class NewMember {
   private NewMember() {}
 
@@ -13,8 +13,8 @@ final class NewMember {
    * Creates a member that has not been started yet.
    *
    * @param peerUrls the member's peer URLs, which must be valid
-   * @param now the current time, which goes into the member's id (C-6) so that the URLs of a
-   *     removed member can be reused
+   * @param now the current time. It is hashed into the member's id (C-6), so that a removed
+   *     member's URLs can be reused
    */
   static Member of(List<String> peerUrls, boolean learner, Instant now, MemberList memberList) {
     List<String> urls = PeerUrls.normalized(peerUrls);

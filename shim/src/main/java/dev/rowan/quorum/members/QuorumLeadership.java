@@ -48,8 +48,8 @@ final class QuorumLeadership implements Leadership {
   }
 
   /**
-   * Returns this member's Raft status. The indexes aren't read atomically, so the applied index may
-   * be ahead of the commit index that was read.
+   * Returns this member's Raft status. The indexes aren't read atomically, so the commit index is
+   * raised to the applied index if it appears to lag.
    */
   @Override
   public Place place() {
@@ -74,8 +74,8 @@ final class QuorumLeadership implements Leadership {
   }
 
   /**
-   * Transfers leadership to a member. Raft rejects a target that is a voter in the member list but
-   * has not been started yet.
+   * Transfers leadership to a member. Raft rejects a target that has never been started, even if
+   * the member list shows it as a voter.
    */
   @Override
   public CompletableFuture<Void> moveTo(long memberId) {

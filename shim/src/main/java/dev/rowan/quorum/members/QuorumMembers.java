@@ -40,7 +40,7 @@ public final class QuorumMembers {
   private final CallGate leaderRequirement;
   private volatile Learning learning;
 
-  /** Caches whether this member is a learner, together with the list that was checked. */
+  /** The cached result of the learner check, and the member list that it was computed from. */
   private record Learning(MemberList memberList, boolean learner) {}
 
   /**

@@ -32,23 +32,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps Raft's own set of members in sync with the member list. It runs on the leader and makes one
- * change at a time:
+ * Keeps Raft's configuration in sync with the member list. Runs on the leader and makes one change
+ * at a time:
  *
- * <pre>
- * in the list, not in Raft's set              added as a learner, once it is reachable
- * a voter in the list, a learner in the set   promoted, once it and all voters are up to date
- * removed from the list                       removed
- * at another address                          moved
- * </pre>
+ * <ul>
+ * <li>A new member is added as a learner once it is reachable.
+ * <li>A learner that is listed as a voter is promoted once it and all voters are up to date.
+ * <li>A member that was removed from the list is removed from the configuration.
+ * <li>A changed address is updated.
+ * </ul>
  *
- * <p>The list always changes first. A leader may fail to make the corresponding change to the set,
- * because the leader stopped or because the other member isn't running yet. The next leader then
- * completes the change. Before each change the leader requests the read index, so that it doesn't
- * act on a list that is older than Raft's set.
+ * <p>The list always changes first. If the leader stops, or the affected member isn't running yet,
+ * the configuration may remain unchanged. The next leader then completes the change. Before each
+ * change the leader requests the read index, so that it doesn't act on a stale list.
  *
- * <p>In Ratis, a voter refuses to vote for a candidate that it doesn't know to be a voter. A
- * promotion is therefore delayed while any voter is down, unless --strict-reconfig-check is off.
+ * <p>In Ratis, a voter only votes for candidates that it knows are voters. A promotion is therefore
+ * delayed while any voter is down, unless --strict-reconfig-check is off.
  *
  * <p>The first leader of a cluster also proposes the initial members.
  *
@@ -90,7 +89,7 @@ final class Reconciliation {
   /** The last error logged for each member, so that the same error isn't logged repeatedly. */
   private final Map<Long, String> loggedErrors = new HashMap<>();
 
-  /** A caller that is waiting for a member's state in Raft's set to match the member list. */
+  /** A pending wait for Raft's configuration to reflect a change to one member. */
   private record Awaited(long memberId, CompletableFuture<Boolean> settled) {}
 
   /** A change that must be made to Raft's set of members. */
@@ -129,9 +128,10 @@ final class Reconciliation {
   }
 
   /**
-   * Returns a future that completes with true once the member's state in Raft's set matches the
-   * list, and all members that need the change have received it. It completes with false if this
-   * member loses leadership. A caller that stops waiting must complete the future itself.
+   * Returns a future that completes with true once Raft's configuration matches the list for the
+   * given member. All members that need the change must also have received it. The future completes
+   * with false if this member loses leadership. A caller that gives up waiting must complete the
+   * future itself.
    */
   CompletableFuture<Boolean> settled(long memberId) {
     Awaited one = new Awaited(memberId, new CompletableFuture<>());
@@ -235,8 +235,8 @@ final class Reconciliation {
   }
 
   /**
-   * Submits a change to Raft. Raft rejects an address without a port, although the list may contain
-   * such an address (CL-5).
+   * Submits a change to Raft. The future fails if the address has no port, which the member list
+   * allows (CL-5) but Raft doesn't.
    */
   private static CompletableFuture<Void> submit(Step step) {
     try {
@@ -334,8 +334,8 @@ final class Reconciliation {
   }
 
   /**
-   * Promotes a learner if all required members respond. They are contacted first because a member
-   * that has just exited still appears to be up to date.
+   * Promotes a learner if all required members respond to a probe. The probe is needed because a
+   * member that has just exited still appears to be up to date.
    */
   private CompletableFuture<Void> promote(long id) {
     return raft.allAnswer(needed(id))

@@ -15,13 +15,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects membership changes that would cost the quorum its majority (--strict-reconfig-check), and
- * promotions of learners that have not caught up with the log. Only the leader runs these checks,
+ * Rejects unsafe membership changes: changes that would cause a loss of quorum
+ * (--strict-reconfig-check), and promotions of lagging learners. Only the leader runs these checks,
  * because only the leader knows the other members' progress. Thread-safe and non-blocking.
  *
  * <p>A member is considered connected if it has responded to the leader within an election timeout.
- * etcd requires it to have been connected for five seconds, but a new leader doesn't know how long
- * a member has been connected.
+ * etcd instead requires five seconds of connectivity. Rowan can't apply that rule, because a new
+ * leader doesn't know how long a member has been connected.
  */
 final class ReconfigurationCheck {
   /**

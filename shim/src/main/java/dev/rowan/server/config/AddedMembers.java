@@ -12,9 +12,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Parses the output of {@code etcdctl member add}. In the printed list, a member that hasn't
- * started has no name, names may be repeated and contain any character, and URLs may be impossible
- * to dial. Only this member's name and the URLs matter, and the running members validate the URLs.
+ * Parses the member list that {@code etcdctl member add} prints. The parser is lenient, because
+ * names may be empty, be repeated or contain any character, and URLs may be unusable. A member that
+ * hasn't started has an empty name. Only this member's name and the URLs matter, and the running
+ * members validate the URLs.
  */
 final class AddedMembers {
   private static final Pattern ENTRY = Pattern.compile("(?is)(.*?)=\\s*((?:https?|unixs?):.*)");
@@ -45,7 +46,7 @@ final class AddedMembers {
         before += part + ",";
         continue;
       }
-      // If the name contains commas, its beginning is in the preceding parts.
+      // A name that contains commas was split into several parts, so join them again.
       String whole = ("," + before + entry.group(1)).strip();
       String last = entry.group(1).strip();
       before = "";
@@ -71,9 +72,9 @@ final class AddedMembers {
   }
 
   /**
-   * Strips the quotes that etcdctl prints around the variables' values, because {@code docker
-   * --env-file} and {@code export $(...)} keep them. The cluster state variable shows whether this
-   * has happened, since its value never contains quotes otherwise.
+   * Strips the quotes that etcdctl prints around the values of environment variables. {@code docker
+   * --env-file} and {@code export $(...)} leave these quotes in place. They are detected from
+   * ETCD_INITIAL_CLUSTER_STATE, whose valid values never contain quotes.
    */
   static Map<String, String> unquoted(Map<String, String> env) {
     if (!"\"existing\"".equals(env.get(STATE))) {

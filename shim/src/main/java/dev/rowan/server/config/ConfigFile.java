@@ -32,8 +32,8 @@ final class ConfigFile {
       Set.of("client-transport-security", "peer-transport-security", "socket-options");
 
   /**
-   * The flags that specify the store's location. A misspelling of one of them is an error, because
-   * Rowan would otherwise create an empty store in another location.
+   * The flags that specify the store's location. Misspelling one is an error, because ignoring it
+   * would create an empty store in the wrong location.
    */
   private static final Set<Flag> PLACES = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
 
@@ -75,7 +75,7 @@ final class ConfigFile {
         if (text == null) {
           throw flag.value("", file.text()).error(" must be a value or a list of values");
         }
-        // Templates write '' or [] for unset values, in which case etcd uses the default.
+        // Templates often write '' or [] for an unset value, and etcd then uses the default.
         if (!text.isEmpty() || flag.type == FlagType.TEXT) {
           given.put(key, flag.value(text, file.text()));
         }

@@ -8,10 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The quorum flags of a member whose data directory may have been restored by etcdutl. If that
- * directory is imported at startup, its member list overrides the flags. Whether this happens is
- * only known after the existing data has been surveyed, so reading these flags is deferred until
- * the server starts.
+ * Quorum flags that aren't read until the server starts. They are deferred because the data
+ * directory may have been restored by etcdutl. If such a directory is imported, its member list
+ * overrides the flags, and the import is only decided at startup.
  */
 public final class DeferredQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(DeferredQuorum.class);
@@ -29,7 +28,7 @@ public final class DeferredQuorum {
   }
 
   /**
-   * Reads the flags, and logs any new notes about them.
+   * Reads the flags, and logs any new warnings about them.
    *
    * @param restoredMembers the number of members in the directory that is imported at startup, or 0
    *     if there is no import

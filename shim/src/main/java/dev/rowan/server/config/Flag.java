@@ -434,8 +434,8 @@ public enum Flag {
   public final String help;
 
   /**
-   * The values that are accepted even if the flag is unsupported, or requires a quorum and there is
-   * none.
+   * The no-op values. They are accepted even if the flag is unsupported, or is a quorum flag on a
+   * single server.
    */
   // The checker doesn't know that List.of is immutable.
   @SuppressWarnings("ImmutableEnumChecker")

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /** Looks up the server's flags by name, and suggests the correct name for a misspelled flag. */
 final class FlagNames {
   /**
-   * A name is suggested only if it differs from the input by at most one typo per this many
-   * letters.
+   * The number of letters per tolerated typo. Names that differ more from the input aren't
+   * suggested.
    */
   private static final int LETTERS_PER_MISTAKE = 4;
 

@@ -55,8 +55,8 @@ public enum FlagType {
           + " --auto-compaction-mode is revision"),
   TOKENS("simple|jwt,...", "simple, or jwt,sign-method=...,pub-key=...,priv-key=...,ttl=..."),
   /**
-   * A number of seconds, limited so that 1.5 times the maximum still fits into a long when
-   * converted to nanoseconds.
+   * A number of seconds. The limit ensures that 1.5 times the value, in nanoseconds, fits in a
+   * long.
    */
   SECONDS("seconds", "a number of seconds up to 1000000000, or 0 for 300", 0, 1_000_000_000),
   COST("number", "a number from 4 to 31", 4, 31),

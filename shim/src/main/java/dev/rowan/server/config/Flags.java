@@ -24,8 +24,8 @@ public final class Flags {
   private static final String OWN_ENDPOINT = ROWAN + "ENDPOINT";
 
   /**
-   * Rowan-specific flags whose environment variables may start with ROWAN_. The same applies to all
-   * backup flags.
+   * Rowan-specific flags that can also be set by a ROWAN_ environment variable. All backup flags
+   * can be set that way too.
    */
   private static final Set<Flag> OWN =
       Set.of(
@@ -161,10 +161,11 @@ public final class Flags {
       String name = variable.substring(variable.indexOf('_') + 1);
       Flag flag = FlagNames.setting(name.toLowerCase(Locale.ROOT).replace('_', '-'));
       if (own && (flag == null || !(OWN.contains(flag) || flag.group == Flag.Group.BACKUP))) {
-        continue; // This variable belongs to the start script or to a command.
+        // This variable isn't a server flag. It is meant for the start script or a subcommand.
+        continue;
       }
-      // etcd clients use ETCD_ENDPOINT for the server's address, so such a value isn't a database
-      // URL.
+      // etcd clients also use ETCD_ENDPOINT. Ignore it if it contains an etcd server's address
+      // rather than a database URL.
       if (flag == null || (flag == Flag.ENDPOINT && !own && isOfClients(value))) {
         notes.add(new Note("unrecognized environment variable", "variable", variable));
         continue;
@@ -257,8 +258,9 @@ public final class Flags {
   }
 
   /**
-   * Returns the boolean flags that are on. Also validates all numbers and durations, except the
-   * quorum and tracing flags, which are validated only if their feature is enabled.
+   * Returns the boolean flags that are on. Also validates the numeric and duration flags, but skips
+   * those for the quorum and for tracing. Those flags are validated only when their feature is
+   * enabled.
    */
   Set<Flag> switches() throws UsageException {
     Set<Flag> on = EnumSet.noneOf(Flag.class);

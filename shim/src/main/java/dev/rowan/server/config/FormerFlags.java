@@ -44,7 +44,8 @@ final class FormerFlags {
   }
 
   /**
-   * Returns whether a removed flag without a successor requests something that Rowan doesn't do.
+   * Returns whether a removed flag is being ignored. The result is false only for --proxy=off,
+   * which matches Rowan's behavior.
    *
    * @throws UsageException if the flag requests proxy mode, because Rowan would start an empty
    *     store instead of a proxy

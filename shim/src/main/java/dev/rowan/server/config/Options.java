@@ -162,9 +162,9 @@ public final class Options {
   }
 
   /**
-   * Returns where a kine server would store its data if it were started with the same endpoint, or
-   * without an endpoint. K3s keeps kine's file in a directory that the operator may pass as
-   * --data-dir.
+   * Returns the location where kine would store its data, given the same --endpoint. Without that
+   * flag, kine's file is expected in --data-dir if it is set, because the operator may pass K3s's
+   * database directory there.
    */
   private Endpoint kine(Endpoint endpoint) throws UsageException {
     if (flags.given(Flag.ENDPOINT) != null) {
@@ -199,8 +199,8 @@ public final class Options {
   }
 
   /**
-   * Returns the directory for the record of the last store served, or null to use the directory of
-   * the SQLite file.
+   * Returns the directory for the last-served record, or null to use the directory of the SQLite
+   * file.
    */
   public static @Nullable Path stateDir(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue given = flags.given(Flag.STATE_DIR);
@@ -281,8 +281,8 @@ public final class Options {
   }
 
   /**
-   * Returns the allowed CORS origins. With the console enabled, a browser holds credentials for the
-   * store, so other origins must be listed explicitly.
+   * Returns the allowed CORS origins. If the console is enabled, other origins aren't allowed by
+   * default, because the user's browser then has credentials for the store.
    */
   private Set<String> origins() throws UsageException {
     Set<String> named = flags.given(Flag.CORS) == null ? Set.of() : names(Flag.CORS, ORIGIN);

@@ -33,9 +33,9 @@ public final class QuorumOptions {
   private static final int MIB = 1 << 20;
 
   /**
-   * The maximum size of a log entry before the space for requests is added. Each member reserves
-   * memory for one entry. A batch may fill half of an entry, and larger batches are split across
-   * several entries.
+   * The fixed part of a log entry's maximum size. Space for two requests is added to it. Each
+   * member reserves memory for one entry. A batch may fill half of an entry, and larger batches are
+   * split across several entries.
    */
   private static final int ENTRY_BYTES_BASE = 2 * MIB;
 
@@ -69,8 +69,8 @@ public final class QuorumOptions {
   /**
    * Reads the flags.
    *
-   * @param restoredMembers the number of members in the directory restored by etcdutl that is
-   *     imported at startup, or 0 if there is none
+   * @param restoredMembers the number of members in the etcdutl-restored directory that will be
+   *     imported, or 0 if there is none
    * @return the configuration, or null if --initial-cluster isn't set and the data directory
    *     doesn't belong to a member
    * @throws UsageException if flags contradict each other or require --initial-cluster
@@ -95,8 +95,9 @@ public final class QuorumOptions {
   }
 
   /**
-   * Returns whether etcdutl restored the directory for a quorum member. That is the case if the
-   * directory lists several members, or lists one and the flags are those of a member.
+   * Returns whether etcdutl restored the directory for a quorum member. A directory that lists
+   * several members always qualifies. A directory that lists one member qualifies only if the flags
+   * configure a quorum.
    */
   private static boolean isRestoredMember(Flags flags, int restoredMembers) throws UsageException {
     boolean memberFlags =
@@ -143,9 +144,9 @@ public final class QuorumOptions {
   }
 
   /**
-   * Checks the flags of a server that isn't a quorum member. Operators also pass member flags to a
-   * single etcd server, so these flags are ignored. The exception is a server that is meant to join
-   * a cluster, which must not create a store of its own.
+   * Checks the flags of a server that isn't a quorum member. Member flags are ignored, because
+   * operators commonly pass them to a single etcd server too. However, flags that ask to join a
+   * cluster are rejected, because the server would create its own store instead.
    */
   private static void checkAlone(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
@@ -224,7 +225,7 @@ public final class QuorumOptions {
         PeerTlsOptions.read(flags, listen, self.peerUrls(), directory(sqlite)));
   }
 
-  /** Returns the members for the first startup, at which the flags must be consistent. */
+  /** Returns the members to use at the first startup. The flags must be consistent. */
   private List<Member> firstMembers(Start start, List<PeerUrl> listen) throws UsageException {
     List<Member> members = start == Start.JOIN ? addedMembers() : members();
     Member self = self(members);
@@ -236,8 +237,8 @@ public final class QuorumOptions {
   }
 
   /**
-   * Returns the members for a restart, at which the data directory contains the authoritative list.
-   * If the flags are missing or inconsistent, the result contains only this member.
+   * Returns the members to use after a restart. The data directory has the authoritative list by
+   * then, so missing or inconsistent flags are tolerated and yield only this member.
    */
   private List<Member> laterMembers(List<PeerUrl> listen) throws UsageException {
     try {
@@ -280,7 +281,7 @@ public final class QuorumOptions {
     FlagValue advertised = flags.given(Flag.INITIAL_ADVERTISE_PEER_URLS);
     Map<String, List<PeerUrl>> urls =
         AddedMembers.urls(cluster.text(), name, advertised == null ? "" : advertised.text());
-    // If this member wasn't found, the strict parser is used because it reports what is wrong.
+    // If this member wasn't found, fall back to the strict parser, which reports the problem.
     boolean strict = !urls.containsKey(name) && !urls.containsKey("");
     return strict ? members() : members(urls);
   }

@@ -9,8 +9,8 @@ public final class Spelling {
   private Spelling() {}
 
   /**
-   * Returns the known word with the smallest edit distance, preferring the first in case of a tie,
-   * or null if every word exceeds {@code mistakesMax}.
+   * Returns the known word with the smallest edit distance, or null if that distance exceeds {@code
+   * mistakesMax}. In a tie, the first word wins.
    */
   public static @Nullable String closest(String typed, List<String> known, int mistakesMax) {
     return known.stream()

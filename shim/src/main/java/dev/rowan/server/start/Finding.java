@@ -51,10 +51,10 @@ sealed interface Finding {
     }
 
     /**
-     * Returns whether this store was evidently imported from the given kine table, although it has
-     * no recorded origin. Version 0.1 recorded no origin, and backups omit it. The evidence is that
-     * only an import gives a store kine's first key, and that an import compacts the store at
-     * kine's revision.
+     * Returns whether this store appears to have been imported from the given kine table. Used when
+     * no origin is recorded, as in backups and in stores from version 0.1. An imported store can be
+     * recognized because its first key is kine's health key, and because it was compacted at kine's
+     * revision.
      */
     boolean descendsFrom(KineData kine) {
       return summary.firstKey().toStringUtf8().equals(KineSummary.HEALTH_KEY)

@@ -156,8 +156,9 @@ public record LastServed(
   }
 
   /**
-   * Returns the record to keep after the database was found unavailable at startup. If the server
-   * had crashed, the database may have failed together with it, and may be empty when it recovers.
+   * Returns the updated record after startup has found the database unavailable. Unless the server
+   * shut down cleanly, the store is marked as vanished. The database may have crashed along with
+   * the server, and may be empty when it recovers.
    */
   LastServed withOutageOf(Endpoint endpoint) {
     return stopped || location != location(endpoint)
@@ -171,8 +172,8 @@ public record LastServed(
 
   /**
    * Returns the state that this record implies for the given store, or null if the record doesn't
-   * apply to it. The record also applies to the replacement of a vanished store, because clients
-   * remember the old revisions, which must not be issued again.
+   * apply. The record also applies to a store that replaces a vanished one, because revisions that
+   * clients have seen must not be reused.
    */
   public @Nullable KnownState about(Endpoint endpoint, Head store, Path file) {
     String source = "the record in " + file;

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the {@link LastServed} record of a running store up to date. Commits never wait for the
- * record, and it is synced to disk only at shutdown. With an outdated record, a loss of writes can
- * go undetected, but a loss is never reported falsely. This class is thread-safe.
+ * record, and it is synced to disk only at shutdown. A stale record can let lost writes go
+ * undetected, but never causes a false alarm. This class is thread-safe.
  */
 public final class LastServedWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LastServedWriter.class);

@@ -21,10 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A small marker file next to a SQLite store, which records the etcd or kine data (the neighbours)
- * that was in the directory when the store was last served. Any data that the marker doesn't list
- * must have been written after that startup. Without a marker, such data could also be something
- * that an operator left behind on purpose.
+ * A small marker file next to a SQLite store. It lists the store's neighbours: the etcd or kine
+ * data that was in the directory when the store was last started. Any unlisted data must have been
+ * written since. Without the marker, new data couldn't be distinguished from data that an operator
+ * kept on purpose.
  *
  * <p>The first line is the store's cluster id, because the marker may outlive the store. Each
  * further line contains the revision of a neighbour's latest put, followed by the neighbour's name.
@@ -111,8 +111,8 @@ final class NeighbourMark {
   }
 
   /**
-   * Writes the marker, or deletes it if the content is null. A failure doesn't abort startup,
-   * because the disk may be full.
+   * Writes the marker, or deletes it if the content is null. Failures are tolerated, so that the
+   * server can start even on a full disk.
    */
   private static void write(Endpoint store, @Nullable String content) {
     if (!(store instanceof Endpoint.Sqlite(Path file)) || Objects.equals(content, content(store))) {
@@ -129,9 +129,9 @@ final class NeighbourMark {
   }
 
   /**
-   * Returns the path of the marker. A restored quorum may have the same cluster id as its
-   * predecessor, so a member keeps the marker in its Raft log directory, which a restore never
-   * reuses.
+   * Returns the path of the marker. A quorum member keeps it in the Raft log directory, which a
+   * restore never reuses. The cluster id alone wouldn't reveal a stale marker, because a restored
+   * quorum may have the same id as before.
    */
   private static Path of(Path store) {
     Path log = store.resolveSibling(QuorumConfig.FOLDER);

@@ -69,9 +69,9 @@ final class Planner {
   }
 
   /**
-   * Returns the origin that a store must record when it is served next to kine's table, or null if
-   * the recorded origin is already correct. Once the origin is recorded, the operator's choice of
-   * the store applies until a client writes to that table again.
+   * Returns the origin to record for a store that is served next to kine's table, or null if the
+   * recorded origin is correct. The origin preserves the operator's decision to serve the store,
+   * until a client writes to kine's table again.
    */
   static @Nullable Origin originToRecord(Survey survey, StartFlags flags, long revision) {
     KineData kine = survey.kineAt(survey.kineEndpoint());
@@ -122,8 +122,9 @@ final class Planner {
   }
 
   /**
-   * Returns the imported stores that have never been served and would be hidden by the configured
-   * store. A store without any writes would hide an import just as a new store would.
+   * Returns the imported stores that have never been served and that the configured store would
+   * hide. The configured store hides them only if it has no writes, because it is then equivalent
+   * to a new store.
    */
   private List<Finding> hiddenImports() {
     boolean unwritten =
@@ -152,14 +153,14 @@ final class Planner {
     if (failure == null) {
       return new ReplaceKineFile(store);
     }
-    // A store that has been served from the staging file must remain available after an upgrade,
-    // even if it cannot be moved.
+    // An earlier version may have served this store from the staging file. If so, keep serving it
+    // there even though it can't be moved.
     return store.wasServed() ? serve(store) : new Inaccessible(survey.endpoint(), failure);
   }
 
   /**
-   * Returns whether kine's table has changed since the import, and the import should be repeated.
-   * That is safe if the store was never served, because it then contains no data of its own.
+   * Returns whether the import should be repeated because kine's table has changed. Repeating it is
+   * safe only if the store was never served, and so has no writes of its own.
    */
   private boolean isOutdatedImport(RowanStore store) {
     Origin origin = store.origin();
@@ -185,8 +186,9 @@ final class Planner {
       return null;
     }
     EtcdData restored = unimportedRestore(store);
-    // Only an adjacent directory is a conflict, because the rollback procedure in the manual
-    // restores into default.etcd, which is not the store's directory.
+    // A restored directory conflicts with the store only if it is adjacent. The manual's rollback
+    // procedure restores into default.etcd, which is outside the store's directory and must not
+    // block startup.
     if (restored != null && survey.isAdjacent(restored)) {
       return new TwoCandidates(store, restored, Doubt.RESTORED);
     }
@@ -220,8 +222,8 @@ final class Planner {
     if (source.newestPut() > origin.revision()) {
       return new TwoCandidates(store, source, Doubt.SOURCE_NEWER);
     }
-    // With a quorum or a shared database, each host may keep its own copy of the source, and that
-    // copy may have stopped at an earlier revision than the imported copy.
+    // With a quorum or a shared database, each host may have its own copy of the source. The local
+    // copy may then be older than the one that was imported.
     boolean oneCopy =
         (store.location() instanceof Endpoint.Sqlite && !flags.isMember())
             || (source instanceof KineData kine && kine.location() instanceof Endpoint.Server);
@@ -291,7 +293,7 @@ final class Planner {
   private StartPlan withoutStore() {
     KineData inFile = survey.kineInFile();
     if (inFile != null && inFile.revision() > 0 && !flags.replacesKine()) {
-      // No flag allows an empty store to be started in kine's own file.
+      // An empty store must never be created in kine's own file, regardless of the flags.
       return new DataElsewhere(List.of(Objects.requireNonNullElse(survey.displaced(), inFile)));
     }
     if (survey.memberDirectory()) {
@@ -317,8 +319,8 @@ final class Planner {
     if (flags.role() == Role.JOINING_MEMBER) {
       return new StartEmpty(target, "the member gets its data from the quorum");
     }
-    // If the store's own file contains a kine table with client data, the file can only be a backup
-    // that an operator put there.
+    // Don't report a vanished store if its file contains a kine table with client data. Such a file
+    // can only be a backup that an operator put there.
     if (survey.vanished() != null
         && !flags.beginEmpty()
         && (inFile == null || !inFile.hasClientData())) {
@@ -345,8 +347,8 @@ final class Planner {
   }
 
   /**
-   * Returns all data that an empty store would hide, except kine tables that one of the listed
-   * stores has replaced.
+   * Returns all data that an empty store would hide. A kine table is omitted if the result includes
+   * the store that replaced it.
    */
   private List<Finding> otherData() {
     List<Finding> all =

@@ -38,9 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Builds the error message for a refused startup, including the command for each of the operator's
- * options. The message contains the number of keys in each listed location, which requires reading
- * all of those keys.
+ * Builds the error message for a refused startup, including a command for each possible remedy. The
+ * message reports the number of keys in each location, so building it reads all of those keys.
  */
 final class Refusals {
   private static final Logger LOG = LoggerFactory.getLogger(Refusals.class);
@@ -92,8 +91,9 @@ final class Refusals {
   }
 
   /**
-   * Adds advice to the error of a member that cannot join and has an etcd data directory. The other
-   * members may still be etcd servers, or this member may be the only one.
+   * Extends the error message for a member that failed to join but has an etcd data directory. The
+   * join may have failed because the other members still run etcd, or because there are no other
+   * members.
    */
   String failedJoin(String failure, EtcdData etcd) {
     String moving =
@@ -261,8 +261,8 @@ final class Refusals {
   }
 
   /**
-   * Returns the shell commands that create links at the path of a store that was set aside, so that
-   * backup jobs that use that path keep working.
+   * Returns the shell commands that link the old store's path to the new store. The links keep
+   * existing backup jobs working.
    */
   private static String linking(RowanStore former, RowanStore store) {
     Path link = file(former.location());
@@ -410,8 +410,8 @@ final class Refusals {
   }
 
   /**
-   * Returns whether the quorum uses the default cluster token. The ids of the initial members
-   * reveal this, because they are derived from the members' URLs and the token.
+   * Returns whether the quorum uses the default cluster token. This can be inferred from the
+   * initial members' ids, which are derived from their URLs and the token.
    */
   private static boolean hasDefaultToken(QuorumConfig quorum) {
     return quorum.members().stream()
@@ -470,9 +470,9 @@ final class Refusals {
   }
 
   /**
-   * Explains why a database cannot be used, and names the file's owner if that may be the cause.
-   * The container images of etcd and kine run as different users from Rowan's image, and their
-   * volumes belong to those users.
+   * Explains why a database cannot be used, and names the file's owner if ownership may be the
+   * cause. A volume created by an etcd or kine container belongs to a different user than the one
+   * in Rowan's image.
    */
   static String explain(LogException failure, Endpoint location) {
     String owner = location instanceof Endpoint.Sqlite(Path file) ? owner(file) : "";

@@ -24,8 +24,7 @@ sealed interface StartPlan {
   /**
    * Serves existing data.
    *
-   * @param unused other data that will not be served, although nothing proves that the store
-   *     includes it
+   * @param unused other data that won't be served and that may be missing from the store
    */
   record Serve(Endpoint store, String reason, List<Foreign> unused) implements Open {}
 

@@ -283,8 +283,8 @@ public final class Startup {
     try {
       return opener.open(plan.store());
     } catch (LogException.Corrupt e) {
-      // Opening a damaged kine file reports that it belongs to another program, so the survey's
-      // error is reported instead.
+      // Opening a damaged kine file fails with a misleading error, which says that the file belongs
+      // to another program. Report the survey's error instead.
       if (flags.replacesKine()
           && survey.named()
               instanceof Unreadable(Endpoint.Sqlite _, LogException.Unavailable cause)) {
@@ -305,8 +305,8 @@ public final class Startup {
   }
 
   /**
-   * Throws if another application uses a table name that a store with a history needs. This check
-   * runs before any tables are created, so that a rejection leaves no new store behind.
+   * Throws if another application already uses the name of a history table. This check runs before
+   * any tables are created, so that a failure leaves no new store behind.
    */
   private void checkNames(Endpoint store) throws LogException {
     if (config.store().history() != null && store instanceof Endpoint.Server server) {
@@ -450,8 +450,8 @@ public final class Startup {
   }
 
   /**
-   * Imports kine's table. The import also fails if another instance completed its own import first,
-   * in which case that instance's store is served.
+   * Imports kine's table. If the import fails because another instance finished its own import
+   * first, that instance's store is served.
    */
   private void importKine(Survey survey, Endpoint kine, Endpoint target)
       throws LogException, StartException {
@@ -480,13 +480,13 @@ public final class Startup {
   }
 
   /**
-   * Restores the store from the archive. Waits for an unreachable bucket, because an empty store
-   * would look like a deleted cluster.
+   * Restores the store from the archive. If the bucket is unreachable, waits instead of starting
+   * empty, because clients would conclude that all data was deleted.
    */
   private void restore(Survey survey, Endpoint target) throws LogException, StartException {
     pages.reached(Stage.RESTORING);
-    // The marker lists no neighbours, because no operator has chosen the archive over any data in
-    // the store's directory.
+    // Write a marker without neighbours, so that any other data in the directory is treated as a
+    // conflict. The operator hasn't chosen the archive over that data.
     NeighbourMark.setForNext(survey.endpoint());
     var restore = new EmptyStoreRestore(requireNonNull(config.backup()), stopAsked::isDone);
     while (!restore.attempt(target)) {

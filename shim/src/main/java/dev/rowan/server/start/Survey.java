@@ -95,8 +95,8 @@ record Survey(
   }
 
   /**
-   * Returns the data that a {@link NeighbourMark} records: the adjacent data, and the directory
-   * NAME.etcd once an etcd server has run on it.
+   * Returns the data that a {@link NeighbourMark} tracks. This is the adjacent data, plus the
+   * directory NAME.etcd if an etcd server has run on it.
    */
   List<Foreign> watched() {
     List<Foreign> watched = adjacent();
@@ -108,9 +108,9 @@ record Survey(
   }
 
   /**
-   * Returns the watched data that was written after the store was last served. Without a marker,
-   * only the store's origin can reveal such writes, because a quorum member's etcd directory is a
-   * copy of the same etcd cluster that was imported.
+   * Returns the watched data that was written after the store was last served. Without a marker, an
+   * etcd directory is compared with the store's origin instead. That comparison is valid on every
+   * quorum member, because their etcd directories are replicas of the imported cluster.
    */
   List<Foreign> writtenSince(@Nullable Origin origin) {
     return watched().stream().filter(data -> isWritten(data, origin)).toList();
@@ -124,7 +124,8 @@ record Survey(
           && data.newestPut() > origin.revision();
     }
     Long before = lastNeighbours.get(NeighbourMark.name(data));
-    // A compaction may remove the latest put, but only a restore lowers the revision.
+    // Test the revision, not the latest put, to detect a restore. A compaction can remove the
+    // latest put, but never lowers the revision.
     return before == null
         || (before != Foreign.UNKNOWN
             && data.revision() != Foreign.UNKNOWN

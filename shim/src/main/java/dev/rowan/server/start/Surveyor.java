@@ -51,8 +51,8 @@ final class Surveyor {
   private final boolean replacesKine;
 
   /**
-   * The database that version 0.1 used when it replaced kine, or null if that database is the
-   * endpoint.
+   * The database in which version 0.1 put the store when replacing kine. Null if it is the same as
+   * the endpoint.
    */
   private final Endpoint.@Nullable Server formerDatabase;
 
@@ -83,19 +83,19 @@ final class Surveyor {
   }
 
   /**
-   * Returns the database that version 0.1 would have used if this user has no permission to read
-   * it, and null otherwise.
+   * Returns the database that version 0.1 would have used, but only if access to it is denied.
+   * Otherwise returns null.
    */
   @Nullable Endpoint deniedDatabase() {
     return formerDatabase != null && formerDatabase.deniesAccess() ? formerDatabase : null;
   }
 
   /**
-   * Adds the default location of the store to the survey. A server without a name uses that
-   * location, and so does an import by default.
+   * Adds the store's default location to the survey. That location is used by a server without
+   * --name, and is the default target of an import.
    *
-   * @param served whether to report a store there even if it has been served, provided that this
-   *     server has no store of its own
+   * @param served whether to also report a previously served store in that location. Applies only
+   *     if this server has no store of its own
    */
   void lookForStoreIn(Endpoint location, boolean served) {
     unnamed = location;
@@ -124,8 +124,8 @@ final class Surveyor {
   }
 
   /**
-   * Repeats a survey while a store is open. The open store is described by the state in which it
-   * was loaded.
+   * Repeats a survey after a store has been opened. For that store, the survey uses the loaded
+   * state instead of reading the database again.
    */
   Survey survey(Survey before, Endpoint location, Store opened) throws LogException {
     if (location.equals(endpoint)) {
@@ -213,8 +213,8 @@ final class Surveyor {
 
   private @Nullable Unreadable unreadable(Endpoint location, LogException cause)
       throws LogException {
-    // If the store was found without libpq's environment variables, those variables may point to a
-    // database that is unreachable.
+    // The store was found without using libpq's environment variables. Ignore the error, because
+    // those variables may point to an unreachable database.
     if (location instanceof Endpoint.Server
         && (isElsewhere(endpoint) || isElsewhere(formerDatabase))) {
       return null;
@@ -259,8 +259,8 @@ final class Surveyor {
   }
 
   /**
-   * Finds a store in the same directory that was imported from kine's file for a server that
-   * doesn't run as {@code rowan kine}.
+   * Finds a store in the default file of the same directory, if it was imported from kine. Such an
+   * import was intended for a server that doesn't run as {@code rowan kine}.
    */
   private void addImported(List<Finding> found, Path file) throws LogException {
     if (!file.endsWith(Endpoint.DEFAULT_FILE)
@@ -273,7 +273,7 @@ final class Surveyor {
     }
   }
 
-  /** Finds evidence that a file without a store once contained one. */
+  /** Looks for evidence that the file used to contain a store. */
   private void addRemains(List<Finding> found, Path file) throws LogException {
     var kineFile = new KineFile(file);
     Path kept = kineFile.kept();
@@ -385,7 +385,7 @@ final class Surveyor {
             case KINE -> kineSource(Path.of(origin.place()), neighbours);
           };
     } catch (InvalidPathException e) {
-      // The path may have been recorded on a host with a different locale.
+      // The recorded path may be invalid here if it was written on a host with a different locale.
       source = null;
     }
     // A store with the same cluster id is either this store, or the original from which this backup

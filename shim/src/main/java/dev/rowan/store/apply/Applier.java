@@ -49,9 +49,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies commands to a pending batch, like etcd's apply layer. It reads only the batch and the
- * committed state that the batch builds on, so the same commands in the same order produce the same
- * batch on every instance.
+ * Applies commands to a pending batch, like etcd's apply layer. The result depends only on the
+ * batch and the committed state. The same sequence of commands therefore produces the same batch on
+ * every instance.
  */
 public final class Applier {
   /** The bucket of the meta row that stores the latest term. */
@@ -144,8 +144,7 @@ public final class Applier {
   }
 
   /**
-   * Returns the last revisions of the batch that were caused by lease expiry rather than by a
-   * client.
+   * Returns the batch's latest range of revisions created by lease expiry rather than by a client.
    */
   public Expiries expiries() {
     return expiries;
@@ -289,7 +288,7 @@ public final class Applier {
     }
     List<Lease> ended = leases.ended(expire.leasesMax(), expire.overdue());
     if (!follower.owns()) {
-      // Leases expire only at the source, and don't expire at all while the store is frozen.
+      // A mirror's leases expire at the source, and a frozen store's leases don't expire at all.
       ended.forEach(leases::renew);
       return 0;
     }
@@ -315,8 +314,8 @@ public final class Applier {
   }
 
   /**
-   * Rejects a command that an active alarm forbids (M-11, M-12). This check precedes the permission
-   * check and the lookup of anything that the request refers to (C-11).
+   * Rejects a command that an active alarm forbids (M-11, M-12). This check runs before the
+   * permission check and before any lookups (C-11).
    */
   private void checkAlarms(Command<?> command) {
     Alarms alarms = meta.alarms().current();

@@ -102,8 +102,8 @@ final class Compares {
   }
 
   /**
-   * Evaluates a compare for one key (KV-50, KV-51). If the compare's union field doesn't match its
-   * target, the operand is 0, which is what the generated getters return.
+   * Evaluates a compare for one key (KV-50, KV-51). If the compare has no value for its target, the
+   * operand defaults to 0, as in the generated protobuf getters.
    */
   private boolean holdsFor(Compare compare, @Nullable KeyEntry entry) throws LogException {
     int order;
@@ -148,8 +148,8 @@ final class Compares {
     List<ByteString> values = new ArrayList<>(ids.length);
     for (@Nullable KeyValue kv : state.values(ids)) {
       if (kv == null) {
-        // This can only happen in an outdated view, because the latest row of a live key in the
-        // current state is never pruned.
+        // A row can be missing only in a stale view, because a live key's current row is never
+        // pruned.
         throw EtcdError.COMPACTED.exception();
       }
       values.add(kv.getValue());

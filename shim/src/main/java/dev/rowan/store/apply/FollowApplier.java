@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Applies the changes that a mirror copies from its source, and changes of ownership. The ownership
- * is stored in the log, so the order of the log determines whether the store is a mirror or the
- * owner when a command is applied. Runs on the sequencer's thread.
+ * Applies ownership changes, and the changes that a mirror copies from its source. Ownership is
+ * stored in the log, so a command's position in the log determines whether the store applies it as
+ * a mirror or as the owner. Runs on the sequencer's thread.
  */
 public final class FollowApplier {
   private static final int COMPARED_MAX = 500;
@@ -57,7 +57,7 @@ public final class FollowApplier {
     return FollowRows.owns(ownership.current());
   }
 
-  /** Rejects a client command that only the owner may apply, unless this store is the owner. */
+  /** Rejects a client command if it requires ownership and this store isn't the owner. */
   void checkOwner(Command<?> command) {
     if (owns()) {
       return;
@@ -190,8 +190,8 @@ public final class FollowApplier {
   }
 
   /**
-   * Removes a lease that no longer exists at the source. The lease is retained until the deletions
-   * of its keys have been copied.
+   * Removes a lease that no longer exists at the source. Does nothing while the lease still has
+   * keys, because their deletions must be copied first.
    */
   private void forget(long leaseId) {
     Lease lease = leases.find(leaseId);

@@ -76,8 +76,8 @@ public record MetaState(
   }
 
   /**
-   * Applies one of a mirror's rows. A store that becomes the owner resets each lease to its full
-   * TTL, because it has not seen the renewals.
+   * Applies one of the {@link FollowRows}. When the store becomes the owner, each lease is reset to
+   * its full TTL, because the mirror didn't see the renewals.
    */
   private void applyFollow(MetaRow row) {
     ownership.apply(row);
@@ -118,8 +118,8 @@ public record MetaState(
     } else if (lease != null && lease.ttlSeconds() == LeaseRows.ttlSeconds(blob)) {
       leases.renew(lease);
     } else {
-      // If the lease was revoked and then granted again, the deletions of its old keys are applied
-      // afterwards.
+      // The lease is new, or was revoked and granted again. In the second case, its old keys are
+      // deleted in a later step.
       leases.set(leaseId, LeaseRows.ttlSeconds(blob));
     }
   }

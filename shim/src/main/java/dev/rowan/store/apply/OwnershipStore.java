@@ -37,8 +37,8 @@ public final class OwnershipStore {
   }
 
   /**
-   * Makes the store fail if another instance gives up the ownership. This instance has no
-   * connection to the source, so it would otherwise serve stale reads.
+   * Makes the store fail if another instance turns it into a mirror or freezes it. This instance
+   * has no connection to a source, so it would otherwise serve stale reads.
    */
   public void requireOwner() {
     ownerOnly = true;

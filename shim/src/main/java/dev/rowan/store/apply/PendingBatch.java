@@ -113,7 +113,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     return sub > 0;
   }
 
-  /** Returns the revision that the current command's changes are assigned. */
+  /** Returns the revision for the current command's changes. */
   long nextRevision() {
     return revision + 1;
   }
@@ -179,8 +179,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
 
   private long nextId() {
     if (sub > RowId.SUB_MAX) {
-      // The number of changes has already been checked, so only a transaction that deletes its own
-      // puts can reach this point.
+      // The number of changes was checked in advance. That check misses only one case: a
+      // transaction that deletes keys it has just put.
       throw new IllegalStateException("more changes than a revision can hold");
     }
     return RowId.of(nextRevision(), sub++);
@@ -200,8 +200,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
   }
 
   /**
-   * Adds a meta row that no command interprets, unless a command in this batch has already set that
-   * row.
+   * Adds an opaque meta row. Does nothing if a command in this batch has already set the same row.
    */
   public void addMeta(MetaRow row) {
     meta.putIfAbsent(new MetaKey(row.bucket(), row.id()), row);

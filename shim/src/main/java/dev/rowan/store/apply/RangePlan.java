@@ -36,8 +36,8 @@ public record RangePlan(boolean filtered, boolean keyOrder, long rowsMax, boolea
   }
 
   /**
-   * Returns the number of rows to collect. If the request has a sort target but no sort order, one
-   * row more than the limit is included in the sort.
+   * Returns the number of rows to collect. If the request has a sort target but no sort order,
+   * limit + 1 rows are collected and then sorted.
    */
   private static long rowsMax(long limit, boolean keyOrder) {
     return keyOrder || limit == Long.MAX_VALUE ? limit : limit + 1;

@@ -17,17 +17,17 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the rows of the last few seconds, limited to a number of bytes. The oldest row is
- * evicted first, regardless of how often it is read. This class is thread-safe; a call holds the
- * lock while it copies one row.
+ * A size-limited cache of the rows from the last few seconds. The oldest row is evicted first,
+ * regardless of how often it is read. This class is thread-safe; a call holds the lock while it
+ * copies one row.
  *
  * <p>The encoded rows are stored consecutively in off-heap chunks. On the heap, each row would live
  * just long enough for the garbage collector to promote it to the old generation.
  */
 final class RecentValues {
   /**
-   * A chunk that hasn't been written to for this long is reused, so that a store with few writes
-   * needs few chunks.
+   * The time since its last write after which a chunk is reused. Reuse keeps the cache small when
+   * there are few writes.
    */
   static final Duration KEPT = Duration.ofSeconds(5);
 
@@ -48,8 +48,8 @@ final class RecentValues {
   private final List<Chunk> chunks = new ArrayList<>();
 
   /**
-   * Chunks whose rows have been evicted. They are reused because the garbage collector would free
-   * them too late.
+   * Chunks whose rows have been evicted. They are reused because the garbage collector is slow to
+   * free off-heap memory.
    */
   private final List<Chunk> spare = new ArrayList<>();
 
@@ -106,9 +106,7 @@ final class RecentValues {
     }
   }
 
-  /**
-   * Appends a chunk, reusing an old chunk if the cache is full or that chunk's rows have expired.
-   */
+  /** Appends a chunk. Reuses an old chunk if its rows have expired or the cache is full. */
   private void addChunk(long now) {
     while (chunks.size() == CHUNKS_MAX
         || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > KEPT.toNanos())) {

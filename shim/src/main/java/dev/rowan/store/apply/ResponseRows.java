@@ -21,20 +21,20 @@ public final class ResponseRows implements AutoCloseable {
   private static final int PIECE_ROWS = 1_000;
 
   /**
-   * The maximum number of rows read in one piece from a local file. Small pieces add no cost there,
-   * and mean that fewer rows are read twice.
+   * The maximum number of rows read in one piece from a local file. Extra queries are cheap there,
+   * and smaller pieces waste less work when one has to be read again.
    */
   static final int LOCAL_PIECE_ROWS = 128;
 
   /**
-   * The size assumed for each row of the smallest piece, which is read without a size limit. A
-   * value may be as large as 1.5 MiB.
+   * The worst-case row size, given that a value may be as large as 1.5 MiB. It determines how many
+   * rows can safely be read without a size limit.
    */
   private static final int ROW_BYTES_MAX = 2 << 20;
 
   /**
-   * A response smaller than the limit divided by this number is allowed even while large responses
-   * use all the memory.
+   * Defines a small response, as one of at most 1/64 of the memory limit. Small responses are
+   * allowed even when large ones have used up the memory.
    */
   private static final int SMALL_PART = 64;
 

@@ -26,9 +26,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An instance's in-memory state of its log: the key index, recent values, leases and other meta
- * state, and the head that they correspond to. Only the sequencer's thread changes this state. Any
- * thread may read the head, the index's published view, and the committed state of each component.
+ * The in-memory state that an instance builds from its log: the key index, recent values, leases
+ * and other meta state, and the corresponding head. Only the sequencer's thread changes this state.
+ * Any thread may read the head, the index's published view, and the committed state of each
+ * component.
  */
 public final class StoreState {
   /** The meta bucket that stores the term. */
@@ -226,8 +227,8 @@ public final class StoreState {
   }
 
   /**
-   * Returns the total size in bytes of the rows of all retained revisions and of the leases. May be
-   * called from any thread.
+   * Returns the total size in bytes of all retained revisions and all leases. May be called from
+   * any thread.
    */
   public long rowBytes() {
     return index.view().bytes().kept() + (long) leases() * KeyEntry.ROW_BYTES;

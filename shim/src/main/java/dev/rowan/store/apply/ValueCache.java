@@ -35,14 +35,14 @@ public final class ValueCache {
    */
   private static final int REGION_BYTES = 1 << 20;
 
-  /** The cache size is divided by this number to get the share that is reserved for recent rows. */
+  /** The divisor for the recent rows' share of the cache: 4 reserves a quarter. */
   private static final int RECENT_SHARE = 4;
 
   /**
-   * The maximum size of the cache of latest rows if the log is a local file. A small cache is
-   * enough, because the kernel caches the file's pages and reading a row takes only a few
-   * microseconds. In contrast, each byte on the heap needs another byte of headroom for the garbage
-   * collector.
+   * The maximum size of the latest-row cache when the log is a local file. A small cache is enough,
+   * because reading a row from the kernel's page cache takes only a few microseconds. A large cache
+   * would be costly, because the garbage collector needs as much free heap as the cache itself
+   * uses.
    */
   private static final long LOCAL_BYTES_MAX = 32L << 20;
 
@@ -103,9 +103,8 @@ public final class ValueCache {
   }
 
   /**
-   * Returns the number of bytes that a reader fetches at a time. This is a small fraction of the
-   * memory limit for responses, because the bytes count towards that limit only after they have
-   * been fetched.
+   * Returns the number of bytes that a reader fetches at a time. Fetched bytes count towards the
+   * response memory limit only afterwards, so each fetch must be a small fraction of that limit.
    */
   public long pieceBytes() {
     return Math.min(PIECE_BYTES_MAX, responseBytesMax / 16);
@@ -121,9 +120,10 @@ public final class ValueCache {
   }
 
   /**
-   * Adds the row of a change that is about to be published. If the log is a local file, the row is
-   * cached on the heap only if it is read later. Most rows are replaced within seconds without
-   * being read, and the garbage collector would copy each of them several times.
+   * Adds the row of a change that is about to be published. If the log is a local file, the row
+   * isn't cached on the heap until it is read. Most rows are replaced within seconds without being
+   * read, so caching them would only add work for the garbage collector, which would copy each one
+   * several times.
    */
   public void add(Change change) {
     if (change.previousId() != 0) {
@@ -162,7 +162,9 @@ public final class ValueCache {
     return row == null ? recent.get(id) : row;
   }
 
-  /** Returns the row if it is cached on the heap and therefore needs no copying, or null. */
+  /**
+   * Returns the row if it is cached on the heap, where it needs no copying. Returns null otherwise.
+   */
   public @Nullable KeyValue onHeap(long id) {
     return newest.getIfPresent(id);
   }
@@ -179,8 +181,8 @@ public final class ValueCache {
   }
 
   /**
-   * Reads the rows of watch events. They are cached only as recent rows, because other watchers may
-   * need them soon, but they won't be needed later.
+   * Reads the rows of watch events. They go only into the cache of recent rows, because other
+   * watchers need them only for a short time.
    */
   public boolean readEvents(long[] ids, @Nullable KeyValue[] found, long bytesMax)
       throws LogException {

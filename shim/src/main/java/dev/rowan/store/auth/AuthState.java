@@ -118,8 +118,8 @@ public final class AuthState {
   }
 
   /**
-   * Rejects a caller whose signed token has an older auth revision. Since that revision, the user
-   * may have been deleted or the password changed, and the token wouldn't reflect that.
+   * Rejects a caller whose signed token has an older auth revision. The user may have been deleted,
+   * or the password changed, since the token was issued.
    */
   public void requireRevision(Caller caller) {
     if (enabled

@@ -39,10 +39,9 @@ public final class AuthStore {
   }
 
   /**
-   * Returns whether the permissions may be stale: another instance may have changed them and then
-   * written rows that are already visible here, although this instance hasn't read the permission
-   * change yet. This happens while it reads a large number of rows page by page. May be called from
-   * any thread.
+   * Returns whether the permissions may be stale. This happens while this instance reads a large
+   * number of another instance's rows page by page. Those rows become visible before any permission
+   * change that preceded them. May be called from any thread.
    */
   public boolean behind() {
     return behind;
@@ -174,9 +173,9 @@ public final class AuthStore {
   }
 
   /**
-   * Resets the store before all its rows are reapplied, discarding users, roles, settings, and any
-   * tokens that are not among the rows. Readers see the old state until {@link #commit}, except
-   * that tokens are removed immediately.
+   * Resets the store before all its rows are reapplied. Discards the users, roles and settings, and
+   * keeps only the tokens that appear in the given rows. Readers see the old state until {@link
+   * #commit}, except that tokens are removed immediately.
    */
   public void reset(List<MetaRow> rows) {
     working = AuthState.initial();

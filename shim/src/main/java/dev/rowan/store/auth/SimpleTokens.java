@@ -19,20 +19,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The set of valid simple tokens (A-9). A token consists of sixteen random letters, a dot, and the
- * log position at which it was issued, so another instance knows the token once it has read the log
- * up to that position. A token expires one TTL after its last use. Only the digests of tokens are
- * stored.
+ * log position at which it was issued. Another instance can validate the token once it has read the
+ * log up to that position. A token expires one TTL after its last use. Only the digests of tokens
+ * are stored.
  *
  * <p>Any thread may use a token. Only the sequencer's thread adds and removes tokens, and {@link
  * #rollback} undoes its changes since the last {@link #commit}. Other threads see these changes
  * immediately. That is harmless, because no client receives a token before the commit, and a
  * removed token is merely rejected slightly early.
  *
- * <p>With a shared log, each token is also stored as a meta row. An instance on which the token is
- * used rewrites the row once half the TTL has passed. Until then, the other instances don't know
- * that the token was used. Every instance therefore retains a token for one and a half TTLs after
- * its row was written, so that no instance expires a token that was used on another instance within
- * the TTL.
+ * <p>With a shared log, each token is also stored as a meta row. Using a token rewrites its row
+ * only if the row is at least half a TTL old, so other instances don't see earlier uses. To allow
+ * for those uses, every instance keeps a token valid for 1.5 TTLs after its row was written.
  *
  * <pre>
  * TTL 10 s      0        4              10     14             15
@@ -100,7 +98,7 @@ public final class SimpleTokens {
     return letters.toString();
   }
 
-  /** Returns the log position at the end of a token, or -1 if the string isn't a token. */
+  /** Returns the log position encoded in a token's suffix, or -1 if the string isn't a token. */
   public static long position(String token) {
     int dot = token.indexOf('.');
     if (dot < 0 || dot + 1 == token.length()) {
@@ -172,8 +170,8 @@ public final class SimpleTokens {
   }
 
   /**
-   * Returns how long a token remains valid after its row is written, unless it is used on this
-   * instance.
+   * Returns how long a token remains valid after its row is written. Using the token on this
+   * instance can extend that time.
    */
   private long lastsNanos() {
     return shared ? ttlNanos + ttlNanos / 2 : ttlNanos;
@@ -186,7 +184,8 @@ public final class SimpleTokens {
   }
 
   /**
-   * Adds a new token, or extends the lifetime of a token whose row another instance has rewritten.
+   * Adds a new token. If the token already exists because another instance rewrote its row, extends
+   * its lifetime instead.
    */
   void add(ByteString digest, String user) {
     long now = nanoTime.getAsLong();

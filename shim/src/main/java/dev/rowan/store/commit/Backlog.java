@@ -32,21 +32,18 @@ import org.jspecify.annotations.Nullable;
  * clients, or if the last delay gained nothing.
  */
 final class Backlog {
-  /**
-   * The maximum number of queued commands. etcd also rejects requests, at a backlog of 5,000
-   * (C-10).
-   */
+  /** The maximum number of queued commands. etcd has a similar limit of 5,000 (C-10). */
   private static final int COMMANDS_MAX = 10_000;
 
   /**
-   * The maximum number of commands in a batch. It limits a commit, and therefore every client's
-   * wait, to a few milliseconds.
+   * The maximum number of commands in a batch. This keeps each commit, and therefore each client's
+   * wait, down to a few milliseconds.
    */
   private static final int BATCH_COMMANDS_MAX = 1_000;
 
   /**
-   * The maximum size of a batch in bytes while several owners are writing. A batch of this size
-   * commits in a few milliseconds.
+   * The maximum size of a batch in bytes while several key owners (such as namespaces) are writing.
+   * A batch of this size commits in a few milliseconds.
    */
   private static final long CONTENDED_BATCH_BYTES_MAX = 512 << 10;
 
@@ -56,7 +53,7 @@ final class Backlog {
   /** The fraction of the previous batch's clients that the next batch waits for. */
   private static final double AWAITED_SHARE = 0.9;
 
-  /** The number of batches that are appended without a delay after a delay has gained nothing. */
+  /** The number of batches for which the delay is skipped after it has proved ineffective. */
   private static final int UNDELAYED_BATCHES = 32;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -84,8 +81,8 @@ final class Backlog {
   }
 
   /**
-   * Adds work to the queue. Returns the items that don't fit, which may be previously queued items
-   * rather than the new one.
+   * Adds work to the queue. Returns the items evicted for lack of room, which don't necessarily
+   * include the new item.
    */
   List<Queued> offer(Queued queued) {
     return locked(() -> {
@@ -127,7 +124,7 @@ final class Backlog {
   }
 
   /**
-   * Waits for more commands to follow the first one, for at most half the duration of the last
+   * Waits for more commands to join the batch. The wait is limited to half the duration of the last
    * batch.
    */
   void awaitMore() {
@@ -177,10 +174,7 @@ final class Backlog {
     delayNanos = Math.min(DELAY_MAX.toNanos(), nanos / 2);
   }
 
-  /**
-   * Returns how many commands should be queued behind the first before a batch starts, or 0 if
-   * there is no minimum.
-   */
+  /** Returns how many additional commands a batch should wait for, or 0 if it shouldn't wait. */
   int wanted() {
     return wanted;
   }

@@ -44,8 +44,8 @@ final class BatchCommit {
   private static final Logger log = LoggerFactory.getLogger(BatchCommit.class);
 
   /**
-   * The maximum total size in bytes of the requests, or of the rows, in a batch. A single larger
-   * request forms a batch of its own.
+   * The maximum size of a batch in bytes. The limit applies to both its requests and its rows. A
+   * larger request gets a batch of its own.
    */
   static final long BATCH_BYTES_MAX = 4L << 20;
 
@@ -169,8 +169,8 @@ final class BatchCommit {
   }
 
   /**
-   * Rejects the writes in a batch for lack of space. If there are none, rejects the lease renewals,
-   * which also need space.
+   * Rejects a batch's writes because the database is out of space. If the batch has no writes,
+   * rejects its lease renewals, which also need space.
    */
   private void rejectForSpace(List<QueuedCommand<?>> batch, LogException.Full e) {
     state.rollback();
@@ -220,8 +220,8 @@ final class BatchCommit {
   }
 
   /**
-   * Pauses after a query that got no response, and drops the commands whose clients are no longer
-   * waiting. Appends with an unknown outcome are resolved by {@link #appendUntilKnown}.
+   * Pauses after an unanswered query, and drops the commands whose clients have stopped waiting.
+   * Appends with an unknown outcome are handled separately, by {@link #appendUntilKnown}.
    */
   private void awaitLog(List<QueuedCommand<?>> batch, LogException e) throws InterruptedException {
     state.rollback();
@@ -250,8 +250,8 @@ final class BatchCommit {
       List<QueuedCommand<?>> applied = batch.subList(0, responses.size());
       Expiries expired = expiries.plus(applier.expiries());
       if (!expired.equals(expiries) && !state.backupNotes().isEmpty()) {
-        // The backup must be able to distinguish these revisions from client writes even after a
-        // crash.
+        // Persist the range of lease expiries, so that the backup can tell them from client writes
+        // even after a crash.
         pending.addMeta(expired.row(StoreState.BACKUP_BUCKET));
       }
       if (pending.isEmpty()) {
@@ -274,11 +274,11 @@ final class BatchCommit {
   }
 
   /**
-   * Applies commands until the pending batch reaches the size limit of a transaction or contains a
-   * compaction, because the commit listener has to see every compaction (M-5).
+   * Applies commands until the pending batch reaches the transaction size limit. A compaction also
+   * ends the batch, because the commit listener must see every compaction (M-5).
    *
-   * @return one action per applied command that sends its response, or null if a command failed
-   *     partway and was dropped, in which case the remaining commands must be applied again
+   * @return an action for each applied command, which sends its response. Null if a command failed
+   *     partway and was dropped; the remaining commands must then be applied again
    */
   private @Nullable List<Runnable> apply(
       List<QueuedCommand<?>> batch, Applier applier, PendingBatch pending) throws LogException {
@@ -353,13 +353,13 @@ final class BatchCommit {
   }
 
   /**
-   * Appends a batch. If the connection is lost during the commit, the append is retried with the
-   * same batch, because its token and the head's position show whether it is already in the log.
+   * Appends a batch, retrying if the connection is lost during the commit. Retrying is safe because
+   * the batch's token and the head's position show whether the batch is already in the log.
    *
    * @param waiting the batch's commands, which are failed and removed if the outcome can't be
    *     determined
-   * @return whether a recovery intervened, in which case the batch was read back from the log and
-   *     has already been published
+   * @return true if a recovery intervened. The batch has then been read back from the log and
+   *     published
    */
   private boolean appendUntilKnown(Batch batch, List<QueuedCommand<?>> waiting)
       throws LogException, InterruptedException {
@@ -399,9 +399,9 @@ final class BatchCommit {
   }
 
   /**
-   * Resolves a batch that was sent to the previous database server. The standby may have received
-   * it, or another instance may have replayed it. Otherwise it can only be appended if the head
-   * hasn't moved.
+   * Retries a batch that was sent to the previous database server. The batch may already be in the
+   * log, through replication or another instance's replay. If it isn't, the append succeeds only if
+   * the head hasn't moved.
    */
   private void appendAfterRecovery(Batch batch) throws LogException, InterruptedException {
     reader.recoverIfDue();
@@ -413,9 +413,9 @@ final class BatchCommit {
   }
 
   /**
-   * Waits before retrying a batch whose outcome is unknown, provided that a client is still waiting
-   * for it. An abandoned batch may nevertheless be in the log, in which case the next batch finds
-   * it as if another instance had written it.
+   * Pauses before retrying a batch whose outcome is unknown, or gives up if no client is waiting.
+   * An abandoned batch may still have reached the log. The next commit then treats it as another
+   * instance's batch.
    */
   private void awaitRetry(LogException e, List<QueuedCommand<?>> waiting)
       throws LogException.Unavailable, InterruptedException {

@@ -21,7 +21,7 @@ final class CommitClock {
   private long storedNanos;
 
   /**
-   * Creates a clock that is switched off, so that it reports times as unknown.
+   * Creates a clock that is initially disabled, so it reports times as unknown.
    *
    * @param millis supplies the milliseconds since 1970
    * @param nanoTime a monotonic clock

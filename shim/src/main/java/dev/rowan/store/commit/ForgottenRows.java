@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Collects the rows that are in the log but no longer in the index, along with their end revisions.
- * Such rows were pruned, and a failover then undid the pruning. Not thread-safe.
+ * Collects the rows that are in the log but missing from the index, along with their end revisions.
+ * Such rows appear when a failover undoes pruning. Not thread-safe.
  */
 final class ForgottenRows implements CommitLog.LoadVisitor {
   private final KeyIndexView view;
   private final Predicate<byte[]> kept;
 
   /**
-   * The collected puts whose key's next change hasn't been visited yet, as indexes into {@link
+   * The collected puts whose end revision isn't known yet. Maps each key to an index into {@link
    * #ids}.
    */
   private final Map<ByteString, Integer> open = new HashMap<>();
@@ -74,7 +74,7 @@ final class ForgottenRows implements CommitLog.LoadVisitor {
     return size;
   }
 
-  /** Returns row IDs in ascending order, so that a key's deletion is removed after its puts. */
+  /** Returns row IDs in ascending order, so that a key's tombstone is removed after its puts. */
   long[] ids(int from, int to) {
     return Arrays.copyOfRange(ids, from, to);
   }

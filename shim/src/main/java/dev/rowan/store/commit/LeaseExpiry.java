@@ -40,9 +40,8 @@ public final class LeaseExpiry {
   }
 
   /**
-   * Checks once for expired leases. With a shared database, an instance that isn't the leader
-   * revokes a lease only if the leader has failed to do so. If the leader is elected, only the
-   * leader revokes leases.
+   * Checks once for expired leases. In a quorum, only the leader revokes them. With a shared
+   * database, another instance steps in if the leader fails to do so.
    *
    * @param leases whether the store has any leases; without leases, there is no need to wake the
    *     sequencer

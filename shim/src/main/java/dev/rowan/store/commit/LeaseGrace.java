@@ -5,13 +5,13 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Extends leases by the duration of outages. While nothing can be committed, no lease can be
- * renewed, so lease holders must not be penalized (L-8). Runs on the sequencer's thread, except for
- * {@link #headRequested} and {@link #headReceived}.
+ * Extends leases by the duration of outages, because clients can't renew leases while nothing can
+ * be committed (L-8). Runs on the sequencer's thread, except for {@link #headRequested} and {@link
+ * #headReceived}.
  *
- * <p>An outage starts at the beginning of the round of work during which the log failed or didn't
- * respond, and lasts until an append succeeds. An instance that doesn't write detects an outage
- * when its queries for the head get no response.
+ * <p>If the log fails or hangs during a round of work, the outage is measured from the start of
+ * that round. It lasts until an append succeeds. An instance that doesn't write detects an outage
+ * when its queries for the head go unanswered.
  *
  * <pre>
  * time     0 s              40                 42
@@ -55,8 +55,8 @@ final class LeaseGrace {
   }
 
   /**
-   * Returns whether there is an outage that only a successful append can end. This excludes a log
-   * that is merely unresponsive, because that condition ends with its next response.
+   * Returns whether an outage is in progress that will last until an append succeeds. An unanswered
+   * query doesn't count, because any response from the log ends that condition.
    */
   boolean inOutage() {
     return outageNanos != 0;
@@ -76,9 +76,9 @@ final class LeaseGrace {
   }
 
   /**
-   * Discards the current outage, because another instance is appending and this instance can't
-   * observe when the outage ends. The outage must not extend leases when this instance resumes
-   * appending, because its first step then is to reset every lease to its full TTL.
+   * Discards the current outage because another instance has become the writer, so this instance
+   * won't see the outage end. No extension is needed: if this instance becomes the writer again, it
+   * first resets every lease to its full TTL.
    */
   void notAppending() {
     outageNanos = 0;

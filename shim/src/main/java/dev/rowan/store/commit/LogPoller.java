@@ -17,10 +17,11 @@ import org.slf4j.LoggerFactory;
  * Detects appends by other instances to a shared log, and has the sequencer read them. The poller
  * receives notifications from the database, and also polls the head periodically.
  *
- * <p>The polling interval is one twentieth of the time since a poll last found an append for which
- * there was no notification. It is one second if the database sends notifications or if nothing is
- * being written. With MySQL, which has no notifications, a change made three seconds after the
- * previous one is detected within 150 ms, and a change made immediately after it within 10 ms.
+ * <p>The polling interval is one second if the database sends notifications or the store is idle.
+ * When a poll finds an append that wasn't notified, polling speeds up: the interval becomes one
+ * twentieth of the time since that poll. For example, MySQL has no notifications. A change is then
+ * detected within 10 ms if it immediately follows another change, and within 150 ms if it comes
+ * three seconds later.
  */
 public final class LogPoller implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogPoller.class);
@@ -33,7 +34,10 @@ public final class LogPoller implements AutoCloseable {
    */
   public static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
-  /** The polling interval is the time since a poll last found an append, divided by this value. */
+  /**
+   * Determines the polling interval: {@code interval = time since an append was found /
+   * PAUSE_DIVISOR}.
+   */
   private static final int PAUSE_DIVISOR = 20;
 
   private final SharedLog revisionLog;
@@ -102,8 +106,8 @@ public final class LogPoller implements AutoCloseable {
       long position = sequencer.positionToReach();
       sequencer.grace().headReceived();
       if (position > index.view().position()) {
-        // At most one sync is queued, because otherwise a long recovery would leave many of them
-        // queued ahead of the writes.
+        // Queue at most one sync. Otherwise, syncs would pile up ahead of the writes during a long
+        // recovery.
         if (polled.isDone()) {
           polled = sequencer.sync(position, true);
         }

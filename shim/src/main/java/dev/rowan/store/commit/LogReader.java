@@ -25,9 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads the batches that other instances appended to the log, and acquires the write lock when
- * other instances are writing concurrently. Without the lock, the work of applying a conflicting
- * batch is wasted, and the instance that won the race keeps winning. Runs on the sequencer's
- * thread, and may block.
+ * other instances are writing concurrently. Without the lock, conflicts would waste work, and one
+ * instance could starve the others. Runs on the sequencer's thread, and may block.
  */
 final class LogReader {
   private static final Logger log = LoggerFactory.getLogger(LogReader.class);
@@ -35,7 +34,10 @@ final class LogReader {
   /** The maximum number of rows per page when reading other instances' changes. */
   private static final int SYNC_ROWS_MAX = 10_000;
 
-  /** How long appends use the write lock after another instance has appended. */
+  /**
+   * How long this instance keeps using the write lock after it detects an append by another
+   * instance.
+   */
   private static final Duration CONTENDED = Duration.ofSeconds(1);
 
   private final CommitLog revisionLog;
@@ -51,15 +53,15 @@ final class LogReader {
   /** Whether the log has been bound to another database server, or has lost writes. */
   private boolean disrupted;
 
-  /** Rows attached to a lease that won't be read until a later page. */
+  /** Rows whose lease hasn't been read yet, because it is on a later page. */
   private final List<LogRow> unattached = new ArrayList<>();
 
   /** When an append by another instance was last detected. */
   private long contendedNanos;
 
   /**
-   * The changes that other instances appended before this instance acquired the write lock, or null
-   * once they have been applied.
+   * The changes that other instances appended before this instance acquired the write lock. Null
+   * once the changes have been applied.
    */
   private CommitLog.@Nullable Changes unread;
 
@@ -137,7 +139,8 @@ final class LogReader {
     if (shared != null) {
       endTurn();
     }
-    // The final step of a switch may be among the lost writes.
+    // A switch in progress counts as ownership, because its final step may be among the lost
+    // writes.
     Phase phase = state.ownership().committed().ownership().getPhase();
     failover.recover(state.head(), phase == Phase.OWN || phase == Phase.SWITCHING);
     if (failover.hasSkipped(state.head())) {
@@ -158,11 +161,11 @@ final class LogReader {
   }
 
   /**
-   * Reads and publishes the batches that other instances appended, or reloads the whole log if they
-   * have been pruned.
+   * Reads and publishes the batches that other instances appended. If those batches have been
+   * pruned, reloads the whole log instead.
    *
-   * @param certain whether the log is known to contain unread batches, although a recovery may have
-   *     read them already
+   * @param certain whether the log is known to contain new batches. A recovery may have read them
+   *     in the meantime
    */
   void sync(boolean certain) throws LogException {
     long before = state.head().position();
@@ -220,7 +223,7 @@ final class LogReader {
 
   private void apply(CommitLog.Changes read) {
     if (read.more()) {
-      // Permission changes made among these rows only arrive with the last page.
+      // The permissions may be stale until the last page, which carries the auth changes.
       state.meta().auth().setBehind(true);
     }
     if (failover != null) {
@@ -245,8 +248,7 @@ final class LogReader {
   }
 
   /**
-   * Attaches keys to leases that were read after the keys, which happens because meta rows arrive
-   * last.
+   * Attaches the keys that were read before their leases. Leases are meta rows, which arrive last.
    */
   private void attach() {
     for (LogRow row : unattached) {

@@ -17,7 +17,10 @@ final class ProgressWatch {
 
   static final Duration PERIOD = Duration.ofSeconds(1);
 
-  /** The minimum CPU time per period that indicates a running computation. */
+  /**
+   * The sequencer counts as computing, rather than stalled, if it uses at least this much CPU time
+   * per period.
+   */
   private static final Duration COMPUTING_MIN = PERIOD.dividedBy(20);
 
   private final Clock clock;

@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repeats the pruning that the database lost in a failover. The affected rows are back in the log,
- * but no longer in the index. If only the deletion of such a key were pruned, the key would
- * reappear at the next startup, and in the meantime the rows are missing from the history. Other
- * pruning and history reads therefore wait for the repair, but writes don't. Thread-safe.
+ * but are missing from both the index and the history. Pruning a key's tombstone before its older
+ * rows would resurrect the key at the next startup. Regular pruning and history reads therefore
+ * wait for the repair, but writes don't. Thread-safe.
  */
 public final class PruningRepair {
   private static final Logger LOG = LoggerFactory.getLogger(PruningRepair.class);
@@ -35,7 +35,7 @@ public final class PruningRepair {
   private final Steps steps;
   private final Host host;
 
-  /** The number of database server changes for which the repair has completed. */
+  /** The value of the server change counter at the last completed repair. */
   private volatile int repaired;
 
   private volatile CompletableFuture<?> running = CompletableFuture.completedFuture(null);
@@ -43,8 +43,8 @@ public final class PruningRepair {
   private volatile boolean closed;
 
   /**
-   * Runs a step between two batches, provided that the log hasn't diverged from the known head, and
-   * waits for it to finish.
+   * Runs a step between two batches and waits for it to finish. The step doesn't run if the log has
+   * diverged from the known head.
    */
   interface Steps {
     int run(Sequencer.Task<Integer> step) throws InterruptedException;
@@ -90,7 +90,7 @@ public final class PruningRepair {
   /** Waits briefly for the repair, and fails if it still hasn't completed. */
   public void await() throws LogException {
     if (isDue()) {
-      start(); // In an idle store, the sequencer doesn't wake up to start the repair.
+      start(); // Start the repair here, because an idle sequencer won't wake up to start it.
       running.copy().completeOnTimeout(null, WAIT_MAX.toNanos(), TimeUnit.NANOSECONDS).join();
     }
     if (isDue()) {
@@ -126,7 +126,7 @@ public final class PruningRepair {
     for (int done = 0; done < rows.size(); ) {
       int from = done;
       int to = Math.min(rows.size(), from + LogUpkeep.PRUNE_ROWS_MAX);
-      // After another failover, these rows may be current again.
+      // Skip the removal if there has been another failover, because the rows may be live again.
       int removed =
           steps.run(() ->
               changes == serverChanges.getAsInt() && reloads == state.reloads()

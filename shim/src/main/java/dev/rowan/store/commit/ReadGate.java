@@ -25,8 +25,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Delays linearizable reads until this instance has seen every write that was acknowledged before
- * they arrived (KV-3).
+ * Delays each linearizable read until this instance has seen every write that was acknowledged
+ * before the read arrived (KV-3).
  *
  * <p>The gate is only needed with a shared log. A single query for the head serves all pending
  * reads, while newly arriving reads accumulate for the next query. Once the index has caught up,
@@ -37,14 +37,14 @@ public final class ReadGate implements AutoCloseable {
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   /**
-   * How long a query waits for more reads when several are arriving concurrently. This is roughly
-   * the duration of a query, so twice as many reads share each query. A lone read doesn't wait.
+   * How long a query is delayed so that more concurrent reads can share it. The delay is about as
+   * long as a query, which doubles the number of reads per query. A lone read isn't delayed.
    */
   private static final long GATHER_NANOS = 300_000;
 
   /**
-   * If a query served at least this many reads, the next query waits for a somewhat larger number
-   * of reads than that query served.
+   * The number of reads per query at which batching starts. The next query then waits for a
+   * slightly larger group of reads.
    */
   private static final int GATHER_FROM = 4;
 
@@ -64,7 +64,7 @@ public final class ReadGate implements AutoCloseable {
 
   /**
    * Creates a gate without starting it. An unexpected exception in the gate is fatal to the store,
-   * because no read could be verified to be up to date.
+   * because linearizable reads depend on the gate.
    */
   public ReadGate(KeyIndex index, Sequencer sequencer, Duration requestTimeout, Host host) {
     this.index = index;

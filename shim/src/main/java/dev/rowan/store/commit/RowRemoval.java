@@ -31,7 +31,9 @@ final class RowRemoval {
     this.metrics = metrics;
   }
 
-  /** Sets the history that receives pruned rows, and the keys whose rows it retains. */
+  /**
+   * Sets the history that receives pruned rows, and the filter that selects which keys to retain.
+   */
   void keepIn(History kept, Predicate<byte[]> keys) {
     history = kept;
     keptKeys = keys;

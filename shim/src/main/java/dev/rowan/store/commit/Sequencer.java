@@ -168,8 +168,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Probes for the end of an outage, because a server that isn't ready receives no client writes
-   * that would reveal it. During an outage, even a command that changes nothing causes an append.
+   * Probes whether an outage has ended, because a server that isn't ready gets no client writes to
+   * test the log with. The probe is a no-op command, which forces an append during an outage.
    */
   private void probeFailingFile() {
     if (commits.failingFor() != null && inFlight.isEmpty() && backlog.size() == 0) {
@@ -179,8 +179,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
 
   @Override
   public boolean isStalled() {
-    // Instances that share a database detect failing appends through heartbeats, and a quorum
-    // member exits if its file fails.
+    // Only a standalone store needs this check. Instances that share a database detect failing
+    // appends through heartbeats, and a quorum member exits if it can't write its file.
     Duration failing = revisionLog instanceof SharedLog ? null : commits.failingFor();
     return progress.isStalled() || (failing != null && failing.toNanos() >= requestTimeoutNanos);
   }
@@ -411,13 +411,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * @param from the index of the first unit of garbage to remove
    * @param to the index just past the last unit to remove
    * @param reloads the value of {@link #reloads} before the garbage was found. If writes have been
-   *     lost since then, its rows may be current again
+   *     lost since then, the garbage rows may be live again
    */
   public CompletableFuture<Pruned> prune(
       Garbage garbage, int from, int to, long compactRevision, int reloads) {
     return runBetweenBatches(() -> {
       try {
-        // If the database was restored from a backup, rows that were garbage may be live there.
+        // If the database was restored from a backup, the garbage rows may be live again.
         reader.checkContinues();
         return reloads != reloads() || repair.isDue()
             ? Pruned.OUTDATED
@@ -502,10 +502,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return commits.expiries();
   }
 
-  /**
-   * Returns whether a batch has been rejected since the last call because the database is out of
-   * space.
-   */
+  /** Returns whether the database has rejected a batch for lack of space since the last call. */
   public boolean foundNoSpace() {
     return commits.foundNoSpace();
   }

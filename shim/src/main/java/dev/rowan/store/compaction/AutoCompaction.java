@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts the store on a schedule (CFG-3). If several instances share a database, only the leader
- * compacts. The other instances also track the schedule, so that they can continue it if they
- * become the leader; a revision that another instance has already compacted is treated as done. The
- * timer thread calls {@link #step}, and any thread may deliver the response to a compaction.
+ * compacts. The others track the schedule too, in case they become the leader. A compaction counts
+ * as done if another instance has already performed it. The timer thread calls {@link #step}, and
+ * any thread may deliver a compaction's response.
  */
 public final class AutoCompaction {
   private static final Logger log = LoggerFactory.getLogger(AutoCompaction.class);

@@ -28,12 +28,15 @@ public final class Pace {
   private static final int PAUSE_STEPS_MAX = 19;
 
   /**
-   * The maximum pause, as a multiple of the step's duration, while a client or the next compaction
-   * is waiting. This gives pruning at least 25% of the time.
+   * The maximum pause while a client or the next compaction is waiting, as a multiple of the step's
+   * duration. This gives pruning at least 25% of the time.
    */
   private static final int AWAITED_PAUSE_STEPS_MAX = 3;
 
-  /** The upper limit on a pause, which matters after a step that was delayed by the disk. */
+  /**
+   * The absolute limit on a pause, so that a step delayed by the disk isn't followed by a very long
+   * pause.
+   */
   private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
 
   private final Duration pauseMin;

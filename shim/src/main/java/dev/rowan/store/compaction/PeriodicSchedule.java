@@ -6,13 +6,13 @@ import java.util.Deque;
 
 /**
  * A schedule that retains revisions for a fixed period (CFG-3). Each step samples the current
- * revision. Once the period has elapsed, the oldest sample is one period old, and the store is
- * compacted at that revision.
+ * revision. Once the oldest sample is one period old, the store is compacted at the sampled
+ * revision.
  *
  * <p>For example, a period of 10 h has a step every 6 minutes. The first compaction is due after
- * 100 steps, at the revision sampled at startup, and after that one is due every hour. A failed
- * compaction is due again at the next step. If the revision hasn't changed, no compaction is due
- * until the oldest sample is a newer revision.
+ * 100 steps, at the revision sampled at startup. Further compactions follow every hour. A failed
+ * compaction is retried at the next step. No compaction is due while the oldest sample equals the
+ * last compacted revision.
  */
 final class PeriodicSchedule implements Schedule {
   /** The maximum interval between compactions, as in etcd. */

@@ -82,7 +82,7 @@ public final class Pruner {
   /** The compact revision of the most recently started run. */
   private long begunTo = -1;
 
-  /** The sequencer's reload count from just before the current garbage was collected. */
+  /** The sequencer's reload count, read just before the current garbage was collected. */
   private volatile int reloads;
 
   /** Decides how long to wait before the first step. */
@@ -137,9 +137,8 @@ public final class Pruner {
   }
 
   /**
-   * Starts a run unless it has already started, because every waiting client schedules it again. A
-   * duplicate run would overlap with later runs, and the index would drop rows that are still
-   * stored.
+   * Starts a run, ignoring duplicate requests from waiting clients. A duplicate run would overlap
+   * with later runs, and the index would then drop rows that are still stored.
    */
   private synchronized void begin(long to) {
     if (to > begunTo) {
@@ -149,13 +148,12 @@ public final class Pruner {
   }
 
   /**
-   * Prevents pruning of the rows that a compaction at the given revision would retain, and of all
-   * later rows. Compactions continue, but their garbage stays in the log until the hold advances or
-   * is released.
+   * Protects the given revision and all later revisions from pruning. Compactions continue, but
+   * their garbage stays in the log until the hold advances or is released.
    *
    * @param holder the name to log if the hold times out
    * @param atMost the time after which the hold expires
-   * @return the hold, which is already released if some of these rows may have been pruned
+   * @return the hold. It is already released if some of the rows to protect may have been pruned
    */
   public synchronized PruningHold hold(String holder, long revision, Duration atMost) {
     Hold hold = new Hold(holder, revision, atMost);
@@ -167,7 +165,7 @@ public final class Pruner {
   }
 
   /**
-   * Prevents pruning of the rows that the current view of the index, or any later view, can read.
+   * Protects all rows that are readable in the current or any later view of the index from pruning.
    */
   public synchronized PruningHold hold(String holder, Duration atMost) {
     return hold(holder, index.view().compactRevision(), atMost);
@@ -309,9 +307,9 @@ public final class Pruner {
   }
 
   /**
-   * Prepares the step that deletes the garbage starting at the given index, by prefetching its
-   * rows. Old rows may have been evicted from the page cache, and writers would otherwise be
-   * blocked while the sequencer reads them from disk.
+   * Prefetches the rows for the next step, starting at the given index into the garbage. Old rows
+   * may have been evicted from the page cache, and reading them from disk on the sequencer's thread
+   * would block writers.
    *
    * @param dueNanos the earliest time at which the step may start
    */

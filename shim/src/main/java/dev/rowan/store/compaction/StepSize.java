@@ -11,14 +11,14 @@ final class StepSize {
   private static final Duration STEP = Duration.ofMillis(10);
 
   /**
-   * The minimum number of rows per step, even if the step then exceeds its target duration, because
-   * a commit has a fixed cost even for a single row.
+   * The minimum number of rows per step. It takes precedence over the target duration, because
+   * every commit has a fixed cost.
    */
   private static final int ROWS_MIN = 50;
 
   /**
-   * The duration above which a step may shrink below the minimum number of rows. Such a step is
-   * slow not because of the commit, but because it moves large values into the history.
+   * If steps take longer than this, they may shrink below the minimum number of rows. Such steps
+   * spend their time moving large values into the history, not committing.
    */
   private static final Duration LONG_STEP = Duration.ofMillis(500);
 
@@ -42,9 +42,9 @@ final class StepSize {
   }
 
   /**
-   * Adjusts the size after a step. The next step should take {@link #STEP}, or twice as long as the
-   * fastest step if that is longer, because smaller steps gain nothing when the commit alone
-   * exceeds the target.
+   * Adjusts the size after a step. The target duration is {@link #STEP} or twice the duration of
+   * the fastest step, whichever is longer. This keeps steps from shrinking needlessly when the
+   * commit alone is slow.
    *
    * @param removed the number of rows that the step removed. A step that removed none is ignored
    */
@@ -62,7 +62,7 @@ final class StepSize {
     return removed * Math.max(wanted.toNanos(), 2 * shortestNanos) / nanos;
   }
 
-  /** Reduces the size after a failure, because the step may have taken the database too long. */
+  /** Reduces the size after a failure, because the step may have timed out. */
   void failed() {
     rows = Math.max(1, rows / 10);
   }

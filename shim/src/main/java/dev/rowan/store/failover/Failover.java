@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that an instance needs in order to recover when its database switches servers or loses
- * writes: its registration, its most recent batches, and the server that it is using. Methods are
- * called on the sequencer's thread unless documented otherwise.
+ * Tracks the state needed to recover from a database failover or lost writes: this instance's
+ * registration, its most recent batches, and its current database server. Methods are called on the
+ * sequencer's thread unless documented otherwise.
  */
 public final class Failover {
   private static final Logger LOG = LoggerFactory.getLogger(Failover.class);
@@ -48,8 +48,8 @@ public final class Failover {
   private static final int LOGGED_KEYS = 20;
 
   /**
-   * The number of epochs that {@link #bump} skips. The server that the operator chose must outrank
-   * the abandoned servers, whose later epochs it doesn't know.
+   * The number of epochs that {@link #bump} skips. The server chosen by the operator must end up
+   * with a higher epoch than the abandoned servers, whose epochs are unknown.
    */
   private static final long BUMPED_EPOCHS = 1_000_000;
 
@@ -64,7 +64,7 @@ public final class Failover {
   private final AtomicLong failovers = new AtomicLong();
   private final AtomicLong replayed = new AtomicLong();
 
-  /** The failover rows as of the head that this instance has published, or a later head. */
+  /** The failover rows, which are at least as recent as this instance's published head. */
   private volatile FailoverRows rows;
 
   /** The server that the log was last bound to. */
@@ -97,14 +97,12 @@ public final class Failover {
     long id();
 
     /**
-     * Returns whether any live instance runs an earlier version of Rowan that doesn't register
-     * itself.
+     * Returns whether any live instance runs a Rowan version that predates instance registration.
      */
     boolean hasEarlierVersion();
 
     /**
-     * Returns whether all instances, including those that were suspended, read lease renewals from
-     * notices.
+     * Returns whether all instances, including suspended ones, understand lease renewal notices.
      */
     boolean readNotices();
   }
@@ -140,10 +138,10 @@ public final class Failover {
   }
 
   /**
-   * Raises the revision of a store that no instance is serving.
+   * Bumps the revision of an offline store.
    *
-   * @param amount the amount to add to the highest revision known to the store or to the recorded
-   *     state
+   * @param amount the amount to add to the highest revision found in either the store or the
+   *     recorded state
    */
   public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
       throws LogException {
@@ -252,9 +250,7 @@ public final class Failover {
     }
   }
 
-  /**
-   * Records that the server that the log is bound to has responded. May be called from any thread.
-   */
+  /** Records a response from the current database server. May be called from any thread. */
   public void answered() {
     contactNanos = config.clock().nanoTime();
     setMissing(false);
@@ -262,7 +258,7 @@ public final class Failover {
 
   /** Records a failure of the log. May be called from any thread that is allowed to block. */
   public void failed(LogException failure) {
-    // An unavailable database may be empty when it becomes available again, possibly after this
+    // Treat an unavailable database as missing, because it may come back empty, possibly after this
     // process has restarted.
     if (Outages.isStoreMissing(failure) || (isShared() && Outages.mayPass(failure))) {
       setMissing(true);
@@ -273,14 +269,15 @@ public final class Failover {
     if (missing != value) {
       missing = value;
       if (!value) {
-        serverChanges.incrementAndGet(); // A MySQL restart can't be detected directly.
+        // Assume that the server changed, because a MySQL restart can't be detected directly.
+        serverChanges.incrementAndGet();
       }
       missingChanged.run();
     }
   }
 
   /**
-   * Returns whether the store was missing, or its database unavailable, at the last attempt. May be
+   * Returns whether the last attempt found the store missing or its database unavailable. May be
    * called from any thread.
    */
   public boolean isMissing() {
@@ -439,8 +436,8 @@ public final class Failover {
   }
 
   /**
-   * Returns whether this instance has returned to its previous server after reporting to a
-   * different one. That other server may issue the revisions that follow the reported head.
+   * Returns whether this instance reported to a different server and then returned to its previous
+   * server. The other server may issue revisions after the reported head.
    */
   boolean hasReportedElsewhere(Primary server, FailoverRows stored) {
     return reportedTo != null
@@ -465,9 +462,9 @@ public final class Failover {
   }
 
   /**
-   * Returns whether the span starts an epoch on the given server. Two standbys that are promoted
-   * independently can get the same timeline ID, so replaying the first standby's epoch would
-   * complete the recovery on the second prematurely.
+   * Returns whether the span starts an epoch on the given server. Two independently promoted
+   * standbys can get the same timeline ID. Replaying one standby's epoch on the other would then
+   * end the recovery prematurely.
    */
   private static boolean startsEpochOn(Span span, Primary server) {
     Epoch started =

@@ -35,7 +35,7 @@ final class FailoverRows {
   private final Map<ByteString, MetaRow> rows;
 
   /**
-   * An instance's report of the latest head that it knows.
+   * An instance's report of its latest known head.
    *
    * @param fingerprint identifies the server that the report was written for, because replication
    *     may copy the report to another server
@@ -106,8 +106,8 @@ final class FailoverRows {
   }
 
   /**
-   * Returns whether the store has skipped past the given revision, which forces every client that
-   * saw the revision to read everything again.
+   * Returns whether the store has skipped past the given revision. Clients that saw that revision
+   * must then reload all their data.
    */
   boolean skippedPast(long revision) {
     RevisionSkip skip = skip();
@@ -138,7 +138,9 @@ final class FailoverRows {
         .collect(Collectors.toSet());
   }
 
-  /** Returns the meta rows for the batch that completes a recovery. They delete all reports. */
+  /**
+   * Returns the meta rows for the final batch of a recovery. These rows also delete all reports.
+   */
   List<MetaRow> ending(@Nullable Epoch next, long nowMillis) {
     List<MetaRow> changes = new ArrayList<>();
     instances(REPORT).forEach(instanceId -> changes.add(row(id(REPORT, instanceId), null)));

@@ -54,9 +54,7 @@ final class Recovery {
   /** How many times the log is inspected while waiting for the other instances to report. */
   private static final long PAUSES_PER_WAIT = 100;
 
-  /**
-   * How long a replica's log may keep advancing without a report that accounts for the new batches.
-   */
+  /** The maximum time to wait for a replica that is still applying unreported batches. */
   private static final Duration APPLYING_MAX = Duration.ofMinutes(30);
 
   private static final CommitLog.LoadVisitor IGNORED =
@@ -108,8 +106,8 @@ final class Recovery {
   }
 
   /**
-   * Returns whether the log has lost the switch from mirror to writable store, after which this
-   * store issued its own revisions.
+   * Returns whether the log has lost the takeover, even though this store has since issued
+   * revisions of its own.
    */
   private boolean hasLostOwnership() throws LogException {
     KnownState recorded = self.recorded();
@@ -119,7 +117,8 @@ final class Recovery {
   /**
    * Runs the recovery, and returns the log's state once ordinary batches may be appended.
    *
-   * @throws LogException.Corrupt if writes may have been lost and the store must stop in that case
+   * @throws LogException.Corrupt if writes may have been lost and the store is configured to stop
+   *     on data loss
    */
   Inspected run() throws LogException, InterruptedException {
     while (true) {
@@ -145,8 +144,8 @@ final class Recovery {
     now = log.inspect();
     rows = FailoverRows.of(now.rows());
     long awaited = rows.reports().values().stream().mapToLong(Report::position).max().orElse(0);
-    // Batches beyond the reported heads come from the replica's relay log, unless an earlier
-    // version of Rowan is running.
+    // Batches beyond the reported heads must come from the replica's relay log, unless an older
+    // Rowan instance could have written them.
     boolean applying =
         !applyWait().isZero()
             && !self.sharesWithEarlierVersion()
@@ -194,8 +193,8 @@ final class Recovery {
   }
 
   /**
-   * Returns the timeline of the stored epoch, or else this instance's timeline. A store written by
-   * an earlier version has no epoch until this instance appends.
+   * Returns the timeline of the stored epoch. Falls back to this instance's timeline if there is no
+   * epoch yet, as in a store written by an earlier version.
    */
   private Timeline previousTimeline() {
     Epoch epoch = rows.epoch();
@@ -203,8 +202,8 @@ final class Recovery {
   }
 
   /**
-   * Performs one recovery step for a mirror. A mirror that has lost writes stops, and copies them
-   * from its source at the next startup.
+   * Performs one recovery step for a mirror. If writes have been lost, the mirror stops, and copies
+   * them from its source at the next startup.
    */
   private boolean stepOfMirror(boolean changed) throws LogException {
     if (!has(report(known))) {
@@ -234,8 +233,8 @@ final class Recovery {
   }
 
   /**
-   * Returns this instance's report: the state recorded outside the database if that is missing from
-   * the log, and otherwise this instance's head.
+   * Returns this instance's report, which normally contains its head. If the log is missing the
+   * externally recorded state, reports that state instead.
    */
   private Report ownReport() throws LogException {
     KnownState recorded = self.recorded();
@@ -289,17 +288,17 @@ final class Recovery {
   }
 
   /**
-   * Returns whether the registered instances would know about every later write. If none is
-   * registered, another instance may have started and stopped in the meantime. Instances of earlier
-   * versions never register.
+   * Returns whether every write is known to some registered instance. This can't be assumed if no
+   * instance is registered, because one may have started and stopped in the meantime. Nor can it be
+   * assumed while an earlier version is running, because it never registers.
    */
   private boolean hasWitnesses() {
     return !rows.registered().isEmpty() && !self.sharesWithEarlierVersion();
   }
 
   private boolean mayStillRecover(Timeline before, List<Report> missing) {
-    // An instance in the middle of a multi-page read has a later revision, but not yet a later
-    // position.
+    // Compare revisions too, because during a multi-page read an instance's revision advances
+    // before its position does.
     Head head = now.head();
     boolean ahead =
         missing.stream()
@@ -318,8 +317,8 @@ final class Recovery {
   }
 
   /**
-   * Returns how long to wait for a promoted replica to apply its relay log, because a replayed
-   * batch would collide with the same batch from the relay log.
+   * Returns how long to wait for a promoted replica to apply its relay log. Replaying a batch too
+   * early would conflict with its copy in the relay log.
    */
   private Duration applyWait() {
     return log instanceof FailoverLog shared && shared.appliesAfterPromotion()
@@ -362,9 +361,9 @@ final class Recovery {
   }
 
   /**
-   * Verifies that a restore is complete by reading the whole log, unless a standby was promoted.
-   * MySQL restores a dump table by table, and would overwrite part of any batch appended during the
-   * restore.
+   * Reads the whole log to verify that a restore is complete. MySQL restores a dump table by table,
+   * so it would partly overwrite a batch appended during the restore. The check is skipped if a
+   * standby was promoted.
    */
   private void checkRestoreIsComplete(Timeline before) throws LogException {
     if (isPromotion(before)) {
@@ -414,7 +413,7 @@ final class Recovery {
     LOG.atWarn().addKeyValue("reason", evidence).log("raised the revision and compacted the store");
   }
 
-  /** Returns an upper bound on the length of the period in which the lost revisions were issued. */
+  /** Returns an upper bound on the time span of the lost revisions. */
   private Duration age() {
     KnownState recorded = self.recorded();
     long since =

@@ -33,8 +33,8 @@ final class ReplayBuffer {
   private long bytes;
 
   /**
-   * The head that precedes the pages read so far, whose rows are in the next field. Null between
-   * reads.
+   * The head at the start of the current multi-page read, or null between reads. The next field
+   * collects the rows read so far.
    */
   private @Nullable Head pagedFrom;
 
@@ -83,7 +83,7 @@ final class ReplayBuffer {
       paged.addAll(page.rows());
       if (bytes(paged) > bytesMax) {
         clear();
-        // No head has this token, so the rest of the read is never replayed.
+        // Use an invalid token, so that the rest of this read is never replayed.
         pagedFrom = new Head(from.position(), from.revision(), -1, -1, from.clusterId());
       }
       return;
@@ -110,8 +110,8 @@ final class ReplayBuffer {
   }
 
   /**
-   * Clears the buffer after a reload if a read was abandoned, or if the buffered batches don't end
-   * at the loaded head.
+   * Called after a reload. Clears the buffer if a read was abandoned, or if the buffered batches
+   * don't end at the loaded head.
    */
   void reloaded(Head head) {
     if (pagedFrom != null || (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(head))) {
@@ -127,9 +127,9 @@ final class ReplayBuffer {
   }
 
   /**
-   * Returns the batches that follow the given head and fit in one transaction, with the timestamps
-   * of the first batch. Returns null if the head isn't an ancestor of the latest batch, or is older
-   * than all buffered batches.
+   * Returns as many batches after the given head as fit in one transaction. The entry carries the
+   * timestamps of the first batch. Returns null if the head isn't an ancestor of the latest batch,
+   * or is older than all buffered batches.
    */
   @Nullable Entry after(Head head) {
     List<Span> spans = new ArrayList<>();

@@ -62,7 +62,7 @@ final class ChangeReader {
       throws LogException, HistoryRows.GoneException {
     History history = log.history();
     NavigableMap<Long, Change> found = indexed(view, query, rowsMax + 1);
-    // If the index alone yields more than a page, older history rows can't be on the page.
+    // If the index alone overfills the page, older history rows needn't be read.
     long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
     History.Place last =
         history == null
@@ -80,8 +80,7 @@ final class ChangeReader {
   }
 
   /**
-   * Adds the most recent changes from the history, until more than a page of the most recent
-   * changes has been found.
+   * Adds changes from the history, newest first, until there are enough to overfill a page.
    *
    * @param found the changes found so far, by row ID
    * @return the last row that was scanned, or null if there are no more rows
@@ -167,8 +166,8 @@ final class ChangeReader {
   }
 
   /**
-   * Loads the content of each change. For keys excluded from the history, the index may still list
-   * compacted rows that have already been pruned; such rows are skipped.
+   * Loads the content of each change, skipping rows that have been pruned. The index may still list
+   * such rows for keys that are excluded from the history.
    */
   private List<HistoryPage.Found> complete(
       KeyIndexView view, List<Change> changes, @Nullable History history)
@@ -194,16 +193,15 @@ final class ChangeReader {
   }
 
   /**
-   * Returns the ID of the row that contains the content of a change from the index, or 0 if it is
-   * unknown.
+   * Returns the ID of the row to read for an indexed change's content, or 0 if that row is unknown.
    */
   private static long toRead(Change change) {
     return change.deleted ? change.previousId : change.row == null ? change.id : 0;
   }
 
   /**
-   * Reads the last content of deleted keys from the history. The result is keyed by the row ID of
-   * each deletion.
+   * Reads the previous values of deleted keys from the history. The result is keyed by the row ID
+   * of each deletion.
    */
   private static Map<Long, BareRow> deleted(List<Change> changes, @Nullable History history)
       throws LogException {

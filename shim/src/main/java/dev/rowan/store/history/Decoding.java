@@ -6,12 +6,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 
 /**
- * Serializes the decoding of values across a store's requests, in order of arrival. The heap
- * therefore needs room for only one decoded tree and its text, and the other CPUs remain available
- * for clients. Thread-safe.
+ * Lets a store's requests decode values one at a time, in order of arrival. Only one decoded object
+ * and its text are then in memory, and decoding occupies only one CPU. Thread-safe.
  */
 final class Decoding {
-  /** The time after which a page stops decoding values, so that other requests can proceed. */
+  /** The time limit for decoding one page's values, so that other requests can proceed. */
   static final Duration PAGE_TIME_MAX = Duration.ofSeconds(1);
 
   private final Lock turn = new ReentrantLock(true);

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the state to which a deleted object is restored. This is normally the object's last
- * state. If its namespace was deleted and the request includes that namespace, it is the state at
- * the start of the namespace's deletion, and objects that had already been deleted by then stay
- * deleted. Blocks on the database. Used by one thread at a time.
+ * Chooses the state to which a deleted object is restored, which is normally its last state. The
+ * exception is a deleted namespace that the request includes: its objects are restored as of the
+ * start of its deletion. Objects deleted before then stay deleted. Blocks on the database. Used by
+ * one thread at a time.
  */
 final class DeletedObjects {
   private final HistoryStore store;
@@ -44,8 +44,9 @@ final class DeletedObjects {
   }
 
   /**
-   * Returns the revision after which deletions are relevant, as far as is known so far. It precedes
-   * the requested revision if that revision falls in the middle of a namespace's deletion.
+   * Returns the revision after which to search for deletions. This is the requested revision,
+   * unless that is found to fall within a namespace's deletion. The search then extends back to the
+   * start of that deletion.
    */
   long earliest() {
     return earliest;

@@ -33,8 +33,8 @@ final class Explainer {
   }
 
   /**
-   * Adds explanations to the rows, and returns the explained rows. At least one row is returned,
-   * but not all of them if the time limit is reached.
+   * Adds explanations to the rows until the time limit is reached. Returns the explained rows, of
+   * which there is always at least one.
    */
   List<HistoryRow.Builder> explain(List<HistoryPage.Found> changes, List<HistoryRow.Builder> rows)
       throws LogException, HistoryRows.GoneException {

@@ -37,8 +37,8 @@ public final class HistoryExpiry {
   private static final Logger log = LoggerFactory.getLogger(HistoryExpiry.class);
 
   /**
-   * The limits that apply if the store has a history but this instance was started without the
-   * history option. They give the operator one day to restart with the option.
+   * The limits for an existing history when this instance was started without the history option.
+   * They give the operator one day to restart with the option.
    */
   private static final HistoryConfig LEFT_BEHIND =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
@@ -60,7 +60,7 @@ public final class HistoryExpiry {
   private final Throttle failureWarning = new Throttle(Duration.ofHours(1));
   private final Throttle clockWarning = new Throttle(Duration.ofHours(1));
 
-  /** Whether the warning that the history is no longer being recorded has been logged. */
+  /** Whether this instance has already warned that history recording is disabled. */
   private boolean warnedOfLeftBehind;
 
   /** The most recently completed deletion. */
@@ -69,7 +69,8 @@ public final class HistoryExpiry {
   private volatile long bytes;
 
   /**
-   * The size to which the history is shrinking to free space for writes. The quota may be lower.
+   * The history's target size while it is being shrunk to free space for writes. The quota still
+   * applies if it is lower.
    */
   private volatile long makingRoomTo = Long.MAX_VALUE;
 
@@ -211,8 +212,8 @@ public final class HistoryExpiry {
   }
 
   /**
-   * Returns whether the latest timestamp came from a clock that was set too far ahead. The final
-   * step of an expiry clears such timestamps.
+   * Returns whether the latest timestamp came from a clock that was set too far ahead. Such
+   * timestamps are cleared at the end of an expiry run.
    */
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];

@@ -23,10 +23,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An image of the whole store at an earlier point in time, as if it had been compacted at that
- * revision. Users, roles and leases are taken from the current state. A lease that has expired
- * since then is granted again for one minute, as after a restore; unless a live holder renews it,
- * its keys are then deleted. Alarms are omitted.
+ * An image of the whole store at an earlier revision, as if it had been compacted there. Users,
+ * roles and leases are taken from the current state, and alarms are omitted. As after a restore, a
+ * lease that has since expired is granted again for one minute. Its keys are then deleted unless
+ * its holder renews it.
  *
  * <p>Used by one thread, which blocks on the database.
  */
@@ -118,8 +118,8 @@ public final class HistoryImage {
   }
 
   /**
-   * Verifies that the rows pruned during the scan belong to keys that are excluded from the
-   * history. Those keys are missing from the image, as they are at older revisions.
+   * Verifies that pruning during the scan removed no rows that the image needs. Keys that are
+   * excluded from the history may be missing, as at any older revision.
    */
   private void requireComplete() throws LogException {
     History history = log.history();
@@ -148,7 +148,7 @@ public final class HistoryImage {
     return leases;
   }
 
-  /** Forwards the current head, and those current meta rows that belong in the image. */
+  /** Forwards the current head and the meta rows that belong in the image. */
   private final class Settings implements LogScans.ScanVisitor {
     private final LogScans.ScanVisitor visitor;
 

@@ -36,15 +36,16 @@ import org.jspecify.annotations.Nullable;
  * in key order, so the values stay in memory until all manifests have been written. Used by one
  * thread at a time, which blocks on the database.
  *
- * <p>An object keeps an owner reference only if the owner exists, so later pages search all keys
- * that the caller may read for live objects with the owners' names. A request for missing objects
- * omits an object if its controller exists and Kubernetes will recreate it. Such a request also
+ * <p>An object keeps an owner reference only if the owner exists. Later pages therefore look for
+ * the owners by name, among all live keys that the caller may read.
+ *
+ * <p>A request for missing objects omits those that an existing controller will recreate. It also
  * compares each recreated object with its former state, in order to restore owner references whose
  * targets were also restored.
  *
- * <p>Because a namespace may have thousands of pods, the values of objects that have a controller
- * aren't kept in memory. The final pages reread the value of each object that no controller will
- * recreate.
+ * <p>A namespace may have thousands of pods, so an object's value isn't kept in memory if the
+ * object has a controller. If it turns out that no controller will recreate the object, the final
+ * pages reread its value.
  */
 public final class HistoryManifests {
 
@@ -54,10 +55,10 @@ public final class HistoryManifests {
   /** The approximate size in bytes of an object without its value. */
   private static final long DEPENDENT_BYTES = 1 << 10;
 
-  /** The heap usage in bytes of a name in a set, excluding its characters. */
+  /** The per-entry overhead of a set of names, in bytes. */
   private static final long NAME_BYTES = 80;
 
-  /** A revision that causes each page to be read at the latest revision. */
+  /** A sentinel that means "read each page at the latest revision". */
   private static final long NOW = Long.MAX_VALUE;
 
   private final HistoryStore store;
@@ -87,7 +88,7 @@ public final class HistoryManifests {
   /** The memory used by {@link #dependents} and {@link #related}, in bytes. */
   private long trackedBytes;
 
-  /** An object that its controller may recreate, without its value. */
+  /** An object that may be recreated by its controller. Its value is omitted. */
   private record Dependent(HistoryPage.Found row, KubernetesObject object) {}
 
   /** Reads one page and returns the next step, or null after the last page. */
@@ -149,8 +150,8 @@ public final class HistoryManifests {
   }
 
   /**
-   * Reports the prefixes excluded from the history, whose objects would otherwise be silently
-   * missing from the result.
+   * Reports the prefixes that are excluded from the history, so that their objects aren't omitted
+   * silently.
    */
   private void nameLostKeys(long since) throws LogException {
     for (ByteString prefix :
@@ -198,7 +199,7 @@ public final class HistoryManifests {
     };
   }
 
-  /** Rereads the objects whose controller neither exists nor is among the manifests. */
+  /** Rereads the orphaned objects, whose controller doesn't exist and isn't being restored. */
   private @Nullable Step orphans() {
     List<HistoryPage.Found> rows = new ArrayList<>();
     for (Dependent each : dependents) {
@@ -242,7 +243,7 @@ public final class HistoryManifests {
     return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
   }
 
-  /** Given a row of a page, chooses the row to read, or returns null to skip it. */
+  /** Maps each row of a page to the row to read, or to null if it should be skipped. */
   private interface Chooser {
     DeletedObjects.@Nullable Choice choose(HistoryPage.Found row, KeyIndexView now)
         throws LogException, HistoryRows.GoneException;
@@ -285,7 +286,9 @@ public final class HistoryManifests {
   }
 
   private void add(LogRow row, @Nullable Omission omission) {
-    seen.add(row.key()); // The page is reread if a later row has been deleted.
+    // Mark the key as seen now, because the page is read again if a later row turns out to be
+    // deleted.
+    seen.add(row.key());
     KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {
       manifests.skip(row.key(), row.value());
@@ -294,7 +297,7 @@ public final class HistoryManifests {
         manifests.leaveOut(object, omission);
       }
     } else if (unwanted.contains(row.key())) {
-      manifests.expect(object); // This ensures that the object's pods are omitted too.
+      manifests.expect(object); // Register the object so that its pods are omitted too.
       manifests.leaveOut(object, Omission.ON_REQUEST);
     } else if (Manifests.isRecreatedByController(object)) {
       addRelated(object);
@@ -376,8 +379,8 @@ public final class HistoryManifests {
   }
 
   /**
-   * Passes rows to the target until the time limit is reached, but always at least one. Returns the
-   * number of rows processed.
+   * Passes rows to the target until the time limit is reached. Returns the number of rows
+   * processed, which is at least one.
    */
   private int read(List<HistoryPage.Found> page, Consumer<LogRow> target)
       throws LogException, HistoryRows.GoneException {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HistoryRows {
   /**
-   * The maximum number of moved rows per read. The read fetches their values only to determine
-   * their sizes.
+   * The maximum number of moved rows per read. It is small because the read must fetch each value
+   * to determine its size.
    */
   private static final int MOVED_MAX = 16;
 

@@ -49,7 +49,7 @@ public final class HistoryStore {
   /** The maximum number of rows in one response. */
   static final int ROWS_MAX = 500;
 
-  /** The maximum number of attempts for a read whose rows are deleted concurrently. */
+  /** The maximum number of attempts for a read that races with the deletion of its rows. */
   private static final int ATTEMPTS_MAX = 10;
 
   /**
@@ -151,10 +151,7 @@ public final class HistoryStore {
     completeness = awaited;
   }
 
-  /**
-   * Returns the gaps that are missing changes after revision {@code after}, up to and including
-   * {@code through}.
-   */
+  /** Returns the gaps that overlap the revisions in ({@code after}, {@code through}]. */
   private List<CopyGap> gapsBetween(long after, long through) {
     return gaps.get().stream()
         .filter(gap -> gap.getAfterRevision() < through && after + 1 < gap.getUntilRevision())
@@ -226,8 +223,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Rejects a response that may be missing rows. A single key's change at exactly this revision is
-   * accepted regardless of its age, because that row is the key's entire state.
+   * Rejects a response that may be missing rows. A single-key read is exempt if the key changed at
+   * exactly this revision, because that one row is the complete result.
    */
   private void requireRetained(
       long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view) throws LogException {
@@ -403,8 +400,8 @@ public final class HistoryStore {
    */
   interface PageVisitor {
     /**
-     * Consumes rows from the page and returns their number, which is at least one unless the page
-     * is empty. The remaining rows are delivered again in the next page.
+     * Consumes rows from the page, and returns how many it consumed. It must consume at least one
+     * unless the page is empty. The remaining rows are delivered again in the next page.
      */
     int take(List<HistoryPage.Found> page, KeyIndexView now)
         throws LogException, HistoryRows.GoneException;
@@ -461,8 +458,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Returns the prefixes whose changes since the given revision are lost because they are excluded
-   * from the history.
+   * Returns the prefixes that are excluded from the history and have therefore lost changes since
+   * the given revision.
    */
   List<ByteString> lostPrefixes(long since) throws LogException {
     return attempt(view -> moments.lostPrefixes(since, view));

@@ -47,8 +47,8 @@ record KeysWanted(KeyRange range, @Nullable Predicate<byte[]> filter, ByteString
   }
 
   /**
-   * Returns the keys to read from the history, starting at the given key. The filter may exclude
-   * some of them.
+   * Returns the key range to read from the history, starting at the given key. The range may
+   * include keys that don't match the filter.
    */
   History.Keys inHistory(ByteString from) {
     return new History.Keys(from, to(), required);

@@ -15,7 +15,7 @@ import java.util.function.LongConsumer;
  * caller has read the preceding parts. Used by one thread at a time.
  */
 public final class ManifestFile {
-  /** The size in characters at which no more documents are added to a part. */
+  /** The target size of a part, in characters. No more documents are added once it is reached. */
   private static final int PART_CHARS = 256 << 10;
 
   /**

@@ -77,7 +77,7 @@ final class Moments {
       return beforeAll(asked.getTimeMs(), view);
     }
     if (found < view.revision() && times(new long[] {found + 1})[0] == 0) {
-      // Later revisions have no timestamps, so they may be just as old.
+      // The next revision has no timestamp, so it may also precede the requested time.
       throw unknown(asked.getTimeMs(), found);
     }
     if (behind && asked.getTimeMs() > times(new long[] {view.revision()})[0]) {
@@ -87,8 +87,8 @@ final class Moments {
   }
 
   /**
-   * Returns the revision after which the changes since a point in time start. Changes from just
-   * before that time may be included.
+   * Returns the exclusive start revision for listing the changes since a point in time. Changes
+   * from just before that time may be included.
    */
   long since(Moment asked, KeyIndexView view) throws LogException {
     long revision = revision(asked, view);
@@ -101,7 +101,7 @@ final class Moments {
     try {
       earlier = revision(asked.toBuilder().setTimeMs(earlierMillis).build(), view);
     } catch (HistoryRejection e) {
-      // The first known timestamp lies between the two times.
+      // The first known timestamp lies between earlierMillis and the requested time.
       earlier = firstAfter(earlierMillis, oldest, revision) - 1;
     }
     return Math.min(revision, Math.max(earlier, oldest));
@@ -124,9 +124,8 @@ final class Moments {
   }
 
   /**
-   * Resolves a time that precedes all known timestamps. Returns the revision of the empty store if
-   * the time of the first write is known. That time is unknown if the store is older than its
-   * history.
+   * Resolves a time that precedes all known timestamps to the revision of the empty store. This
+   * requires the time of the first write, which is unknown if the store is older than its history.
    */
   private long beforeAll(long timeMillis, KeyIndexView view) throws LogException {
     long oldest = oldest(view);

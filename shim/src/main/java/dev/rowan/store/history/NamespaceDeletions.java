@@ -65,8 +65,8 @@ final class NamespaceDeletions {
   }
 
   /**
-   * Returns the last deletion of the key's namespace that started at or before the given revision,
-   * or null if there is none.
+   * Returns the most recent deletion of the key's namespace, or null if there is none. Deletions
+   * that started after the given revision are ignored.
    *
    * @param until the revision, which must not increase between calls
    */
@@ -130,8 +130,8 @@ final class NamespaceDeletions {
   }
 
   /**
-   * Returns the first revision in the run of values marked as terminating that directly precedes
-   * the given row ID, or 0 if there is no such value.
+   * Returns the revision at which the namespace was marked as terminating, searching backwards from
+   * the given row ID. Returns 0 if the namespace wasn't terminating just before that row.
    */
   private long firstMarked(ByteString namespace, long beforeId, KeyIndexView view)
       throws LogException, HistoryRows.GoneException {

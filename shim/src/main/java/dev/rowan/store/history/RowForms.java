@@ -35,7 +35,7 @@ final class RowForms {
   /**
    * Builds the rows of a response, without timestamps.
    *
-   * @return at least one row, but fewer than were found if they are too large or take too long to
+   * @return at least one row. The list is truncated if the rows are too large or take too long to
    *     build
    */
   List<HistoryRow.Builder> of(List<HistoryPage.Found> found, Form form)
@@ -66,7 +66,7 @@ final class RowForms {
     return made;
   }
 
-  /** Returns the next rows, starting at the given index, whose values fit in memory together. */
+  /** Returns as many rows as fit in memory with their values, starting at the given index. */
   static List<HistoryPage.Found> fitting(List<HistoryPage.Found> found, int from) {
     int to = from;
     long bytes = 0;

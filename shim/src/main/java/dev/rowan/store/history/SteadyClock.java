@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A wrapper for the system clock that trusts it only after it has run for a while without jumping.
- * After a boot or a resume, the clock may be years ahead until NTP corrects it. Used by one thread
- * at a time.
+ * Wraps the system clock, which is trusted only after it has run for a while without jumping. After
+ * a boot or a resume, the clock may be years ahead until NTP corrects it. Used by one thread at a
+ * time.
  */
 final class SteadyClock {
   private static final Logger log = LoggerFactory.getLogger(SteadyClock.class);

@@ -7,7 +7,10 @@ import dev.rowan.base.kubernetes.Undecoded;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.ValueForm;
 
-/** Formats values: Kubernetes objects as YAML, text unchanged, and everything else as hex. */
+/**
+ * Formats Kubernetes objects as YAML and other binary values as hex. Text values are left
+ * unchanged.
+ */
 final class ValueText {
   private ValueText() {}
 

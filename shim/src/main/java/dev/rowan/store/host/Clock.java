@@ -3,9 +3,9 @@ package dev.rowan.store.host;
 import java.time.Duration;
 
 /**
- * The source of time for every decision, such as whether a timeout has passed or a lease has
- * expired. A seeded test supplies its own clock and advances it. Code that only measures real work,
- * for a metric or to pace itself, uses a {@code Stopwatch} instead. Thread-safe.
+ * The clock for all time-based decisions, such as timeouts and lease expiry. Seeded tests supply
+ * their own clock and advance it. Code that only measures how long work takes, for metrics or
+ * pacing, uses a {@code Stopwatch} instead. Thread-safe.
  */
 public interface Clock {
   Clock SYSTEM = System::nanoTime;

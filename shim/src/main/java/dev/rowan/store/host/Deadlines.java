@@ -12,10 +12,7 @@ public final class Deadlines {
   /** The value that {@link WaitingCalls#rejectLate} returns if no call is pending. */
   public static final long NONE = Long.MAX_VALUE;
 
-  /**
-   * The minimum interval between checks, and therefore the longest that the rejection of a
-   * timed-out call can be delayed.
-   */
+  /** The minimum interval between checks. A timed-out call is rejected at most this late. */
   public static final Duration PRECISION = Duration.ofMillis(100);
 
   /** The maximum interval between checks, which is shorter than any request's timeout. */

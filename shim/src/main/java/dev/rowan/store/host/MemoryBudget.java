@@ -35,8 +35,8 @@ public record MemoryBudget(
 
   /**
    * Returns the budget for a store that has the JVM's heap to itself. Responses get at most half of
-   * the heap, capped at gRPC's maximum message size, because the client port would close a
-   * connection that buffers more.
+   * the heap. They are also capped at gRPC's maximum message size, because the server closes a
+   * client connection that buffers more.
    */
   public static MemoryBudget ofHeap() {
     long heap = Runtime.getRuntime().maxMemory();
@@ -49,8 +49,8 @@ public record MemoryBudget(
   }
 
   /**
-   * Returns the memory for the batches that an instance retains for replay after a database
-   * failover, which is at most 32 MiB. Most of their values are also in the cache.
+   * Returns the size limit of the failover replay buffer, which is at most 32 MiB. Most of the
+   * buffered values are shared with the cache.
    */
   public long replayBytes() {
     return cacheBytes / 4;

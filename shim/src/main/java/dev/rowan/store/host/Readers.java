@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs reads that may query the database on the reader threads. An unresponsive database blocks a
- * thread until the driver gives up, but the client doesn't wait that long: its call is rejected
- * once the request timeout elapses without progress. Thread-safe.
+ * Runs database reads on the reader threads. An unresponsive database blocks a thread until the
+ * driver gives up. The client doesn't wait that long: its call is rejected once the request timeout
+ * elapses without progress. Thread-safe.
  */
 public final class Readers {
   private static final Logger log = LoggerFactory.getLogger(Readers.class);
@@ -127,8 +127,7 @@ public final class Readers {
     }
 
     /**
-     * Claims the call so that the caller of this method can respond to it. Returns false if the
-     * call already has a response.
+     * Claims the right to respond to the call. Returns false if the call already has a response.
      */
     boolean withdraw() {
       waiting.remove(this);

@@ -34,7 +34,7 @@ public final class Threads {
   /** The maximum number of queued history reads. */
   private static final int HISTORY_WAITING_MAX = 1_000;
 
-  /** The maximum number of logins and new passwords that can be queued for password hashing. */
+  /** The maximum number of queued password hashing tasks, for both logins and new passwords. */
   private static final int HASHES_WAITING_MAX = 1_000;
 
   /** The maximum number of concurrent snapshots. Each needs a file as large as the store. */

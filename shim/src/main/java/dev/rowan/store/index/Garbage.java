@@ -66,8 +66,8 @@ public final class Garbage {
   }
 
   /**
-   * Returns the keys to clean up in the index after one step. Their number is proportional to the
-   * step's size, so that no single step has to process all keys.
+   * Returns the keys to clean up in the index after one step. The keys are spread over the steps in
+   * proportion to step size, so that no step has to process them all.
    */
   public byte[][] keys(int from, int to) {
     if (ends == null) {

@@ -43,8 +43,9 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   private static final int WAITING_MAX = 4;
 
   /**
-   * The minimum ratio between the lengths of two consecutive runs. A key may have an entry in each
-   * run, so this limits the additional memory to a third of the finished index.
+   * The minimum ratio between the lengths of two consecutive runs. Because a key may appear in
+   * every run, the runs need extra memory. This ratio limits that overhead to a third of the
+   * finished index.
    */
   private static final int RUN_RATIO = 4;
 
@@ -139,8 +140,8 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   }
 
   /**
-   * Sorts a slice of the rows. The JDK's sort is not used, because the JVM would take longer to
-   * compile it than to run this simple merge sort.
+   * Sorts a slice of the rows with a simple merge sort. JIT-compiling the JDK's sort would take
+   * longer than running this one.
    */
   private static KeyEntry[] sort(KeyEntry[] rows, int from, int to) {
     if (to - from <= 1) {

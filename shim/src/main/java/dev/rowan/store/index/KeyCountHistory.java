@@ -5,16 +5,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The most recent key creations and deletions, in id order, which are used to compute the number of
- * keys at an older revision. An instance is immutable from a reader's point of view: newer
- * instances share its chunks, but only write past its end.
+ * The most recent key creations and deletions, in id order. They are used to compute the number of
+ * keys at an older revision. Readers can treat an instance as immutable, because newer instances
+ * share its chunks but only append to them.
  */
 final class KeyCountHistory {
   private static final int CHUNK = 1024;
 
   /**
-   * The maximum number of chunks, which is enough for 65,536 changes. With more changes than that,
-   * scanning the index is hardly more expensive.
+   * The maximum number of chunks, which is enough for 65,536 changes. Beyond that, scanning the
+   * index costs about the same as using this history.
    */
   private static final int CHUNKS_MAX = 64;
 

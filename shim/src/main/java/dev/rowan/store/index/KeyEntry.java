@@ -6,11 +6,10 @@ import java.util.Arrays;
 /**
  * A key and all of its retained changes, up to its latest change. Immutable and thread-safe.
  *
- * <p>All entries for the same key share one array of older rows. When a new entry supersedes the
- * latest entry, the superseded entry's row is written into the slots just past that entry's own
- * history. No entry reads beyond its own {@code count}, and the slots at an entry's count only ever
- * contain that entry's row. Published entries therefore stay intact when a batch is rolled back and
- * the key is changed again.
+ * <p>All entries for the same key share one array of older rows. When an entry is superseded, its
+ * latest row is appended to the array at index {@code count}. An entry never reads that far, and
+ * always appends the same row there. Published entries therefore stay intact when a batch is rolled
+ * back and the key is changed again.
  */
 public final class KeyEntry {
   /** The approximate size of a row in the database, in bytes, excluding its key and value. */
@@ -55,7 +54,7 @@ public final class KeyEntry {
     this.leaseId = leaseId;
   }
 
-  /** Returns the size that is accounted for a row, in bytes. */
+  /** Returns the accounted size of a row, in bytes. */
   public static int rowBytes(int keyBytes, int valueBytes) {
     return ROW_BYTES + keyBytes + valueBytes;
   }
@@ -239,8 +238,8 @@ public final class KeyEntry {
   }
 
   /**
-   * Returns the row id of the put that was visible at the revision before a change. Returns 0 if
-   * there was no such put, or if the key was deleted earlier in the same revision as the change.
+   * Returns the row id of the key's value at the revision before a change. Returns 0 if the key had
+   * no value, or if it was deleted earlier in the change's own revision.
    */
   private long previousOf(int index) {
     int previous = index - 1;
@@ -254,9 +253,9 @@ public final class KeyEntry {
   }
 
   /**
-   * Returns how many of the oldest changes a compaction makes unreadable. The last change at or
-   * before the compact revision stays readable, unless it is a deletion from before that revision.
-   * All earlier changes are unreadable.
+   * Returns how many of the oldest changes a compaction makes unreadable. Of the changes up to the
+   * compact revision, only the last stays readable. If that change is a deletion before the compact
+   * revision, it is unreadable too.
    */
   int garbageCount(long compactRevision) {
     int at = lastThrough(compactRevision);

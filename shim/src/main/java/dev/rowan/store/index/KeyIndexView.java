@@ -278,9 +278,8 @@ public final class KeyIndexView implements StoreView {
 
   /**
    * Counts the keys in a range that are live at the given revision, which must not have been
-   * compacted. The cost is proportional to either the number of leaves in the range that have
-   * changed since that revision or the number of keys created and deleted since then, whichever is
-   * cheaper.
+   * compacted. It uses the cheaper of two methods: scanning the leaves that have changed since that
+   * revision, or going through the creations and deletions since then.
    */
   public long count(byte[] from, byte @Nullable [] to, long atRevision) {
     if (atRevision >= revision) {

@@ -191,8 +191,8 @@ final class KeyTree {
   }
 
   /**
-   * Recomputes {@code garbageFrom} for the nodes on the path whose bound came from the entry that
-   * was just shortened or removed.
+   * Recomputes {@code garbageFrom} along the path after an entry was shortened or removed. Nodes
+   * whose bound didn't come from that entry are skipped.
    */
   private void boundGarbage(long before) {
     if (leaf.garbageFrom < before) {

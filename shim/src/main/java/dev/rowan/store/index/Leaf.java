@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
  * A leaf node, which contains up to {@link Node#FANOUT} keys in sorted order.
  *
  * <p>A binary search over the keys themselves would incur two cache misses per step. The leaf
- * therefore stores, in a single array, the two bytes of each key that follow the common prefix, and
- * reads the full key only if those bytes match. This halves the time of a get, at a cost of 2 bytes
+ * therefore keeps an array of abbreviated keys: the first two bytes after the common prefix. It
+ * reads a full key only if those bytes match. This halves the time of a get, at a cost of 2 bytes
  * per key.
  */
 final class Leaf extends Node {
@@ -101,10 +101,7 @@ final class Leaf extends Node {
     return (char) (first << 8 | second);
   }
 
-  /**
-   * Shortens the common prefix, if necessary, to cover a key that is inserted as the first or last
-   * key.
-   */
+  /** Shortens the common prefix if a new first or last key doesn't share it. */
   private void shareWith(byte[] key) {
     int shared = Arrays.mismatch(key, 0, key.length, sample, 0, prefix);
     if (size == 0) {
@@ -137,16 +134,16 @@ final class Leaf extends Node {
   }
 
   /**
-   * Returns the index of the first entry in a range that starts at the given key. A null key means
-   * that there is no lower bound.
+   * Returns the index of the first entry at or after the given key. A null key means that there is
+   * no lower bound.
    */
   int from(byte @Nullable [] key) {
     return key == null ? 0 : notBelow(key);
   }
 
   /**
-   * Returns the index just past the last entry in a range that ends before the given key. A null
-   * key means that there is no upper bound.
+   * Returns the index just past the last entry before the given key. A null key means that there is
+   * no upper bound.
    */
   int to(byte @Nullable [] key) {
     return key == null ? size : notBelow(key);

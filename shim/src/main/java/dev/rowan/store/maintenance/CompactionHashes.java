@@ -22,10 +22,10 @@ public final class CompactionHashes {
   private static final int KEPT = 10;
 
   /**
-   * The maximum store size, in bytes in use, for which compactions are hashed. Hashing reads the
+   * Compactions are hashed only while the store uses at most this many bytes. Hashing reads the
    * whole store: 64 MiB of 512-byte rows take about 0.3 s on one core, and kube-apiserver compacts
-   * every five minutes. A larger store responds like an etcd server that has been restarted since
-   * the compaction.
+   * every five minutes. A larger store has no compaction hashes, like an etcd server after a
+   * restart.
    */
   private static final long BYTES_MAX = 64L << 20;
 

@@ -79,8 +79,8 @@ public final class KvHasher {
   }
 
   /**
-   * Returns whether a compaction retains any row, that is, a live key or a deletion at the compact
-   * revision.
+   * Returns whether any row survives a compaction. Live keys survive, as do deletions at the
+   * compact revision.
    */
   private static boolean keepsAny(KeyIndexView view, long revision) {
     boolean[] deletion = {false};
@@ -97,8 +97,8 @@ public final class KvHasher {
   }
 
   /**
-   * Returns the last row id of a revision, or -1 for a negative revision, for which etcd hashes
-   * nothing.
+   * Returns the last row id of a revision. Returns -1 if the revision is negative, because etcd
+   * then hashes nothing.
    */
   private static long through(long revision) {
     return revision < 0 ? -1 : RowId.last(revision);

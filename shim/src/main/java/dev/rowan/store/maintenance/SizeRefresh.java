@@ -20,7 +20,7 @@ public final class SizeRefresh {
   /** The number of pruning runs that the reported size doesn't reflect yet. */
   private final AtomicInteger pending = new AtomicInteger();
 
-  /** The number of pending pruning runs that have finished since the last refresh started. */
+  /** The number of pruning runs that have finished and are waiting for the next refresh. */
   private final AtomicInteger ended = new AtomicInteger();
 
   /**

@@ -27,9 +27,9 @@ public final class StoreSize {
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
 
   /**
-   * SQLite merges pages that are less than one third full. The fair policy ignores the unused space
-   * in pages that are fuller than that, because it belongs to no owner and compaction doesn't free
-   * it.
+   * The largest normal ratio of page size to content, because SQLite merges pages that are less
+   * than one third full. The fair policy ignores unused space up to this ratio, because that space
+   * has no owner and compaction doesn't free it.
    */
   public static final int SPARSEST_PAGES = 3;
 

@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The latest range of consecutive revisions that one instance created by expiring leases. All other
- * revisions are treated as client writes.
+ * The latest range of consecutive revisions that resulted from lease expiry on one instance. All
+ * other revisions are treated as client writes.
  *
  * @param after the revision just before the range
  * @param through the last revision in the range
@@ -35,8 +35,8 @@ public record Expiries(long after, long through) {
   }
 
   /**
-   * Adds a later range of revisions. The later range replaces this range unless the two are
-   * adjacent.
+   * Adds a later range of revisions. Adjacent ranges are merged; otherwise the later range replaces
+   * this one.
    */
   public Expiries plus(Expiries later) {
     if (later.after == later.through) {

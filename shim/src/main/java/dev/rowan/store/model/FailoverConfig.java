@@ -6,15 +6,14 @@ import java.time.Duration;
 /**
  * Configures how a store reacts when its database fails over to another server or loses writes.
  *
- * @param stops whether the store shuts down, instead of skipping revisions, if writes may have been
- *     lost
+ * @param stops whether possible data loss makes the store shut down instead of skipping revisions
  * @param replays whether the store replays the batches that a promoted standby is missing
  * @param reportWait how long the store waits for the other instances to report
- * @param applyWait how long the log must remain unchanged on a replica that may still be applying
- *     writes
+ * @param applyWait how long a replica's log must remain unchanged before the replica is assumed to
+ *     have applied all writes
  * @param outageMax the longest database outage after which batches are still replayed
- * @param gapMax the maximum age of the oldest missing batch when the outage starts; if that batch
- *     is older, nothing is replayed
+ * @param gapMax the maximum age of a missing batch at the start of the outage. If any is older,
+ *     nothing is replayed
  * @param clock the clock that measures these durations
  */
 public record FailoverConfig(
@@ -26,9 +25,9 @@ public record FailoverConfig(
     Duration gapMax,
     Clock clock) {
   /**
-   * The default settings. They allow for an instance taking up to 5 s to give up on an unresponsive
-   * server, for Patroni promoting a standby after 30 to 40 s, and for Amazon RDS doing so within
-   * two minutes.
+   * The default settings. They assume that an instance gives up on an unresponsive server within 5
+   * s, and that a standby is promoted after 30 to 40 s (Patroni) or within two minutes (Amazon
+   * RDS).
    */
   public static final FailoverConfig DEFAULTS =
       new FailoverConfig(

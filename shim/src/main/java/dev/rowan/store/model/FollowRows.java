@@ -58,7 +58,7 @@ public final class FollowRows {
     }
   }
 
-  /** Returns whether the source is the store that accepts writes. */
+  /** Returns whether the source, rather than this store, accepts writes. */
   public static boolean follows(Ownership ownership) {
     return ownership.getPhase() == Ownership.Phase.FOLLOWING
         || ownership.getPhase() == Ownership.Phase.SWITCHING;
@@ -77,10 +77,7 @@ public final class FollowRows {
     return follows(ownership) && ownership.getOvertakenAt() != 0;
   }
 
-  /**
-   * Returns whether an alarm on the source is a write fence left by a switch that has been
-   * abandoned.
-   */
+  /** Returns whether an alarm on the source is a write fence left over from an abandoned switch. */
   public static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
     return alarm.getAlarm() == AlarmType.CORRUPT
         && ownership.getAbandonedList().contains(alarm.getMemberID());

@@ -23,7 +23,7 @@ public final class HistoryRejection extends StatusRuntimeException {
     return text.startsWith(OWN) ? text.substring(OWN.length()) : text;
   }
 
-  /** Returns an error for a request that is outside the range that the history covers. */
+  /** Returns an error for a request that the history doesn't cover. */
   public static HistoryRejection outOfRange(String text) {
     return new HistoryRejection(Status.Code.OUT_OF_RANGE, text);
   }

@@ -29,9 +29,9 @@ public final class LeaseRows {
   private LeaseRows() {}
 
   /**
-   * Encodes a batch's lease renewals as notice rows, whose ids contain the batch's position and the
-   * lease ids. Updating each lease's own row instead would get slower with every old version of
-   * that row, and PostgreSQL retains all old versions while any transaction stays open.
+   * Encodes a batch's lease renewals as notice rows. Their ids contain the batch's position and the
+   * lease ids. Updating the lease rows in place would get slower as dead row versions accumulate,
+   * and PostgreSQL can't vacuum them while a transaction stays open.
    */
   public static List<MetaRow> renewals(long position, Collection<Long> leaseIds) {
     List<MetaRow> rows = new ArrayList<>();

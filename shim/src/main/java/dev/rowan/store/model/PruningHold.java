@@ -22,8 +22,8 @@ public interface PruningHold extends AutoCloseable {
   void yieldTo(Runnable moveOn);
 
   /**
-   * Makes the hold expire in two seconds, if it {@linkplain #yieldTo yields} and is delaying the
-   * pruning of compacted rows.
+   * Makes the hold expire in two seconds. Has no effect unless the hold {@linkplain #yieldTo
+   * yields} and is delaying the pruning of compacted rows.
    */
   void shorten();
 

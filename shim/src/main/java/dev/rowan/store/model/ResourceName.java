@@ -22,8 +22,8 @@ public final class ResourceName {
   private static final ByteString SERVICES = ByteString.copyFromUtf8("services/");
 
   /**
-   * The maximum number of additional resources that are tracked as a whole once the limit on parts
-   * has been reached.
+   * Once the limit on parts (such as namespaces) is reached, new keys are counted per resource.
+   * This is the maximum number of such additional resources.
    */
   static final int WHOLE_MAX = 1_000;
 
@@ -51,8 +51,8 @@ public final class ResourceName {
   }
 
   /**
-   * Returns the length of the prefix that identifies a key's part of its resource, such as a
-   * namespace. If there is no such part, returns the length of the resource prefix.
+   * Returns the length of a key's prefix up to and including its part, such as a namespace. If the
+   * key has no part, returns the length of the resource prefix.
    */
   public static int partLength(ByteString key, int resource) {
     return resource == 0 ? 0 : Math.max(resource, afterSlash(key, resource));

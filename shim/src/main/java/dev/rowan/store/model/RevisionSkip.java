@@ -6,8 +6,8 @@ import dev.rowan.dialects.failover.RewindableLog;
 import java.time.Duration;
 
 /**
- * The meta row that records the last time the store bumped its revision because writes may have
- * been lost. The bump forced clients that knew an earlier revision to reload all their data.
+ * The meta row that records the last revision skip. A store skips revisions when writes may have
+ * been lost, which forces clients to reload all their data.
  *
  * @param from the revision before the skip
  * @param to the revision after the skip, at which the store was also compacted
@@ -19,8 +19,8 @@ public record RevisionSkip(long from, long to, long timeMillis, Cause cause) {
   private static final long AMOUNT_MIN = 1_000_000;
 
   /**
-   * A rate, in revisions per millisecond, that no store reaches even briefly. {@code STEADY_RATE}
-   * is a rate that no store can sustain.
+   * An upper bound on a store's peak write rate, in revisions per millisecond. {@code STEADY_RATE}
+   * bounds the sustained rate.
    */
   private static final long PEAK_RATE = 100;
 
@@ -39,8 +39,8 @@ public record RevisionSkip(long from, long to, long timeMillis, Cause cause) {
 
   /**
    * Returns the number of revisions to skip. The skip must cover every revision that the store
-   * could have reached in the elapsed time, because clients may have seen any of them. Always
-   * skipping a billion would exhaust the available revisions after 2,200 skips.
+   * could have reached in the elapsed time, because clients may have seen any of them. A fixed skip
+   * of one billion isn't used, because it would exhaust the revision numbers after 2,200 skips.
    *
    * @param age the age of the state from which the store continues
    */

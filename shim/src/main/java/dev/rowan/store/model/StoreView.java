@@ -21,8 +21,8 @@ public interface StoreView {
   long position();
 
   /**
-   * Returns the id of the row that a read of the key at the given revision would return. The result
-   * is 0 if the key didn't exist at that revision, and -1 if no change to the key is retained.
+   * Returns the id of the key's visible row at the given revision. The result is 0 if the key
+   * didn't exist at that revision, and -1 if no change to the key is retained.
    */
   long rowAt(ByteString key, long atRevision);
 

@@ -3,27 +3,27 @@ package dev.rowan.store.quota;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines how full the store may be for each kind of write to be admitted. Any write that lets an
- * offender keep growing is cut off below {@link Level#WRITES_END}, so that the reserve remains
+ * Defines, for each kind of write, how full the store may get before that write is refused. An
+ * offender's growth is stopped below {@link Level#WRITES_END}, so that the reserve remains
  * available to the other owners.
  */
 enum Allowance {
-  /** A non-exempt write by an owner whose writes are not being refused. */
+  /** A non-exempt write by an owner that isn't being restricted. */
   ORDINARY(Level.WRITES_END, Level.WRITES_END),
 
   /** A non-exempt write by an offender whose excess will be freed by the next compaction. */
   CHURN(Level.CROWDED, Level.WRITES_END),
 
   /**
-   * An exempt update that may use additional space permanently, by an owner that already has too
-   * much live data.
+   * An exempt update by an owner that already has too much live data. The update may permanently
+   * use more space.
    */
   OFFENDER_GROWS(Level.CROWDED, Level.OFFENDER_GROWTH_ENDS),
 
   /** Any other exempt update. */
   CLEANUP(Level.CROWDED, Level.CLEANUP_ENDS),
 
-  /** The renewal of a Kubernetes Lease object while such renewals are flooding the store. */
+  /** A Kubernetes Lease renewal that is part of a flood of renewals. */
   OFFENDER_RENEWS(Level.CROWDED, Level.FULL),
 
   /** Any other write to a Kubernetes Lease object. */
@@ -40,7 +40,7 @@ enum Allowance {
   /**
    * Returns the allowance that applies to a write.
    *
-   * @param blame the reason why a non-exempt write would be refused, or null if it would not be
+   * @param blame the reason to refuse a non-exempt write, or null if there is none
    * @param offence non-null if the owner has filled the store; the owner may also be over a prefix
    *     limit
    */

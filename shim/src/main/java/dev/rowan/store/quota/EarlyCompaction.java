@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts a store that is near its quota, without waiting for kube-apiserver or an operator to do
- * so. This is necessary because deleting an object that has a finalizer rewrites the object, so no
- * reserve would be large enough for the cleanup after a flood of writes. The timer thread calls
+ * so. Deleting an object that has a finalizer rewrites the object. Without early compaction, the
+ * cleanup after a flood of writes would therefore exhaust any reserve. The timer thread calls
  * {@link #step}.
  */
 public final class EarlyCompaction {
@@ -37,8 +37,8 @@ public final class EarlyCompaction {
   private static final Duration URGENT_KEPT = Duration.ofSeconds(1);
 
   /**
-   * The interval between steps. {@code NEAR_PERIOD} applies instead near the quota, where writes
-   * may be waiting for a compaction.
+   * The normal interval between steps. Near the quota, {@code NEAR_PERIOD} is used instead, because
+   * writes may be waiting for a compaction.
    */
   private static final Duration PERIOD = Duration.ofSeconds(1);
 

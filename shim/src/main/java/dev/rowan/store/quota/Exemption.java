@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason why a put may use the quota's reserve, or is admitted even though its owner's writes
- * are being refused. Kubernetes needs a few updates to delete most objects, and it keeps nodes and
- * controllers alive by updating leases. Because a runaway loop sends the same kinds of update, each
- * exemption stops applying once the key has too many revisions.
+ * The reason why a put is exempt. An exempt put may use the quota's reserve, and is admitted even
+ * if its owner's other writes are refused. Kubernetes needs such puts to delete most objects, and
+ * to renew the leases of nodes and controllers. A runaway loop sends the same kinds of update, so
+ * an exemption stops applying once the key has too many revisions.
  */
 enum Exemption {
   NONE,
@@ -23,8 +23,8 @@ enum Exemption {
   SHRINKS,
 
   /**
-   * The update is a step in deleting an object that has no finalizers, which Kubernetes then
-   * removes automatically. Every pod is deleted this way.
+   * The update starts or continues the deletion of an object without finalizers. Kubernetes then
+   * removes the object automatically. Every pod is deleted this way.
    */
   DELETES,
 
@@ -53,7 +53,7 @@ enum Exemption {
 
   /**
    * The maximum number of revisions of an exempt Lease object. Leader election writes 300 revisions
-   * during the ten minutes that kube-apiserver retains.
+   * in ten minutes, which is how long kube-apiserver retains them.
    */
   private static final int LEASE_REVISIONS_MAX = 1_000;
 
@@ -64,8 +64,8 @@ enum Exemption {
   private static final int TERMINATING_GROWTH_BYTES_MAX = 4096;
 
   /**
-   * The maximum growth that is attributed to a deletion timestamp, which adds 90 bytes. For an
-   * encrypted object, this growth is the only evidence of the timestamp.
+   * The maximum growth for an update that only sets a deletion timestamp, which typically adds 90
+   * bytes. For an encrypted object, such an update can only be recognized by its size.
    */
   private static final int TIMESTAMP_BYTES_MAX = 256;
 

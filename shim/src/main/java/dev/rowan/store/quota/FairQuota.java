@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * each command, so each decision takes into account all earlier writes from every instance. Methods
  * run on the sequencer thread unless documented otherwise.
  *
- * <p>The size of each owner comes from the key index. So does the size of the store, which is
- * compared with each {@link Level}, unless the database compresses values.
+ * <p>The size of each owner comes from the key index. The size of the store determines its {@link
+ * Level}, and also comes from the index unless the database compresses values.
  */
 public final class FairQuota {
   /** The key that kube-apiserver must write before it can compact. */
@@ -48,20 +48,20 @@ public final class FairQuota {
   private static final double SHRUNK = 0.97;
 
   /**
-   * An owner is considered to be flooding the store if its old revisions require more than one
-   * urgent compaction in this interval.
+   * An owner is considered to be flooding the store if it causes more than one urgent compaction
+   * within this interval.
    */
   private static final Duration URGENT_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * Leases are considered to be flooding the store once they use more than the quota divided by
-   * this number, which is the size of the reserve.
+   * Leases are considered to be flooding the store once they use more than {@code quota /
+   * LEASE_FLOOD_DIVISOR} bytes. That amount equals the reserve.
    */
   private static final int LEASE_FLOOD_DIVISOR = 20;
 
   /**
-   * The factor by which a prefix can exceed its limit during cleanup, when each object is rewritten
-   * once to set a deletion timestamp and once to remove a finalizer.
+   * The factor by which a prefix can exceed its limit during cleanup. Cleanup rewrites each object
+   * twice: to set a deletion timestamp and to remove a finalizer.
    */
   private static final int CLEANUP_FACTOR = 3;
 
@@ -237,9 +237,8 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a put is a Lease update that is admitted in spite of a limit. A tenant needs
-   * working nodes and controllers in order to clean up, even if the cleanup has pushed it over its
-   * limit.
+   * Returns whether a put is a Lease update that may exceed a prefix limit. A tenant needs working
+   * nodes and controllers in order to clean up, even if the cleanup has pushed it over its limit.
    */
   private static boolean isNeededLease(PutRequest put, long excess, long limit, KeyIndexView view) {
     return Exemption.isLease(put)
@@ -294,13 +293,14 @@ public final class FairQuota {
     long usedBytes = now.usedBytes();
     long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
     boolean crowded = usedBytes >= Level.CROWDED.of(quotaBytes);
-    // A flood that has filled the store this far may not compress as well as earlier data did.
+    // Once the store is crowded, assume no compression, because a flood may compress less well than
+    // earlier data.
     double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
     return Offenders.find(now, since, (long) (roomBytes * compression), crowded);
   }
 
   /**
-   * Refuses a put that the quota would not normally admit, unless an exemption applies to it.
+   * Refuses a put unless it is exempt. Called for puts that the quota would not normally admit.
    *
    * @param reason the reason for the refusal, or null if the store as a whole is out of space
    * @param offence non-null if the owner has filled the store, regardless of {@code reason}
@@ -330,8 +330,8 @@ public final class FairQuota {
     }
     Allowance allowance = Allowance.of(exemption, blame, offence);
     boolean expectsRoom = expectsRoom(batch.view());
-    // Lease writes can't wait for space to be freed: the rows written by a large deletion can
-    // exceed the quota, and pruning them can take longer than a lease lasts.
+    // Lease writes can't wait for space to be freed. A large deletion can push the store over its
+    // quota, and a lease could expire before those rows are pruned.
     boolean cannotWait = allowance == Allowance.LEASE && expectsRoom;
     if (usedBytes >= allowance.end(compacts).of(quotaBytes) && !cannotWait) {
       throw refusals.refuse(
@@ -343,8 +343,8 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether an offence amounts to no more than normal lease renewals. Even normal renewals
-   * exceed the remaining space once another owner has used up most of it.
+   * Returns whether an offence was caused only by normal lease renewals. This can happen when
+   * another owner has used up most of the free space.
    */
   private boolean isMinor(Refusals.@Nullable Reason reason, @Nullable KeyEntry before) {
     Usage since = baseline.current();
@@ -398,8 +398,8 @@ public final class FairQuota {
   }
 
   /**
-   * Adds the prefix limits and the owners whose writes are being refused to a report, based on the
-   * published state. May be called from any thread.
+   * Adds the prefix limits and the restricted owners to a report, based on the published state. May
+   * be called from any thread.
    */
   void report(Usage now, QuotaState.Builder state) {
     KeyIndexView view = index.view();

@@ -28,10 +28,7 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
   private static final ByteString CLUSTER_MARKER =
       ByteString.copyFromUtf8("namespaces/kube-system");
 
-  /**
-   * The maximum number of path elements that an {@code --etcd-prefix} can have and still be
-   * recognised.
-   */
+  /** The maximum depth of an {@code --etcd-prefix} that can be detected, in path elements. */
   private static final int ROOT_DEPTH_MAX = 3;
 
   /**
@@ -47,15 +44,15 @@ record KeyOwner(ByteString prefix, boolean singleKey) {
     if (namespace > resource) {
       return List.of(widest, new KeyOwner(key.substring(0, namespace), false), single);
     }
-    // The prefix of a key such as /registry/health also contains other resources, so it can't serve
-    // as an owner.
+    // For a key such as /registry/health, the parent prefix also covers other resources, so it
+    // can't be the key's owner.
     boolean containsOthers = resourceLength(widest.prefix.concat(DIRECTORY), root) > resource;
     return List.of(containsOthers ? STORE : widest, single);
   }
 
   /**
-   * Returns the length of the prefix of the Kubernetes cluster that a key belongs to, or 0 if there
-   * is no such cluster.
+   * Returns the length of a key's Kubernetes cluster prefix, or 0 if the key doesn't belong to a
+   * cluster.
    */
   private static int rootLength(ByteString key, KeyIndexView view) {
     int end = ResourceName.afterSlash(key, 1);

@@ -27,8 +27,8 @@ enum Level {
   NEAR(0.8),
 
   /**
-   * At this level, all but the most recent revisions are compacted. A single flood is stopped
-   * earlier, at 82% to 85%.
+   * At this level, all but the most recent revisions are compacted. A flood from a single owner is
+   * stopped before this level, at 82% to 85%.
    */
   URGENT(0.875),
 
@@ -39,9 +39,9 @@ enum Level {
   CROWDED(0.9),
 
   /**
-   * At this level, an offender can't set deletion timestamps on any more objects with finalizers
-   * until some of those objects have been removed. The gap to the next level is larger than the
-   * amount of old revisions that must accumulate before a compaction runs.
+   * At this level, an offender can't start deleting more objects that have finalizers until some
+   * earlier deletions have completed. The gap to the next level leaves room for enough old
+   * revisions to trigger a compaction.
    */
   OFFENDER_GROWTH_ENDS(0.93),
 

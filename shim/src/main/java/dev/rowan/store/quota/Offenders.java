@@ -38,8 +38,8 @@ final class Offenders {
   }
 
   /**
-   * Returns the offenders, each mapped to the number of bytes by which its resource's growth
-   * exceeds the remaining space.
+   * Returns the offenders, each mapped to its resource's excess: the growth minus the remaining
+   * space, in bytes.
    *
    * @param roomBytes the remaining space, in bytes as the index counts them
    * @param crowded whether resources are also charged for their combined growth
@@ -66,10 +66,12 @@ final class Offenders {
   }
 
   /**
-   * Charges the resources that are not offenders individually, if their combined growth exceeds the
-   * remaining space. A resource is charged if it has grown by at least half of the typical growth,
-   * which is the median growth weighted by bytes. A large resource is spared if its share of the
-   * growth is less than half of its share of the store.
+   * Charges the resources whose growth exceeds the remaining space only in combination. A resource
+   * is charged if it meets both of these conditions:
+   * <ul>
+   * <li>Its growth is at least half of the median growth, weighted by bytes.
+   * <li>Its share of the growth is at least half of its share of the store.
+   * </ul>
    */
   private void chargeTogether(List<KeyOwner> resources, Usage now) {
     List<KeyOwner> growing =
@@ -104,9 +106,9 @@ final class Offenders {
   }
 
   /**
-   * Charges an owner's growth to the few child owners that account for it, or to the owner itself
-   * if the growth is spread widely. If the rest of the growth still exceeds the remaining space, it
-   * is charged in the same way.
+   * Charges an owner's growth to the few children that account for it. Widely spread growth is
+   * charged to the owner itself. This repeats while the uncharged growth exceeds the remaining
+   * space.
    */
   private void charge(KeyOwner owner, long excess) {
     List<KeyOwner> others = new ArrayList<>(childrenOf(owner));

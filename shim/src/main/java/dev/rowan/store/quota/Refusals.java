@@ -49,7 +49,7 @@ final class Refusals {
   /** The write would exceed a limit set by {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
-  /** An offender's exempt updates have used up the space that is allowed for them. */
+  /** An offender's exempt updates have used up their allowance. */
   record Cleanup(KeyOwner owner) implements Reason {}
 
   /** The store has been filled by etcd leases, which have no owner. */
@@ -141,8 +141,8 @@ final class Refusals {
   }
 
   /**
-   * Returns the size that a limited prefix had when a write to it was refused in the last minute,
-   * or {@code Long.MAX_VALUE} if no write was refused.
+   * Returns a limited prefix's size at its latest refused write, or {@code Long.MAX_VALUE} if no
+   * write was refused in the last minute.
    */
   long refusedAtBytes(KeyOwner limited) {
     Last last = recent.get(limited);

@@ -59,9 +59,9 @@ record Usage(Map<KeyOwner, Long> owners, long usedBytes) {
   }
 
   /**
-   * Returns the compression ratio, that is, the number of bytes in the index for each byte that
-   * counts towards the quota. PostgreSQL compresses large values. Because a flood may compress less
-   * well than the existing data, the ratio for the recent growth is also taken into account.
+   * Returns the compression ratio: the size according to the index, divided by the size that counts
+   * towards the quota. PostgreSQL compresses large values. A flood may compress less well than the
+   * existing data, so the ratio for the recent growth is used if it is lower.
    */
   double compressionSince(Usage earlier) {
     double whole = (double) bytes(KeyOwner.STORE) / Math.max(1, usedBytes);

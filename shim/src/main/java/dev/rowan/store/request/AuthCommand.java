@@ -110,7 +110,7 @@ public sealed interface AuthCommand<R> {
    */
   record LoggedIn(ResponseHeader header, boolean again, long authRevision, String token) {}
 
-  /** Extends the lifetime of a token that is in use, on all instances. */
+  /** Extends an active token's lifetime on all instances. */
   record RenewToken(ByteString digest) implements AuthCommand<Boolean> {}
 
   /** Removes expired tokens. The response is the number of tokens removed. */

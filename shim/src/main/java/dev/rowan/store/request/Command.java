@@ -43,7 +43,7 @@ public sealed interface Command<R> {
   /** The number of bytes that a queued command uses in addition to its request. */
   int OVERHEAD_BYTES = 128;
 
-  /** Returns the number of bytes that the command counts towards the queue's size limit. */
+  /** Returns the command's size in bytes, which counts towards the queue's size limit. */
   default int sizeBytes() {
     return OVERHEAD_BYTES;
   }
@@ -181,9 +181,8 @@ public sealed interface Command<R> {
   sealed interface OfFollower<R> extends Command<R> {}
 
   /**
-   * Applies changes from the source to the mirror, in the order of the parameters below. Returns
-   * the leases that the events refer to but that are missing from the store; if there are any,
-   * nothing is copied.
+   * Applies changes from the source to the mirror, in the order of the parameters below. If the
+   * events refer to leases that the store doesn't have, copies nothing and returns those leases.
    *
    * <p>The command is rejected with OWNER_CHANGED if the store has stopped following its source,
    * and with CORRUPT if the events don't follow on from the store's current state.

@@ -53,6 +53,6 @@ public interface CommandQueue {
   /** Returns whether the queue schedules commands fairly among owners. */
   boolean isFair();
 
-  /** Returns the log head that the index has reached, or that is currently being published. */
+  /** Returns the latest log head that has been published or is being published. */
   Head head();
 }

@@ -196,8 +196,9 @@ public final class FairQueue<T extends Queued> {
       lastOwner = namespace;
     }
     if (fair && item.isForwarded()) {
-      // Forwarded commands share one flow. The follower has already ordered them and gets a single
-      // response for all of them, so none of them may be stuck behind a flood.
+      // Forwarded commands share one flow. The follower has already ordered them, and it gets one
+      // response for all of them. A single command stuck behind a flood would therefore delay the
+      // rest.
       resource = FORWARDED;
       namespace = FORWARDED;
     }

@@ -11,12 +11,12 @@ public abstract class Queued extends TimedCall {
     super(deadlineNanos, trace);
   }
 
-  /** Returns the number of bytes that this work counts towards the queue's size limit. */
+  /** Returns this item's size in bytes, which counts towards the queue's size limit. */
   public abstract int sizeBytes();
 
   /**
-   * Returns the first key that this work modifies, which determines its owner, or null if it
-   * modifies no key.
+   * Returns the first key that this item modifies, or null if there is none. The key determines the
+   * item's owner.
    */
   @Nullable ByteString key() {
     return null;

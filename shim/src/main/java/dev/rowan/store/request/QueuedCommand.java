@@ -29,8 +29,8 @@ public final class QueuedCommand<R> extends Queued {
   private final Sender sender;
 
   /**
-   * Null if the command was never postponed. Only the synchronized methods of {@link Postponed} use
-   * it.
+   * When the command was first postponed, or null if it never was. Accessed only by the
+   * synchronized methods of {@link Postponed}.
    */
   private @Nullable Long postponedNanos;
 

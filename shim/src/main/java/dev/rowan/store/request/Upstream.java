@@ -17,9 +17,9 @@ public interface Upstream {
 
   /**
    * Runs a read once the mirror has every write that its source has acknowledged. Called after the
-   * mirror has caught up with its own log. The read is rejected with OWNER_CHANGED if the source is
-   * available and must serve the read itself, because it has been compacted past the mirror's
-   * revision.
+   * mirror has caught up with its own log. If the source is available but has been compacted past
+   * the mirror's revision, the source must serve the read instead. The read is then rejected with
+   * OWNER_CHANGED.
    */
   void whenCurrent(LinearizableRead read);
 

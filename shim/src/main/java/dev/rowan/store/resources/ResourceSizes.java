@@ -22,7 +22,7 @@ final class ResourceSizes {
    */
   private static final int GROUPS_MAX = 10_000;
 
-  /** A suffix that extends a prefix to the greatest depth that any group can have. */
+  /** A suffix that makes any prefix at least as deep as the deepest possible group. */
   private static final ByteString DEEPER = ByteString.copyFromUtf8("a/a/a/a");
 
   private final KeyIndexView view;
@@ -91,8 +91,8 @@ final class ResourceSizes {
   }
 
   /**
-   * Adds a single key if its group's range also contains other groups. Otherwise returns false, so
-   * that the group is added as a whole.
+   * Adds a single key if its group is interleaved with other groups. If the group is contiguous,
+   * returns false so that the caller adds it as a whole.
    */
   private boolean addSingle(KeyEntry entry) {
     ByteString group = groupOf.apply(UnsafeByteOperations.unsafeWrap(entry.key()));

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an unsynced watcher the events that it has missed, until it reaches the revision of a given
- * view or its stream's buffer is full. Runs on a reader thread, because it may have to read values
- * from the database.
+ * Sends an unsynced watcher the events that it has missed. The task stops at the revision of a
+ * given view, or when the stream's buffer is full. It runs on a reader thread, because it may have
+ * to read values from the database.
  */
 final class CatchUp implements Runnable {
   private static final Logger log = LoggerFactory.getLogger(CatchUp.class);
@@ -43,8 +43,8 @@ final class CatchUp implements Runnable {
    * The result of one catch-up run.
    *
    * @param sentRevision the revision up to which all events were sent
-   * @param tooLargeRevision the next revision that has events, if those events are too large ever
-   *     to be sent; otherwise 0
+   * @param tooLargeRevision the revision that stopped the run because its events are too large to
+   *     send, or 0
    * @param unsent the next events to send, if they have already been looked up
    */
   record End(long sentRevision, long tooLargeRevision, @Nullable MissedEvents unsent) {}
@@ -123,8 +123,8 @@ final class CatchUp implements Runnable {
   }
 
   /**
-   * Sends complete revisions until the burst size is reached, or just one revision if that is all
-   * that {@code readRevisions} allows. Returns false if nothing was sent.
+   * Sends complete revisions until the burst size is reached. If {@code readRevisions} is 1, sends
+   * only one revision. Returns false if nothing was sent.
    */
   private boolean sendBurst(MissedEvents missed, int readRevisions) throws LogException {
     try (ResponseRows rows = ResponseRows.ofEvents(store.values(), store.eventBytesMax())) {

@@ -5,10 +5,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the events that were looked up for unsynced watchers but could not be sent because the
- * stream's buffer was full. Without this cache, a watcher would search the index again for each
- * burst, at a cost that grows with its lag. The cached events contain no values, and all watchers
- * share one size limit. Only the hub thread uses this class.
+ * Caches an unsynced watcher's remaining events while its stream's buffer is full. Without this
+ * cache, a watcher would search the index again for each burst, at a cost that grows with its lag.
+ * The cached events contain no values, and all watchers share one size limit. Only the hub thread
+ * uses this class.
  */
 final class UnsentEvents {
   /** The maximum number of cached events, which corresponds to about 4 MB. */

@@ -22,7 +22,7 @@ final class UnsyncedWatchers {
    */
   private static final int INLINE_EVENTS_MAX = 256;
 
-  /** The maximum number of missed revisions that the hub thread searches for events itself. */
+  /** The maximum number of missed revisions that are searched directly on the hub thread. */
   private static final long INLINE_REVISIONS_MAX = 10_000;
 
   private static final String TOO_LARGE =
@@ -174,8 +174,8 @@ final class UnsyncedWatchers {
   }
 
   /**
-   * Cancels a watcher as if its revision had been compacted, so that the client lists again and
-   * starts a new watch from there.
+   * Cancels a watcher as if its revision had been compacted, so that the client relists and starts
+   * a new watch.
    */
   private void giveUp(Watcher watcher, long revision) {
     log.atWarn()

@@ -198,16 +198,14 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * Cancels watchers as if the store had been compacted at a revision that it has not reached yet.
+   * Cancels watchers ahead of a revision skip, as if the store had already been compacted at the
+   * given revision.
    */
   public void skipTo(long compactRevision) {
     execute(open -> open.skipTo(compactRevision));
   }
 
-  /**
-   * Makes new watches without a start revision start after the given revision, which the store has
-   * not reached yet.
-   */
+  /** Sets a future revision after which new watches start, unless they specify a start revision. */
   public void beginAfter(long revision) {
     execute(open -> open.beginAfter(revision));
   }
@@ -247,7 +245,7 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * Retries catch-ups that failed or found no free reader thread, and cancels watchers whose next
+   * Retries catch-ups that failed or couldn't get a reader thread. Also cancels watchers whose next
    * revision has been compacted.
    */
   private void check() {

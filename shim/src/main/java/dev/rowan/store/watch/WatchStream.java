@@ -25,9 +25,8 @@ final class WatchStream {
   static final int BURST_BYTES = 512 << 10;
 
   /**
-   * The maximum size of the events in a response that contains several revisions. etcd sends each
-   * revision separately to a watcher that keeps up, so a merged response must stay far below every
-   * client's message size limit.
+   * The maximum size of the events in a multi-revision response. It must stay far below any
+   * client's message size limit, because etcd sends a synced watcher one revision per response.
    */
   static final int MERGED_BYTES_MAX = 32 << 10;
 

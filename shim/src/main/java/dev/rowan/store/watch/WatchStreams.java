@@ -18,10 +18,7 @@ final class WatchStreams {
   /** The compact revision that the store is about to skip to, or 0 if there is none. */
   private long skippedTo;
 
-  /**
-   * The latest revision that clients may already know about although the store has not reached it
-   * yet.
-   */
+  /** The latest revision that clients may have seen before the store reaches it. */
   private long announced;
 
   WatchStreams(
@@ -82,9 +79,8 @@ final class WatchStreams {
   }
 
   /**
-   * Adds a watcher after its creation response has been sent. Does nothing if the client
-   * disconnected while its request was pending, because the stream is already closed and the
-   * watcher would never be removed.
+   * Adds a watcher after its creation response has been sent. Does nothing if the stream has closed
+   * in the meantime, because the watcher would then never be removed.
    */
   void add(Watcher watcher) {
     if (streams.contains(watcher.stream())) {

@@ -22,8 +22,8 @@ final class LogLines extends EncoderBase<ILoggingEvent> {
   private static final byte[] NOTHING = {};
 
   /**
-   * The prefix that is stripped from a logger's name, because log filters refer to packages without
-   * their top-level group.
+   * The prefix to strip from logger names. Log filters expect short names, without {@code
+   * dev.rowan} and the top-level package.
    */
   private static final Pattern OWN_PACKAGE =
       Pattern.compile("dev\\.rowan\\.((cli|server|api|backup|store|telemetry|net|base)\\.)?");

@@ -24,8 +24,8 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * Configures logback programmatically, because reading a configuration file would increase the
- * startup time by a tenth.
+ * Configures logback programmatically, because reading a configuration file would add 10% to the
+ * startup time.
  */
 public final class Logging {
   /**
@@ -43,7 +43,10 @@ public final class Logging {
           "org.mariadb",
           "org.postgresql");
 
-  /** Loggers whose warnings can be triggered by any client, or duplicate other log messages. */
+  /**
+   * Noisy loggers. Their warnings either can be triggered by any client or duplicate other log
+   * messages.
+   */
   private static final List<String> LOUD =
       List.of(
           // This logger prints a stack trace for each oversized message.
@@ -58,8 +61,8 @@ public final class Logging {
           "io.netty.bootstrap.ServerBootstrap",
           // This logger reports each lost database connection. Rowan logs the outage itself.
           "com.zaxxer.hikari",
-          // This logger warns if the server's version is newer than Flyway knows. Rowan checks
-          // versions itself.
+          // This logger warns about database versions that are newer than Flyway recognizes. Rowan
+          // checks versions itself.
           "org.flywaydb.core.internal.database.base.Database");
 
   private static final LoggerContext CONTEXT = (LoggerContext) LoggerFactory.getILoggerFactory();

@@ -38,8 +38,8 @@ public final class Metrics {
   private static final Duration SLOW_COMMIT = Duration.ofMillis(100);
 
   /**
-   * The tasks whose failure counters are exported, with a value of 0, even before the first
-   * failure.
+   * The tasks whose failure counters are initialized to 0, so that they are exported before the
+   * first failure.
    */
   private static final List<String> BACKGROUND_TASKS = List.of("timer", "watch-hub");
 

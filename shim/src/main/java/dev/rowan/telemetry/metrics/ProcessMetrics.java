@@ -7,9 +7,9 @@ import java.lang.management.ManagementFactory;
 import java.util.stream.Stream;
 
 /**
- * The metrics of the process and its JVM. Prometheus' library provides the {@code process_}
- * metrics. The others are registered here, because the library has different names for them, or
- * none.
+ * The metrics of the process and its JVM. The Prometheus library provides the {@code process_}
+ * metrics. This class registers the rest, which the library either doesn't provide or names
+ * differently.
  */
 final class ProcessMetrics {
   private static final double MILLIS_PER_SECOND = 1e3;

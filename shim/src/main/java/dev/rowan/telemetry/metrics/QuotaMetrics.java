@@ -57,8 +57,8 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
   }
 
   /**
-   * Returns the owner that is closest to its limit for each label. Summing the limits that are
-   * reported as "other" would hide one that has been reached.
+   * Returns, for each label, the owner that is closest to its limit. Several owners can share the
+   * label "other", and summing their limits would hide an owner that has reached its limit.
    */
   private List<QuotaOwner> fullestOfEachLabel(List<QuotaOwner> limited) {
     BinaryOperator<QuotaOwner> fuller =
@@ -81,8 +81,8 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
   }
 
   /**
-   * Returns the label for an owner. A single key is shown as its directory, because the metrics can
-   * be read without authentication.
+   * Returns the label for an owner. If the owner is a single key, only its directory is shown,
+   * because anyone can read the metrics without authenticating.
    */
   private String label(QuotaOwner owner) {
     String prefix = owner.getPrefix().toStringUtf8();

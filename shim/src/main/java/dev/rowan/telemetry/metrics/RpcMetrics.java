@@ -21,13 +21,13 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the number, messages, bytes and durations of gRPC calls under the metric names of etcd's
- * gRPC library, and reports slow calls to {@link SlowWork}.
+ * Records the count, messages, bytes and duration of gRPC calls, and reports slow calls to {@link
+ * SlowWork}. The metrics have the same names as in etcd's gRPC library.
  *
  * <p>Each call costs one method lookup, plus a counter update when it starts, when it finishes and
- * for each message. No locks are taken. The messages of unary methods are not counted separately:
- * as in etcd, each started call counts as one message received, and each finished call, even a
- * failed one, as one message sent. Thread-safe.
+ * for each message. No locks are taken. As in etcd, the messages of unary methods are not counted
+ * separately. Each started call counts as one message received, and each finished call counts as
+ * one message sent, even if it failed. Thread-safe.
  */
 public final class RpcMetrics implements CallTracers {
   private static final double NANOS_PER_SECOND = 1e9;
@@ -173,9 +173,9 @@ public final class RpcMetrics implements CallTracers {
   }
 
   /**
-   * Returns the status code that Go's gRPC library would record. In Go, the calls of a client that
-   * lost its connection count as cancelled. In Java they finish as unavailable, which would look
-   * like server failures.
+   * Returns the status code that Go's gRPC library would record. When a client loses its
+   * connection, Go records its calls as cancelled. Java records them as unavailable, which would
+   * look like server failures.
    */
   private static Status.Code code(Status status) {
     boolean lost =

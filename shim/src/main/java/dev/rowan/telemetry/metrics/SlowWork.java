@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs slow calls and commits with etcd's messages, at most one line per second for each kind. Each
- * line reports how many were suppressed since the previous one. Thread-safe.
+ * Logs slow calls and commits, using the same messages as etcd. Each kind of message is logged at
+ * most once per second, with the number of lines suppressed since the previous one. Thread-safe.
  */
 final class SlowWork {
   private static final Logger log = LoggerFactory.getLogger(SlowWork.class);
@@ -113,7 +113,7 @@ final class SlowWork {
     }
   }
 
-  /** Logs a commit to a quorum member's database file if it was slow. */
+  /** Logs a slow commit to a quorum member's database file. */
   void written(long nanos) {
     if (isSlowCommit(nanos)) {
       LoggingEventBuilder line = applies.next();
@@ -130,7 +130,7 @@ final class SlowWork {
         .log("apply request took too long");
   }
 
-  /** Formats a duration of less than a minute as Go does. */
+  /** Formats a duration the way Go does. The duration must be less than a minute. */
   private static String text(long nanos) {
     boolean seconds = nanos >= NANOS_PER_SECOND;
     return BigDecimal.valueOf(nanos, seconds ? SECONDS_SCALE : MILLIS_SCALE)

@@ -66,8 +66,8 @@ final class TracedCall extends ServerStreamTracer implements CallTrace {
   }
 
   /**
-   * Ends the span. gRPC also calls this when the client cancels, even if the call is still running
-   * or queued.
+   * Ends the span. gRPC also invokes this method when the client cancels a call that is still
+   * running or queued.
    */
   @Override
   public synchronized void streamClosed(Status status) {

@@ -34,7 +34,7 @@ class CallRuleTest {
           TakeoverGrpc.getServiceDescriptor());
 
   @Test
-  void tableListsExactlyTheServedMethods() {
+  void ruleTableContainsExactlyTheServedMethods() {
     Set<String> methods = new TreeSet<>();
     for (ServiceDescriptor service : SERVICES) {
       service.getMethods().stream().map(MethodDescriptor::getFullMethodName).forEach(methods::add);

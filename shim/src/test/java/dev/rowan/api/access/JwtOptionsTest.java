@@ -150,7 +150,7 @@ class JwtOptionsTest {
         .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
   }
 
-  /** Returns the content of the element of a DER sequence at the given zero-based index. */
+  /** Returns the content of one element of a DER sequence. The index is zero-based. */
   private static byte[] innermost(byte[] der, int element) {
     int at = header(der, 0);
     for (int i = 0; i < element; i++) {

@@ -45,8 +45,8 @@ final class EmbeddedHttp implements AutoCloseable {
   static final Duration MESSAGE_TIME_MAX = Duration.ofSeconds(20);
 
   /**
-   * The pending linearizable reads. A request for /readyz/linearizable_read gets its response when
-   * the test runs its read.
+   * The pending linearizable reads. A request for /readyz/linearizable_read gets no response until
+   * the test runs the corresponding read.
    */
   final Queue<LinearizableRead> reads = new ArrayDeque<>();
 
@@ -127,8 +127,8 @@ final class EmbeddedHttp implements AutoCloseable {
   }
 
   /**
-   * Captures writes before they reach the embedded channel, which would run pending tasks in the
-   * middle of a write, unlike a real event loop.
+   * Captures writes before they reach the embedded channel. Unlike a real event loop, that channel
+   * would run pending tasks in the middle of a write.
    */
   private static final class Sent extends ChannelOutboundHandlerAdapter {
     private final StringBuilder text = new StringBuilder();
@@ -160,8 +160,8 @@ final class EmbeddedHttp implements AutoCloseable {
   }
 
   /**
-   * A fake lease service that records the calls it receives. It only responds to keepalives
-   * automatically.
+   * A fake lease service that records the calls it receives. Only keepalives get an automatic
+   * response.
    */
   static final class Leases extends LeaseGrpc.LeaseImplBase {
     final Queue<StreamObserver<LeaseGrantResponse>> grants = new ArrayDeque<>();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how request bodies are converted to the messages of a call, and what terminates the call
+ * Tests how request bodies are converted to the messages of a call, and how the call terminates
  * (H-6).
  */
 class GatewayExchangeTest {
@@ -145,7 +145,10 @@ class GatewayExchangeTest {
     assertThat(http.leases.ended).isTrue();
   }
 
-  /** Data that the service isn't ready for is not read, so it stays in the client's socket. */
+  /**
+   * Until the service is ready for more messages, the server stops reading, so the data stays in
+   * the client's socket.
+   */
   @Test
   void streamMessagesAreHeldUntilServiceRequestsThem() {
     http.leases.takesAll = false;

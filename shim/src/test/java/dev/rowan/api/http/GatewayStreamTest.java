@@ -101,8 +101,8 @@ class GatewayStreamTest {
       connection.send(
           "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n");
       connection.send(chunk("{\"ID\":")).send(chunk("7}")).readUntil("\"ID\":\"7\"}}\n\r\n");
-      // Waiting for a stream on another connection to time out ensures that the time limit has
-      // elapsed.
+      // To be sure that the time limit has elapsed, wait until a stream on another connection times
+      // out.
       assertEndsForItsTime();
 
       connection.send(chunk("{\"ID\":8}")).readUntil("\"ID\":\"8\"}}\n\r\n");

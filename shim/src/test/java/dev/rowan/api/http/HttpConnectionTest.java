@@ -129,7 +129,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void rejectingCompleteBodyClosesConnectionImmediately() {
+  void connectionClosesImmediatelyIfRejectedBodyIsComplete() {
     String head = "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n";
 
     assertThat(http.send(head + "xyz")).startsWith("HTTP/1.1 400 ");
@@ -138,7 +138,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void drainingRejectedBodyStopsAfterTimeLimit() {
+  void rejectedBodyIsDrainedOnlyUntilTimeLimit() {
     http.send(STREAM);
     http.chunk("xyz");
     http.pass(Duration.ofSeconds(4));
@@ -169,7 +169,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void streamRespondsWhileBodyArrivesAndConnectionIsReused() {
+  void streamRespondsBeforeRequestBodyIsComplete() {
     http.send(STREAM);
     assertThat(http.chunk("{\"ID\":7}")).contains("\r\ntransfer-encoding: chunked\r\n", "\"7\"");
     assertThat(http.chunk("{\"ID\":8}")).doesNotContain("HTTP/1.1").contains("\"8\"");

@@ -93,8 +93,8 @@ class JsonFuzzTest extends FuzzContract {
   }
 
   /**
-   * Returns the objects in a body, followed by either a flag that says whether the body is
-   * incomplete or the status code with which it was rejected.
+   * Returns the objects in a body, followed by one extra element. That element is the status code
+   * if the body was rejected, and otherwise a flag that is true if the body is incomplete.
    */
   private static List<Object> objects(byte[] body, Choices cuts) {
     List<Object> found = new ArrayList<>();

@@ -53,7 +53,10 @@ class JsonObjectsTest {
     assertThat(found).hasSize(1000).endsWith("{\"n\":999}");
   }
 
-  /** All request bodies share one limit, because their clients are not authenticated yet. */
+  /**
+   * All request bodies share one memory budget, because a body is read before its client is
+   * authenticated.
+   */
   @Test
   void sharedBudgetIsEnforcedAndReleasedOnClear() throws StatusException {
     var budget = new BodyBudget(10_000);

@@ -73,7 +73,7 @@ class JsonTest {
   }
 
   @Test
-  void bytesAcceptStandardAndUrlSafeBase64WithOptionalPadding() throws StatusException {
+  void parserAcceptsStandardAndUrlSafeBase64WithOptionalPadding() throws StatusException {
     ByteString bytes = ByteString.copyFrom(new byte[] {-1, -17});
     for (String text : List.of("/+8=", "/+8", "_-8=", "_-8")) {
       assertThat(parse("{\"key\":\"" + text + "\"}").getKey()).as(text).isEqualTo(bytes);

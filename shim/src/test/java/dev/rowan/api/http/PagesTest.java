@@ -115,7 +115,7 @@ class PagesTest {
   }
 
   /**
-   * H-2, H-3: a NOSPACE alarm makes /health fail, but only a CORRUPT alarm also makes /readyz fail.
+   * H-2, H-3: a NOSPACE alarm fails only /health. A CORRUPT alarm fails both /health and /readyz.
    */
   @Test
   void alarmsFailHealthCheckUnlessExcluded() throws Exception {
@@ -164,7 +164,10 @@ class PagesTest {
     assertThat(send("GET", "/readyz?exclude=linearizable_read").statusCode()).isEqualTo(200);
   }
 
-  /** H-2: alarms are reported first. Serializable reads need no leader. */
+  /**
+   * H-2: an alarm takes precedence over a missing leader in the response. Serializable reads don't
+   * need a leader.
+   */
   @Test
   void memberWithoutLeaderIsUnhealthy() throws Exception {
     leadership.set(0, false);
@@ -287,7 +290,7 @@ class PagesTest {
   }
 
   @Test
-  void listeningOnPortInUseFailsWithUrlInError() {
+  void errorForPortInUseIncludesUrl() {
     URI taken = URI.create("http://127.0.0.1:" + address().getPort());
 
     assertThatThrownBy(() -> port.serve(List.of(taken), new HttpPipeline(Site.forMetrics(pages))))

@@ -60,7 +60,7 @@ class LockServiceTest {
   }
 
   @Test
-  void cancelledWaiterIsRemovedAndSuccessorWaitsForHolder() throws Exception {
+  void cancellingWaiterDoesNotGrantLockToNextWaiter() throws Exception {
     server.grant(1000, 1, 2, 3);
     assertThat(key(lock(1))).isEqualTo("l/1");
     var cancelled = lock(2);

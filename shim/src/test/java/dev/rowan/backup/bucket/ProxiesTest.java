@@ -39,7 +39,7 @@ final class ProxiesTest {
   }
 
   @Test
-  void errorForMalformedProxyNamesVariableButHidesPassword() {
+  void malformedProxyErrorMentionsVariableButNotPassword() {
     Proxies proxies = new Proxies(Map.of("https_proxy", "socks5://u:s3cret@proxy"));
     assertThatThrownBy(() -> proxies.of("https", "a", 443))
         .hasMessageContaining("HTTPS_PROXY")

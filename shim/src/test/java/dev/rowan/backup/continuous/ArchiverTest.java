@@ -62,7 +62,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void idleStoreUploadsOnlyHeartbeatsAndListsBucketOnceAMinute() throws Exception {
+  void idleStoreSendsOnlyHeartbeatsAndOneListRequestPerMinute() throws Exception {
     Machine machine = start("a");
     machine.tick(12);
     machine.bucket.calls.clear();
@@ -97,7 +97,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void bucketOutageIsReportedDelaysPruningAndLosesNoWrites() throws Exception {
+  void bucketOutageIsReportedAndLosesNoWrites() throws Exception {
     Machine machine = start("a");
     machine.bucket.refused = _ -> true;
     for (int i = 0; i < 9; i++) {

@@ -126,8 +126,8 @@ abstract class BackedUpStores {
   }
 
   /**
-   * Opens a store, and runs its archiver until a previous writer on another disk has missed enough
-   * heartbeats to be presumed dead.
+   * Opens a store that replaces a writer on another disk. Runs the store's archiver until the old
+   * writer's heartbeat has timed out.
    */
   Machine succeed(String disk) throws LogException {
     Machine machine = open(disk);
@@ -175,7 +175,10 @@ abstract class BackedUpStores {
     var _ = ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
   }
 
-  /** Restores a point in time into a new store, and returns the content of that store. */
+  /**
+   * Restores the archive into a new store as of the given point in time, and returns that store's
+   * content.
+   */
   Content restored(@Nullable Moment at) throws CommandException, LogException {
     String disk = "restored" + restores++;
     restoreInto(disk, at);

@@ -63,10 +63,10 @@ final class BackupPromises {
   /** Whether an object of the latest generation has been lost. */
   private boolean harmed;
 
-  /** Whether the writer may not have noticed the loss yet. */
+  /** Whether the writer might still be unaware of the lost object. */
   private boolean unnoticed;
 
-  /** Whether the archive still contains evidence of the loss. */
+  /** Whether the archive still contains evidence that an object was lost. */
   private boolean traced;
 
   ArchiveKeys savedKeys = ArchiveKeys.NONE;
@@ -163,14 +163,14 @@ final class BackupPromises {
     unnoticed = harmed;
     traced = world.bucket.objects.containsKey("alive");
     if (world.bucket.names("claims/.*").isEmpty()) {
-      // Without any claims, generation numbers may be reused.
+      // Once all claim objects have been deleted, generation numbers may be reused.
       readyMillis
           .keySet()
           .removeIf(number -> world.bucket.names("%06d-.*".formatted(number)).isEmpty());
     }
   }
 
-  /** Records that the writer has had enough time to notice a loss. */
+  /** Records that the writer has had enough time to notice a lost object. */
   void mustBeNoticed() {
     unnoticed = false;
   }

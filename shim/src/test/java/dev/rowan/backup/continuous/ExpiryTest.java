@@ -22,7 +22,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void retentionPeriodStaysRestorableAndOlderGenerationsAreDeleted() throws Exception {
+  void onlyGenerationsOlderThanRetentionPeriodAreDeleted() throws Exception {
     Machine machine = start("a");
 
     passDays(machine, 10);
@@ -52,7 +52,7 @@ final class ExpiryTest extends BackedUpStores {
   }
 
   @Test
-  void crashesDuringTheSnapshotLeaveOneUnfinishedGeneration() throws Exception {
+  void repeatedCrashesDuringSnapshotLeaveOnlyOneUnfinishedGeneration() throws Exception {
     start("a").kill();
     pass(Duration.ofDays(30));
     for (int i = 0; i < 5; i++) {

@@ -49,7 +49,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void staleStoreStaysRefusedAfterItHasCaughtUpAndRestarted() throws Exception {
+  void staleStoreIsStillRefusedAfterCatchingUpAndRestarting() throws Exception {
     var _ = archiveSome("a");
     copyDisk("a", "stale");
     Content archived = archiveSome("a");
@@ -71,7 +71,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void staleStoreThatPassedArchiveRevisionOfflineIsRefused() throws Exception {
+  void staleStoreIsRefusedEvenIfItsRevisionIsAheadOfArchive() throws Exception {
     var _ = archiveSome("a");
     copyDisk("a", "stale");
     Content archived = archiveSome("a");
@@ -148,7 +148,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredStoreKilledBeforeFirstSnapshotDoesNotBlockNextRestore() throws Exception {
+  void crashBeforeFirstSnapshotDoesNotBlockNextRestore() throws Exception {
     var _ = archiveSome("old");
     restoreInto("first", null);
     Machine first = open("first");
@@ -202,7 +202,7 @@ final class FenceTest extends BackedUpStores {
     roles = _ -> new WriterRole(() -> true, true, 0, true);
 
     Machine forced = start("survivor");
-    forced.kill(); // before the former writer's heartbeat has timed out
+    forced.kill(); // The former writer's heartbeat hasn't timed out yet.
     roles = _ -> new WriterRole(() -> true, true, 0);
 
     Machine survivor = open("survivor");
@@ -214,7 +214,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void formerLeaderYieldsTheArchiveEvenIfItsLastSegmentHangs() throws Exception {
+  void formerLeaderReleasesArchiveEvenIfItsLastUploadHangs() throws Exception {
     var leads = new AtomicBoolean(true);
     roles = _ -> new WriterRole(leads::get, true, 0);
     Machine former = start("a");
@@ -270,7 +270,7 @@ final class FenceTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void liveStoreReclaimsArchiveUnlessClientWroteToReplacement(boolean written) throws Exception {
+  void originalStoreReclaimsArchiveUnlessReplacementHasClientWrites(boolean written) throws Exception {
     archiveLeases("live");
     assertThat(restoreIfEmpty("spare")).isTrue();
     Machine spare = open("spare");
@@ -280,7 +280,7 @@ final class FenceTest extends BackedUpStores {
       spare.put("client", "of the spare");
     }
     spare.expireLeases();
-    spare.kill(); // before it has uploaded the expiration
+    spare.kill(); // The lease expiration hasn't been uploaded yet.
     spare = start("spare");
     spare.expireLeases();
     spare.tick();
@@ -323,8 +323,8 @@ final class FenceTest extends BackedUpStores {
   }
 
   /**
-   * The older version (commit 937e1c2c) wrote no heartbeat, no archive note in the store, and fewer
-   * fields.
+   * The older version (commit 937e1c2c) wrote fewer fields and no heartbeat, and didn't save an
+   * archive note in the store.
    */
   @Test
   void archiveWrittenByOlderVersionIsContinuedImmediately() throws Exception {
@@ -404,7 +404,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void unreadableSegmentIsReportedUntilReadableAndDoesNotBlockDrills() throws Exception {
+  void unreadableSegmentIsReportedButDoesNotBlockDrills() throws Exception {
     var _ = archiveSome("a");
     Machine again = open("a");
     again.bucket.refused = call -> call.matches("get 000001-.*/00000001-.*");

@@ -95,7 +95,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void restoreToRevisionInsideSegmentIncludesLeasesOfItsKeys() throws Exception {
+  void restoreToMiddleOfSegmentIncludesLeasesOfRestoredKeys() throws Exception {
     Machine machine = start("a");
     machine.grant(2);
     machine.put("short", "1", 2);
@@ -135,7 +135,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void errorForMissingSegmentNamesLastRestorablePoint() throws Exception {
+  void missingSegmentErrorIncludesLastRestorablePoint() throws Exception {
     var _ = threeSegments();
     Files.delete(root().resolve(segments().get(1)));
 
@@ -212,7 +212,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void deletedGenerationIsReportedByRestoreListAndVerify() throws Exception {
+  void restoreListAndVerifyCommandsAllReportDeletedGeneration() throws Exception {
     threeSegments().kill();
     threeSegments().kill();
     for (String name : objects("000002-.*")) {
@@ -377,7 +377,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void restoreIfEmptySkipsPastEveryRevisionClientsMayHaveSeen() throws Exception {
+  void restoreIfEmptyBumpsRevisionToAvoidReusingRevisions() throws Exception {
 
     Machine machine = threeSegments();
 

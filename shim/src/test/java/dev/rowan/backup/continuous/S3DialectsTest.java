@@ -144,7 +144,7 @@ final class S3DialectsTest extends BackedUpStores {
   @Test
   void restoreSucceedsDespiteThrottling() throws Exception {
     Machine machine = start("a");
-    // Five refusals are more than the S3 client's own retries can absorb.
+    // The S3 client's built-in retries give up before five refusals.
     var refused = new AtomicInteger(5);
     s3.refusals =
         call ->

@@ -228,8 +228,8 @@ final class SimulatedBackup {
   }
 
   /**
-   * Drops the responses to uploads of the ready object. New generations then become ready without
-   * the writer knowing, so it keeps writing to the old generation.
+   * Drops the responses to uploads of the "ready" object. The writer then doesn't know that a new
+   * generation is ready, and keeps writing to the old generation.
    */
   private void loseAnswers() throws Exception {
     steps.add("no answer to ready");

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An S3 server on the loopback interface that is backed by a real directory and returns the errors
- * that a test injects.
+ * An S3 server on the loopback interface, backed by a real directory. Tests can inject error
+ * responses.
  */
 final class SimulatedS3 implements AutoCloseable {
   /** A request, and whether the object that it names exists. Listings use the method LIST. */

@@ -38,10 +38,7 @@ final class SimulatedServer {
 
   static final Duration INTERVAL = Duration.ofSeconds(10);
 
-  /**
-   * The key that is attached to a lease, like kube-apiserver's key. It is excluded from the states
-   * that are checked.
-   */
+  /** A key with a lease, like the one that kube-apiserver writes. The checks ignore this key. */
   static final String LEASED = "leased";
 
   private static final Duration LEASE_TTL = Duration.ofHours(1);
@@ -191,8 +188,8 @@ final class SimulatedServer {
 
   /** Expires all leases, so that the store deletes the leased key without a client request. */
   void expireLeases() {
-    // Two rounds are needed, because the first check only starts the timers of the leases that the
-    // store loaded from its file.
+    // Two rounds are needed, because for leases loaded from the store's file, the first round only
+    // starts their timers.
     for (int i = 0; i < 2; i++) {
       run(new Command.ExpireLeases(Integer.MAX_VALUE, Duration.ZERO));
       skippedNanos.addAndGet(LEASE_TTL.multipliedBy(2).toNanos());

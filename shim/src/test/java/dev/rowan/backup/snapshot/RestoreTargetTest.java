@@ -74,7 +74,7 @@ class RestoreTargetTest {
   }
 
   @Test
-  void checkEmptyAcceptsOnlyMissingOrUnwrittenStore() throws Exception {
+  void emptinessCheckAcceptsOnlyMissingOrNewStore() throws Exception {
     RestoreTarget.checkEmpty(endpoint());
     assertThat(Files.exists(folder.resolve("rowan.db"))).isFalse();
 
@@ -91,7 +91,7 @@ class RestoreTargetTest {
         .isInstanceOf(LogException.Conflict.class);
   }
 
-  /** The table contains rows that a compaction made unreadable, which must not affect the hash. */
+  /** The table still contains compacted rows, which must not affect the hash. */
   @Test
   void reportedHashMatchesHashKvOfRestoredStore() throws Exception {
     KeyIndex index = new KeyIndex();

@@ -191,7 +191,7 @@ class RestoreTest {
         .hasMessageContaining("--bump-revision is too large");
   }
 
-  /** T-4: the latest rows may all have been deletions that the compaction removed. */
+  /** T-4: this can happen if the latest rows were all tombstones, which the compaction removed. */
   @Test
   void compactRevisionAboveEveryRowBecomesTheStoreRevision() throws Exception {
     put(5, 0, A);
@@ -294,7 +294,7 @@ class RestoreTest {
   }
 
   @Test
-  void membersRestoredFromSameSnapshotHaveIdenticalHeads() throws Exception {
+  void membersRestoredFromSameSnapshotStartWithIdenticalState() throws Exception {
     put(2, 0, A);
     writer.finish();
     channel.close();

@@ -34,8 +34,8 @@ class SnapshotFuzzTest extends FuzzContract {
   private static final int PAGE_BYTES = 4096;
 
   /**
-   * The offset and the length of the bytes that a meta page's checksum covers. The checksum
-   * directly follows them.
+   * The offset and length of the checksummed region of a meta page. The checksum directly follows
+   * this region.
    */
   private static final int META = 16;
 

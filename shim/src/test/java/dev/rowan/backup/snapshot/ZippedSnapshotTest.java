@@ -68,7 +68,7 @@ class ZippedSnapshotTest {
   }
 
   @Test
-  void zippedAndPlainSnapshotRestoreTheSameMemberState() throws Exception {
+  void zippedAndPlainSnapshotsRestoreToSameMemberState() throws Exception {
     compress("on-demand-server-1");
 
     assertThat(restoreMember(zip, "zipped")).isEqualTo(restoreMember(snapshot, "plain"));

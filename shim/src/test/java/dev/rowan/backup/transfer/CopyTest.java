@@ -46,7 +46,7 @@ class CopyTest {
         RowId.of(revision, 0), ByteString.copyFromUtf8(key), ByteString.EMPTY, 0, 0, 0);
   }
 
-  /** Returns the content of a store that is visible to clients. */
+  /** Returns the client-visible content of a store. */
   static List<Object> content(Endpoint endpoint) throws Exception {
     List<Object> content = new ArrayList<>();
     try (DatabaseLog log = endpoint.openExisting()) {

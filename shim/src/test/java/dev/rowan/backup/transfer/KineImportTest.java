@@ -135,7 +135,7 @@ class KineImportTest {
   }
 
   @Test
-  void shutdownWhileWaitingForIdleKineLeavesNoStore() throws Exception {
+  void shutdownWhileWaitingForKineToBecomeIdleCreatesNoStore() throws Exception {
     makeTable();
     row(1, "/a", true, false, 0, 0);
     var stopAsked = CompletableFuture.completedFuture(true);

@@ -66,7 +66,7 @@ class KeyRangeTest {
   }
 
   @Test
-  void rangeEndOfPrefixIsThePrefixIncremented() {
+  void prefixRangeEndsAtIncrementedPrefix() {
     assertThat(endOf("/a")).isEqualTo("/b");
     assertThat(endOf("a\u00ff")).isEqualTo("b");
     assertThat(endOf("\u007f")).isEqualTo("\u0080");

@@ -69,7 +69,7 @@ class PeerUrlsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "nonsense", "http://host", "http://:1", "http://host:", "unix://"})
-  void aUrlWithoutHostOrPortHasNoAddress(String url) {
+  void urlWithoutHostOrPortHasNoAddress(String url) {
     assertThat(PeerUrls.address(url)).isNull();
   }
 }

@@ -13,8 +13,8 @@ class ChangeSummaryTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("/registry/deployments/shop/web");
 
   /**
-   * A template for a Deployment. Its parameters are the image, the generation, the seconds in each
-   * manager's timestamp, and the number of ready pods.
+   * A template for a Deployment. Its parameters are the image, the generation, the seconds part of
+   * each field manager's timestamp, and the number of ready pods.
    */
   private static final String WEB =
       """
@@ -33,8 +33,8 @@ class ChangeSummaryTest {
   }
 
   /**
-   * In the second case, the manager's timestamp doesn't change, because its previous change was
-   * made within the same second.
+   * In the second case, the field manager makes two changes within one second, so its timestamp
+   * stays the same.
    */
   @ParameterizedTest
   @ValueSource(ints = {2, 1})
@@ -62,9 +62,12 @@ class ChangeSummaryTest {
     assertThat(change.getManager()).isEqualTo("controller");
   }
 
-  /** kubectl scale adds no managedFields entry if no manager had set the replicas. */
+  /**
+   * If no field manager owns the replicas field, kubectl scale changes it without adding a
+   * managedFields entry.
+   */
   @Test
-  void changeIsNotAttributedToManagerOfFieldWithSameName() {
+  void changeIsNotAttributedToManagerOfSimilarlyNamedField() {
     String scaled =
         WEB.formatted("1", 1, 1, 5, 0).replace("\"spec\": {", "\"spec\": {\"ready\": %d, ");
 

@@ -34,7 +34,9 @@ public final class Extremes {
     return IntStream.range(0, times).mapToObj(text).collect(Collectors.joining(","));
   }
 
-  /** Returns a pod in protobuf whose containers are empty, and so occupy only two bytes each. */
+  /**
+   * Returns a protobuf-encoded pod with empty containers, each of which occupies only two bytes.
+   */
   public static ByteString emptyContainers(int count) {
     ByteString metadata = field(1, field(1, utf8("p")));
     return protobuf("v1", "Pod", metadata.concat(field(2, utf8("\22\0".repeat(count)))));
@@ -50,7 +52,7 @@ public final class Extremes {
     return utf8(yaml.toString());
   }
 
-  /** Wraps a message in the envelope in which kube-apiserver stores it. */
+  /** Wraps a message in kube-apiserver's storage envelope. */
   public static ByteString protobuf(String apiVersion, String kind, ByteString message) {
     return utf8("k8s\0")
         .concat(field(1, field(1, utf8(apiVersion)).concat(field(2, utf8(kind)))))

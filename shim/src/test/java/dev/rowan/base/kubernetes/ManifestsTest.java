@@ -289,7 +289,7 @@ class ManifestsTest {
   }
 
   @Test
-  void manifestOfHiddenSecretWarnsThatItWillBeRejected() {
+  void manifestOfSecretWithHiddenValuesIncludesWarning() {
     Manifests manifests = new Manifests(false);
     Stored.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
         .forEach(each -> manifests.add(each, 0));
@@ -312,7 +312,7 @@ class ManifestsTest {
    * token.
    */
   @Test
-  void tokenSecretManifestOmitsTokenAndPossibleCopies() {
+  void serviceAccountTokenIsOmittedFromManifest() {
     Manifests manifests = new Manifests(false);
     Stored.objects(
             """
@@ -389,8 +389,8 @@ class ManifestsTest {
   }
 
   /**
-   * Each row contains the stored version, kind and spec, followed by the version and spec that can
-   * be applied.
+   * Each row contains the stored API version, kind and spec, followed by the API version and spec
+   * expected in the manifest.
    */
   @ParameterizedTest
   @CsvSource(

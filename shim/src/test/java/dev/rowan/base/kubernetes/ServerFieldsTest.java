@@ -55,7 +55,7 @@ class ServerFieldsTest {
   }
 
   /**
-   * Each row contains a kind, followed by the object's other fields before and after the removal.
+   * Each row contains a kind, the object's stored fields, and the fields expected in its manifest.
    */
   @ParameterizedTest
   @CsvSource(
@@ -101,8 +101,8 @@ class ServerFieldsTest {
   }
 
   /**
-   * The second case has no field managers, so it is unknown whether a client set a field, and the
-   * field is kept.
+   * In the second case, no field managers are recorded. The field is kept because a client might
+   * have set it.
    */
   @ParameterizedTest
   @ValueSource(

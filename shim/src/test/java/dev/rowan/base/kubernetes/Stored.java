@@ -8,7 +8,10 @@ import java.util.Objects;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
-/** Test helpers that build objects as kube-apiserver stores them in JSON, and their manifests. */
+/**
+ * Test helpers that build objects in kube-apiserver's JSON storage format and generate manifests
+ * for them.
+ */
 final class Stored {
   private Stored() {}
 

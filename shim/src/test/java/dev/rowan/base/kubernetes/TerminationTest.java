@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 final class TerminationTest {
   @Test
-  void commandsRetainVolumeBeforeForceDeletingPod() {
+  void volumeIsSetToRetainBeforePodIsForceDeleted() {
     Termination termination = new Termination();
     termination.add(
         """

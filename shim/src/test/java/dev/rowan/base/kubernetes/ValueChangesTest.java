@@ -22,7 +22,7 @@ class ValueChangesTest {
   }
 
   @Test
-  void valuesBeyondALimitAreComparedAsText() {
+  void valuesThatExceedDecodingLimitsAreComparedAsText() {
     String before = Extremes.aliases().toStringUtf8();
 
     assertThat(ValueChanges.between(before + "z: old\n", before + "z: new\n"))

@@ -17,7 +17,9 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 
 @Suite.Seeds
 class YamlPrinterTest {
-  /** Fragments for building random strings, most of which have a special meaning in YAML. */
+  /**
+   * Fragments for building random strings. Most of the fragments have a special meaning in YAML.
+   */
   private static final String[] PIECES = {
     " ", "  ", "\n", "\n\n", "\t", "\r\n", ":", ": ", " #", "#", "-", "- ", "?", "'", "\"", "\\",
     "{", "]", ",", "&", "*", "!", "|", ">", "%", "@", "~", "é", "😀", "\u0001", "\u0085", "\u2028",
@@ -25,8 +27,8 @@ class YamlPrinterTest {
   };
 
   /**
-   * Each case is a scalar as kubectl prints it, so parsing and printing it must reproduce it
-   * exactly.
+   * Each case is a scalar in kubectl's output format, so it must be unchanged after being parsed
+   * and printed.
    */
   @ParameterizedTest
   @ValueSource(

@@ -96,7 +96,7 @@ class RowPrinterTest {
   }
 
   @Test
-  void diffOfSecretNotesThatHiddenValuesMayDiffer() {
+  void secretDiffWarnsThatHiddenValuesMayDiffer() {
     HistoryRow newer = row("a", 3, "same").toBuilder().setHidden(true).build();
 
     assertThat(changes(newer, row("a", 2, "same")))

@@ -26,7 +26,7 @@ class LagTest {
   }
 
   @Test
-  void timeLagIsAgeOfOldestSampleNotYetReached() {
+  void timeLagIsMeasuredFromOldestPollThatIsAheadOfMirror() {
     answerAt(1, 20);
     answerAt(2, 30);
     answerAt(5, 40);

@@ -33,8 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests renewals against a fake member that, like etcd, blocks a stream when an expired lease is
- * renewed on it.
+ * Tests lease renewals against a fake member. As in etcd, renewing an expired lease blocks the
+ * whole stream.
  */
 class RenewalsTest {
   private static final long EXPIRED = 8;
@@ -167,7 +167,7 @@ class RenewalsTest {
   }
 
   @Test
-  void twoConsecutiveFailedNewConnectionsAreReportedAsFailing() {
+  void failureIsReportedAfterTwoNewConnectionsFailInARow() {
     Iterator<Boolean> answers = List.of(false, true, false, false, false).iterator();
     Function<LiveEtcd, CompletableFuture<Boolean>> probe =
         _ -> CompletableFuture.completedFuture(answers.next());

@@ -10,7 +10,7 @@ class RelayedWritesTest {
   private final RelayedWrites relayed = new RelayedWrites(Clock.SYSTEM);
 
   @Test
-  void betweenSetsOneBitPerRelayedRevisionInRange() {
+  void relayedRevisionsInRangeAreReturnedAsBitSet() {
     LongStream.of(9, 4, 5, 12, 13).forEach(relayed::add);
 
     assertThat(relayed.between(5, 12).stream()).containsExactly(0, 4, 7);

@@ -147,7 +147,7 @@ class ClientPortTest {
 
   /** Covers C-7. */
   @Test
-  void aClientVersionThatIsNotUtf8IsRejected() throws Exception {
+  void nonUtf8ClientVersionIsRejected() throws Exception {
     for (byte[] version : new byte[][] {{'3', '.', '7'}, {}, {(byte) 0xc3, (byte) 0xa4}}) {
       assertThat(putWithVersion(version)).isEqualTo("0");
     }
@@ -166,7 +166,7 @@ class ClientPortTest {
   }
 
   @Test
-  void listeningOnPortInUseFailsWithUrlInMessage() throws Exception {
+  void errorForPortInUseIncludesUrl() throws Exception {
     try (var taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       URI url = URI.create("http://127.0.0.1:" + taken.getLocalPort());
 
@@ -236,7 +236,7 @@ class ClientPortTest {
     return watch.build();
   }
 
-  /** A KV service that responds to a put with the size of the value as the revision. */
+  /** A KV service that responds to each put with a revision equal to the size of the value. */
   private static final class Sizes extends KVGrpc.KVImplBase {
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> replies) {
@@ -247,7 +247,7 @@ class ClientPortTest {
     }
   }
 
-  /** A watch service that counts the messages that a stream receives before it fails. */
+  /** A watch service that counts a stream's messages until the stream fails. */
   private static final class Streams extends WatchGrpc.WatchImplBase {
     final CompletableFuture<StreamObserver<WatchResponse>> opened = new CompletableFuture<>();
     final CompletableFuture<Integer> received = new CompletableFuture<>();

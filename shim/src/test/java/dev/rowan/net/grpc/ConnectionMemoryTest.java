@@ -45,7 +45,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void connectionsThatExceedLimitInSequenceAreEachClosed() {
+  void limitIsStillEnforcedAfterFirstConnectionIsClosed() {
     ConnectionMemory first = limit.of(large);
     first.add(11 * MIB);
     run();
@@ -59,7 +59,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void smallAmountsAreCountedLazilyAndReleasedOnClose() {
+  void smallAllocationsAreCountedLazilyAndReleasedOnClose() {
     ConnectionMemory memory = limit.of(large);
     memory.add(100);
     assertThat(limit.held()).isZero();

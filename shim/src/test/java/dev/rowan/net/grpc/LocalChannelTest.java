@@ -174,7 +174,7 @@ class LocalChannelTest {
     return ByteString.copyFrom(new byte[bytes]);
   }
 
-  /** A KV service that responds to a range with the name of the thread that runs the call. */
+  /** A KV service whose Range response contains the name of the thread that ran the call. */
   private static final class Kv extends KVGrpc.KVImplBase {
     private int puts;
 

@@ -77,8 +77,8 @@ class MessageSizeGuardFuzzTest extends FuzzContract {
   }
 
   /**
-   * Returns the offset just after the prefix of the first oversized message, or -1 if there is
-   * none.
+   * Returns the offset at which the length prefix of the first oversized message ends, or -1 if no
+   * message is oversized.
    */
   private static int prefixEndOfFirstTooLarge(byte[] body) {
     long at = 0;

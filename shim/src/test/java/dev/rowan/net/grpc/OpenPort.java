@@ -43,12 +43,12 @@ final class OpenPort implements AutoCloseable {
   private final ClientPort port;
 
   /**
-   * The subject of the client certificate of each call: "none" without TLS, and "anybody" with TLS
-   * but no certificate.
+   * The client certificate's subject for each call. The entry is "none" for a plaintext call, and
+   * "anybody" for a TLS call without a certificate.
    */
   final List<String> callers = Collections.synchronizedList(new ArrayList<>());
 
-  /** The names of the pipeline handlers of the connection that received the latest HTTP request. */
+  /** The names of the handlers in the pipeline that received the latest HTTP request. */
   volatile List<String> httpHandlers = List.of();
 
   OpenPort(Duration waits, @Nullable TlsContexts tls, List<URI> http, URI... urls)

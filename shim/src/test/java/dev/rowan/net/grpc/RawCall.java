@@ -14,8 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * Makes a call with header bytes that no gRPC library would send, by writing the HTTP/2 frames
- * directly.
+ * Makes a call by writing HTTP/2 frames directly, so that tests can send headers that no gRPC
+ * library would send.
  */
 final class RawCall {
   private static final int STREAM = 1;

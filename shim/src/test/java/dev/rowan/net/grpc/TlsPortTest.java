@@ -122,8 +122,8 @@ class TlsPortTest {
   }
 
   /**
-   * Without this check, a client could resume its session for a day without presenting its
-   * certificate again.
+   * Session resumption doesn't require the certificate, so a client could otherwise keep connecting
+   * for a day after it has expired.
    */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})

@@ -42,8 +42,7 @@ class UnixSocketTest {
   }
 
   /**
-   * A datagram socket looks stale because it accepts no connections, even though its process is
-   * running.
+   * A datagram socket accepts no connections, so it looks stale even while its process is running.
    */
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "the test's socket needs Netty's epoll")

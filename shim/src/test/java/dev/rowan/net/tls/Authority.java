@@ -55,8 +55,8 @@ public final class Authority {
   }
 
   /**
-   * Issues a certificate for a server on localhost. It is also valid for client authentication,
-   * because etcd uses it to connect to itself.
+   * Issues a certificate for a server on localhost. The certificate is also valid for client
+   * authentication, because etcd presents its server certificate when connecting to itself.
    */
   public X509Bundle server() {
     return serverAt("127.0.0.1");

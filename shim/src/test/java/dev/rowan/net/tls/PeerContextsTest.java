@@ -160,7 +160,7 @@ class PeerContextsTest {
   }
 
   @Test
-  void missingCertificateFailsStartupAndNamesTheFile() {
+  void startupErrorMentionsMissingCertificateFile() {
     List<Path> missing = List.of(directory.resolve("no.pem"), directory.resolve("no.key"));
 
     assertThatThrownBy(() -> open(missing, required(null, List.of()), List.of()))

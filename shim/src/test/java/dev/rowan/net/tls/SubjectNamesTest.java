@@ -36,7 +36,9 @@ class SubjectNamesTest {
         .isEqualTo("alice");
   }
 
-  /** The string form of a subject lists its components in the reverse of their encoding order. */
+  /**
+   * A subject's string form lists its components in reverse order compared with its encoded form.
+   */
   @Test
   void lastOfSeveralCommonNamesIsUsed() {
     assertThat(nameOf("CN=last,O=Rowan,CN=first")).isEqualTo("last");

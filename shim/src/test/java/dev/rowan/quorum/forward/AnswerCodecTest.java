@@ -66,7 +66,7 @@ final class AnswerCodecTest {
 
   @ParameterizedTest
   @MethodSource("requests")
-  void everyResponseTypeIsDecodedWithForwardingMembersHeader(FieldDescriptor field)
+  void decodingReplacesLeaderHeaderInEveryResponseType(FieldDescriptor field)
       throws Exception {
     var wire = dev.rowan.proto.rowanpb.Command.newBuilder();
     wire.setField(field, wire.newBuilderForField(field).build());
@@ -103,7 +103,7 @@ final class AnswerCodecTest {
   }
 
   @Test
-  void errorsSurviveRoundTripExceptStoppedWhichBecomesTimeout() throws Exception {
+  void stoppedErrorBecomesTimeoutAndOtherErrorsSurviveRoundTrip() throws Exception {
     for (EtcdError error : EtcdError.values()) {
       EtcdException read = (EtcdException) decode(AnswerCodec.encode(error.exception()), PUT);
 

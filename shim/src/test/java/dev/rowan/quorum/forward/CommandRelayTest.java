@@ -33,12 +33,9 @@ final class CommandRelayTest {
         carrier.carry(to, ByteString.EMPTY, LONG).get(LONG.toSeconds(), TimeUnit.SECONDS));
   }
 
-  /**
-   * A member that isn't serving yet, or isn't the leader, executes nothing and reports this in its
-   * reply.
-   */
+  /** A member that isn't serving yet or isn't the leader replies that it has executed nothing. */
   @Test
-  void callIsDeliveredOrFailsAsDefinitelyNotSent() throws Exception {
+  void callReachesRunningMemberAndFailsAsUnsentOnceItStops() throws Exception {
     List<Peer> peers = Orderless.peers(1, 2);
     RaftMember one = Orderless.open(1, peers, relay(1), folder);
     RaftMember other = Orderless.open(2, peers, relay(2), folder);

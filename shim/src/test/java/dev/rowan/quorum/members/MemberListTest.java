@@ -151,7 +151,7 @@ class MemberListTest {
   }
 
   @Test
-  void continuingAloneMakesMemberSoleVoterAndRemovesAllOthers() {
+  void forcingNewClusterLeavesMemberAsOnlyVoter() {
     apply(change().setAdd(learner(9)));
 
     assertThat(apply(change().setAlone(9))).isNull();
@@ -214,9 +214,9 @@ class MemberListTest {
     assertThat(member.getName()).isEmpty();
   }
 
-  /** In this situation etcd responds that the member is not found. */
+  /** etcd rejects the second addition with "member not found". */
   @Test
-  void memberRemovedAndAddedWithinOneSecondGetsDifferentId() {
+  void memberReaddedWithinSameSecondGetsDifferentId() {
     Instant now = Instant.ofEpochSecond(1_700_000_000);
     Member first = NewMember.of(List.of("http://a:1"), false, now, members);
     apply(change().setAdd(first));

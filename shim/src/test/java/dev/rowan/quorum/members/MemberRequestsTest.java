@@ -38,7 +38,10 @@ class MemberRequestsTest {
     return MemberAnswer.newBuilder().setRefusal(error.name()).build();
   }
 
-  /** Requests a change on the leader, whose response is a function of the attempt number. */
+  /**
+   * Requests a change from a fake leader. The given function returns the leader's response to each
+   * attempt.
+   */
   private CompletableFuture<Members> ask(Duration election, IntFunction<MemberAnswer> answers) {
     return ask(election, LONG, answers);
   }

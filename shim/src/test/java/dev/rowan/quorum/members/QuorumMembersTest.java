@@ -160,8 +160,8 @@ class QuorumMembersTest {
   }
 
   /**
-   * A newly added member appears in the list before it can vote, and the existing voter is needed
-   * until then.
+   * A new member appears in the member list before it can vote. Until it can, the cluster needs the
+   * existing voter.
    */
   @Test
   void soleVoterIsRemovedOnlyAfterAnotherMemberBecomesVoter() throws Exception {

@@ -31,7 +31,7 @@ class ReconfigurationCheckTest {
     return this;
   }
 
-  /** Adds a voter that last responded to the leader the given time ago. */
+  /** Adds a voter, given the time since its last response to the leader. */
   private ReconfigurationCheckTest voter(long id, Duration sinceContact) {
     progress.add(new PeerProgress(id, LAST_INDEX, sinceContact));
     return voter(id);
@@ -105,7 +105,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void aMemberThatIsDownMayBeRemoved() {
+  void memberThatIsDownMayBeRemoved() {
     voter(1).up(2).down(3);
 
     assertThat(removing(3)).isNull();
@@ -122,7 +122,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void onlyStartedMemberCannotBeRemoved() {
+  void removingTheOnlyStartedMemberIsRejected() {
     voter(1).unstarted(2);
 
     assertThat(removing(1)).isEqualTo(EtcdError.TOO_FEW_MEMBERS);
@@ -139,7 +139,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void aLearnerMayAlwaysBeRemoved() {
+  void learnerMayAlwaysBeRemoved() {
     voter(1).down(2).learner(4, 0);
 
     assertThat(removing(4)).isNull();

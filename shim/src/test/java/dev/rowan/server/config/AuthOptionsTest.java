@@ -90,7 +90,7 @@ class AuthOptionsTest {
   }
 
   @Test
-  void errorMessageNamesInvalidJwtOption() throws IOException {
+  void errorMessageMentionsInvalidJwtOption() throws IOException {
     Path secret = Files.write(directory.resolve("secret"), new byte[32]);
 
     assertThatThrownBy(() -> serve("--auth-token=jwt"))

@@ -83,7 +83,7 @@ class ConfigFileTest {
                 "peer-allowed-cn-list, proxy, enable-v2, version"));
   }
 
-  /** Templates generate such empty values. */
+  /** Configuration templates often generate empty values. */
   @Test
   void emptyValueFallsBackToDefault() throws Exception {
     String file =

@@ -31,8 +31,8 @@ class DocumentedFlagsTest {
   }
 
   /**
-   * In the documentation, the values that an otherwise rejected flag may have are given in
-   * parentheses.
+   * Some unsupported flags are accepted with certain values. The documentation lists those values
+   * in parentheses.
    */
   @Test
   void documentedIgnoredAndRejectedEtcdFlagsMatchCode() throws IOException {

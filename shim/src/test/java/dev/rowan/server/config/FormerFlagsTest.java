@@ -16,7 +16,10 @@ class FormerFlagsTest {
     return (Invocation.Serve) CommandLine.parse(List.of(line.split(" ", -1)), Map.of(), false);
   }
 
-  /** kubeadm's manifests contain the second flag, and kube-apiserver depends on it. */
+  /**
+   * kubeadm's manifests set --experimental-watch-progress-notify-interval, and kube-apiserver
+   * depends on that setting.
+   */
   @Test
   void experimentalFlagsAreMappedToTheirNewNames() throws Exception {
     Invocation.Serve serve =

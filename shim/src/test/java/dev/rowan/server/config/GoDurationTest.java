@@ -28,7 +28,7 @@ class GoDurationTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "5", "s", "5 s", "5S", "1h x", "1d", "-", "9999999h"})
-  void rejectsWhatGoRejects(String text) {
+  void invalidDurationsAreRejectedAsInGo(String text) {
     assertThatIllegalArgumentException().isThrownBy(() -> GoDuration.parse(text));
   }
 }

@@ -14,7 +14,7 @@ class HostNamesTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"etcd_1", "outbound_.2379_._.etcd.svc", "10-0-0-1.7ns", "Etcd.svc.", "[fd00::1]"})
-  void everyUrlFlagTakesTheHost(String host) throws UsageException {
+  void urlFlagsAcceptUnusualHostNames(String host) throws UsageException {
     List<String> flags =
         List.of(
             "--listen-client-urls=https://" + host + ":1",

@@ -96,8 +96,8 @@ class OptionsFuzzTest extends FuzzContract {
     Files.write(file, input);
     String text = new String(input, StandardCharsets.UTF_8);
     String rejection = rejection(List.of("--config-file=" + file));
-    // The check is skipped if the secret also appears after the endpoint, because there it is part
-    // of a name or value that an error may quote.
+    // Skip the check if the secret also appears after the endpoint. That occurrence is part of
+    // another option, which an error may legitimately quote.
     if (text.startsWith(ENDPOINT) && text.indexOf(SECRET, ENDPOINT.length()) < 0) {
       assertThat(rejection).doesNotContain(SECRET);
     }

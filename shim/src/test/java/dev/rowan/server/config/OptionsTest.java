@@ -213,7 +213,9 @@ class OptionsTest {
     assertThat(serve(program + " --name=a").config()).isEqualTo(serve("--name=a").config());
   }
 
-  /** This applies even if Rowan has a flag with a very similar name, such as --peer-cert-file. */
+  /**
+   * The hint is given even if Rowan has a flag with a very similar name, such as --peer-cert-file.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"--listen-address", "--server-cert-file"})
   void kineFlagIsRejectedWithHintToRunRowanKine(String flag) {
@@ -221,7 +223,10 @@ class OptionsTest {
         .hasMessage("%1$s is a flag of kine: run rowan kine %1$s", flag);
   }
 
-  /** Otherwise the server would start a new, empty store instead of serving kine's data. */
+  /**
+   * If the variable were ignored, the server would start a new, empty store instead of serving
+   * kine's data.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"KINE_ENDPOINT", "KINE_LISTEN_ADDRESS"})
   void kineVariableIsRejectedUnlessDataLocationIsSet(String variable) throws UsageException {
@@ -291,7 +296,7 @@ class OptionsTest {
   }
 
   @Test
-  void errorMessageNamesEnvironmentVariable() {
+  void errorMessageMentionsEnvironmentVariable() {
     assertThatThrownBy(() -> serve("", Map.of("ETCD_WAL_DIR", "x")))
         .hasMessage(
             "--wal-dir (from ETCD_WAL_DIR) is not supported by this version of Rowan: leave it"
@@ -380,7 +385,7 @@ class OptionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"8GiB", "8Gi", "8192MiB", "0.0078125TiB"})
-  void aSizeMayHaveAUnit(String size) throws UsageException {
+  void sizeFlagsAcceptUnitSuffixes(String size) throws UsageException {
     assertThat(serve("--quota-backend-bytes=" + size).config().store())
         .isEqualTo(serve("--quota-backend-bytes=8589934592").config().store());
   }

@@ -78,7 +78,7 @@ class PeerTlsOptionsTest {
   }
 
   @Test
-  void selfSignedCertificateIsInDataDirectoryAndNamesTheMemberHosts() throws UsageException {
+  void selfSignedCertificateIsInDataDirectoryAndCoversMemberHosts() throws UsageException {
     Invocation.Serve serve =
         serve(HTTPS + "--peer-auto-tls --data-dir=/d --self-signed-cert-validity=2");
 

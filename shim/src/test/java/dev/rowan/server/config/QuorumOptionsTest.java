@@ -74,7 +74,7 @@ class QuorumOptionsTest {
   }
 
   @Test
-  void aMemberMayHaveSeveralUrls() throws UsageException {
+  void memberMayHaveSeveralUrls() throws UsageException {
     Invocation.Serve serve =
         serve(
             "--name=a --initial-cluster=a=http://h:2,b=https://h:3,a=http://h:1 --listen-peer-urls=http://h:1,unix://h:2");
@@ -118,7 +118,7 @@ class QuorumOptionsTest {
   /** As in etcd, 0 selects the default. Rowan caps numbers that exceed its maximum. */
   @ParameterizedTest
   @CsvSource({"0, 10000", "1, 1", "18446744073709, 2147483647"})
-  void snapshotCountUsesDefaultForZeroAndIsCapped(String given, int entries) throws UsageException {
+  void zeroSnapshotCountSelectsDefaultAndLargeValuesAreCapped(String given, int entries) throws UsageException {
     assertThat(quorum(ONE + "--snapshot-count=" + given).limits().snapshotEntries())
         .isEqualTo(entries);
   }
@@ -144,8 +144,8 @@ class QuorumOptionsTest {
   }
 
   /**
-   * A joining member keeps the URLs with which it was added. etcd doesn't compare them with the
-   * advertised URLs either.
+   * A joining member keeps the URLs with which it was added. As in etcd, they aren't compared with
+   * its advertised URLs.
    */
   @Test
   void joiningMemberMayAdvertiseOtherUrls() throws UsageException {
@@ -240,7 +240,7 @@ class QuorumOptionsTest {
     assertThat(serve(line + " --endpoint=postgres://h/d").notes()).containsExactly(note);
   }
 
-  /** A server that doesn't share its database reports these URLs in its member list. */
+  /** A single server reports its peer URLs in the member list, unless it uses a shared database. */
   @Test
   void peerUrlsHaveAnEffectOnASingleServer() throws UsageException {
     String line = "--initial-advertise-peer-urls=http://10.0.0.1:2380";

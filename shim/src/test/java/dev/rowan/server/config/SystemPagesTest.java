@@ -22,8 +22,8 @@ import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
 /**
- * Checks the YAML examples in the manual's pages about other systems, and the flags and environment
- * variables with which those systems start etcd.
+ * Checks the manual's pages about other systems that use etcd. Their YAML examples must be valid,
+ * and Rowan must accept the flags and environment variables that those systems pass to etcd.
  */
 class SystemPagesTest {
   private static final Path FOLDER = Documents.CONFIGURATION.resolveSibling("systems");

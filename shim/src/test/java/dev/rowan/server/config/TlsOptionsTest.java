@@ -72,7 +72,7 @@ class TlsOptionsTest {
   }
 
   @Test
-  void selfSignedCertificateIsInDataDirectoryAndNamesTheListenHosts() throws UsageException {
+  void selfSignedCertificateIsInDataDirectoryAndCoversListenHosts() throws UsageException {
     String line =
         "--auto-tls --self-signed-cert-validity=3 --data-dir=/d"
             + " --listen-client-urls=https://10.0.0.1:1,https://[::1]:2,https://10.0.0.1:3";
@@ -145,7 +145,7 @@ class TlsOptionsTest {
         .containsExactly("Java does not support the cipher suite TLS_RSA_WITH_AES_128_CBC_SHA");
   }
 
-  /** etcd's clients use absolute paths and paths relative to the working directory. */
+  /** Both absolute and relative socket paths must work, because etcd's clients use both. */
   @Test
   void unixSocketUrlsCanBeMixedWithTcpUrls() throws UsageException {
     String urls = "unix:///a/b.sock,unix://rel.sock,unixs://localhost:2379,http://127.0.0.1:1";

@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests complete servers that {@code rowan kine} starts on kine's file. KineSwapIT does the same
- * with a real kine server.
+ * Tests complete servers that are started with {@code rowan kine} on kine's database file.
+ * KineSwapIT does the same with a real kine server.
  */
 class InPlaceOfKineTest {
   @TempDir Path folder;
@@ -109,7 +109,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void storeIsServedAfterRestoreReplacedTheLinkWithACopy() throws Exception {
+  void storeIsServedAfterRestoreReplacesSymlinkWithRegularFile() throws Exception {
     serveInTheLegacyFile();
     start(file).close();
     Files.copy(backUp(file), legacy, StandardCopyOption.REPLACE_EXISTING);
@@ -149,7 +149,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void importIsRepeatedIfKineDeletedAKeyAfterIt() throws Exception {
+  void importIsRepeatedIfKineLaterDeletedAKey() throws Exception {
     Fixtures.kine(file, 1);
     var _ =
         KineImport.read(new Endpoint.Sqlite(file), new Endpoint.Sqlite(legacy), Progress.IGNORED);
@@ -160,7 +160,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void startupIsRefusedIfOnlyTheLinkWasRestored() throws Exception {
+  void startupIsRefusedIfSymlinkWasRestoredWithoutStore() throws Exception {
     Files.createSymbolicLink(legacy, file.getFileName());
 
     assertThatThrownBy(() -> served(file))
@@ -168,7 +168,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void startupIsRefusedIfRestoreWroteBothFilesIntoOne() throws Exception {
+  void startupIsRefusedIfRestoreOverwroteStoreWithKineFile() throws Exception {
     serveInTheLegacyFile();
     byte[] kine = Files.readAllBytes(file);
     byte[] store = Files.readAllBytes(legacy);
@@ -186,7 +186,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void startupIsRefusedIfStaleWalRemainsAfterRestoreThroughTheLink() throws Exception {
+  void startupIsRefusedIfRestoreThroughSymlinkLeftStaleWal() throws Exception {
     serveInTheLegacyFile();
     Path backup = backUp(legacy);
     Path wal = Path.of(file + "-wal");

@@ -64,7 +64,7 @@ class LastServedTest {
   }
 
   @Test
-  void restartSkipsNoRevision() throws Exception {
+  void normalRestartSkipsNoRevisions() throws Exception {
     assertThat(List.of(put("a"), put("b"), put("c"))).containsExactly(2L, 3L, 4L);
   }
 
@@ -164,7 +164,7 @@ class LastServedTest {
   }
 
   @Test
-  void bumpRejectsMissingOrRunningStore() throws Exception {
+  void revisionBumpFailsIfStoreIsMissingOrRunning() throws Exception {
     assertThat(bump()).isEqualTo(1);
     assertThat(file()).doesNotExist();
     try (Running running = start()) {

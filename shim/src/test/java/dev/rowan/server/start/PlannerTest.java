@@ -34,8 +34,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Computes the plan for every combination of findings in every mode, and checks the invariants that
- * every plan must satisfy. {@link StartTableTest} checks the expected outcomes with real files.
+ * Computes the startup plan for every mode and every combination of existing data, and checks each
+ * plan against the invariants. {@link StartTableTest} checks the expected outcomes with real files.
  */
 class PlannerTest {
   private static final long IMPORTED = 100;

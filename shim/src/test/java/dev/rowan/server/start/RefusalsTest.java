@@ -76,7 +76,7 @@ class RefusalsTest {
     }
   }
 
-  /** Runs the commands that the message suggests directly after the given text. */
+  /** Runs the commands that follow the given text in the error message. */
   private static void obey(String message, String text) throws Exception {
     assertThat(message).contains(text);
     String commands = message.substring(message.indexOf(text) + text.length()).split("\\. ", -1)[0];
@@ -111,8 +111,8 @@ class RefusalsTest {
   }
 
   /**
-   * This matters for a quorum, whose members are all restored from a single copy that never
-   * changes.
+   * The members of a quorum are all restored from one copy. The copy never changes, so new writes
+   * appear only in etcd's own directory.
    */
   @Test
   void laterEtcdWritesAreDetectedEvenIfStoreWasImportedFromACopy() throws Exception {
@@ -278,7 +278,7 @@ class RefusalsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void unwrittenStoreIsRefusedIfDefaultDirectoryHasAnImport(boolean member) throws Exception {
+  void emptyStoreIsRefusedIfDefaultDirectoryContainsImportedData(boolean member) throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     data = data.resolveSibling("a.rowan");
     List<String> named = member ? member(peer) : single(data, "--name=a");
@@ -294,7 +294,7 @@ class RefusalsTest {
   }
 
   @Test
-  void memberWithoutWritesDetectsLaterEtcdWritesAndCanBeRestoredAgain() throws Exception {
+  void unusedMemberCanBeRestoredAgainAfterLaterEtcdWrites() throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     String restore =
         "run: rowan restore %1$s/member/snap/db --data-dir %1$s --name a --initial-cluster a=%2$s --skip-hash-check"
@@ -310,8 +310,8 @@ class RefusalsTest {
     obey(message, "To use the other data, on every member, run: ");
     obey(restore, "run: ");
     try (Stream<Path> files = Files.walk(data)) {
-      // The old marker must have been moved, because a member that catches up at its first startup
-      // would mistake it for its own.
+      // The old marker file must have been moved. Otherwise a member that catches up during its
+      // first startup would treat the old marker as its own.
       assertThat(files.filter(file -> file.toString().endsWith("neighbours")))
           .containsExactly(data.resolve("unused-1/raft/neighbours"));
     }
@@ -353,7 +353,7 @@ class RefusalsTest {
   }
 
   @Test
-  void refusalForNewerSourceGivesWorkingCommandsForBothChoices() throws Exception {
+  void newerSourceErrorSuggestsWorkingCommandsToKeepStoreOrReimport() throws Exception {
     importEtcd();
     Fixtures.store(store, "store");
     Fixtures.etcd(data, 2);
@@ -446,7 +446,7 @@ class RefusalsTest {
   }
 
   @Test
-  void choosingTheStoreOverKineTableInItsFilePersistsAcrossRestarts() throws Exception {
+  void decisionToIgnoreKineTablePersistsAcrossRestarts() throws Exception {
     Fixtures.store(kine, "store");
     Fixtures.kine(kine, 1);
 
@@ -478,8 +478,8 @@ class RefusalsTest {
   }
 
   /**
-   * A mirror writes no marker, because a source in the same directory keeps receiving writes until
-   * the takeover.
+   * A mirror doesn't record the state of neighbouring data in a marker file, because a source in
+   * the same directory keeps changing until the takeover.
    */
   @Test
   void mirrorDeletesTheNeighbourMarker() throws Exception {

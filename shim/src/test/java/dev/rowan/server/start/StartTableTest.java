@@ -59,7 +59,7 @@ class StartTableTest {
     }
   }
 
-  /** A data directory, and the files that a mode uses in it. */
+  /** A data directory and the files that a given mode uses in that directory. */
   private record Site(Path directory, Mode mode) {
     Path kine() {
       return directory.resolve("state.db");

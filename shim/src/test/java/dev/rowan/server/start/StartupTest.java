@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests startup when another process changes the data after the survey but before the store is
- * locked.
+ * Tests startup when another process changes the data after Rowan has inspected it, but before
+ * Rowan has locked the store.
  */
 class StartupTest {
   @TempDir Path folder;

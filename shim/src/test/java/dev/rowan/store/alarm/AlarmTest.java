@@ -80,7 +80,7 @@ class AlarmTest {
   }
 
   @Test
-  void statusFormatsAlarmsAsProtobufText() {
+  void alarmsInStatusAreFormattedAsProtobufText() {
     AlarmMember unknown = AlarmMember.newBuilder().setMemberID(3).setAlarmValue(7).build();
 
     assertThat(Alarms.text(NO_SPACE)).isEqualTo("memberID:18446744073709551615 alarm:NOSPACE");

@@ -51,7 +51,7 @@ class ResponseRowsTest {
   }
 
   @Test
-  void rowsAreReadInOrderAndProgressIsReportedAfterEachPiece() throws Exception {
+  void rowsAreReadInOrderAndProgressIsReportedAfterEachChunk() throws Exception {
     try (ResponseRows rows = new ResponseRows(values, pieces::incrementAndGet)) {
       assertThat(rows.read(ids))
           .extracting(KeyValue::getKey)

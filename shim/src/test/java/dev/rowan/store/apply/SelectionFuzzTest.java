@@ -20,9 +20,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares range results over a short sequence of revisions with a model of etcd's {@code
- * executeRange}. The model takes the visible keys in order, and then filters, sorts and truncates
- * them.
+ * Checks range results against a model of etcd's {@code executeRange}, for a short sequence of
+ * revisions. The model takes the visible keys in order, and then filters, sorts and truncates them.
  */
 class SelectionFuzzTest extends FuzzContract {
   private static final Comparator<ByteString> ORDER =
@@ -194,8 +193,8 @@ class SelectionFuzzTest extends FuzzContract {
   }
 
   /**
-   * Returns the key as it appears in the response. A keys-only request omits the value, and also
-   * the lease unless it sorts by value.
+   * Returns the key-value pair as it appears in the response. A keys-only request omits the value.
+   * It also omits the lease, unless the request sorts by value.
    */
   private static KeyValue shown(KeyValue kv, RangeRequest request) {
     if (!request.getKeysOnly()) {

@@ -24,7 +24,7 @@ class ValueCacheTest {
   /** With values of 1 KiB, these keys fill about half of the cache. */
   private static final int KEYS = 24;
 
-  /** A number of rows that fits into the quarter of the cache that is reserved for recent rows. */
+  /** This many rows fit in the space reserved for recent rows, which is a quarter of the cache. */
   private static final int RECENT_ROWS = 12;
 
   private static final int UPDATES = 2_000;
@@ -107,9 +107,7 @@ class ValueCacheTest {
     assertThat(newest).allSatisfy(id -> assertThat(values.cached(id)).isNotNull());
   }
 
-  /**
-   * Watchers that want previous values request them only after the whole batch has been published.
-   */
+  /** Watchers request previous values only after the whole batch has been published. */
   @Test
   void recentlySupersededRowsStayCached() {
     List<Long> rows = new ArrayList<>();
@@ -124,8 +122,8 @@ class ValueCacheTest {
   }
 
   /**
-   * The most recent writes are the first to be requested, so they must be cached even if the latest
-   * rows of all keys don't fit.
+   * Recent writes are usually read first, so they must be cached even if the cache is too small for
+   * the current values of all keys.
    */
   @Test
   void mostRecentlyWrittenRowsAreCached() {

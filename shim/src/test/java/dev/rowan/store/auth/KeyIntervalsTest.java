@@ -12,8 +12,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests A-13: a single key must be covered by a permission, and a range by the union of the
- * permissions.
+ * Tests A-13: a single key must be covered by one permission, and a range must be covered by the
+ * union of all permissions.
  */
 @Suite.Seeds
 class KeyIntervalsTest {

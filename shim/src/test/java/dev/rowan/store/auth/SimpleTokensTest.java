@@ -101,8 +101,8 @@ class SimpleTokensTest {
   }
 
   /**
-   * Each use happens just before the token's row would be due for rewriting, which is the worst
-   * case.
+   * This is the worst case: the token is always used just before its database row is due for
+   * renewal.
    */
   @Test
   void tokenUsedOnlyOnAnotherInstanceDoesNotExpire() {

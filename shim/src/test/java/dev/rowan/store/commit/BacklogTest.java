@@ -54,7 +54,7 @@ final class BacklogTest {
   }
 
   @Test
-  void delayThatGainedNothingTemporarilyDisablesDelays() {
+  void batchDelayIsSuspendedAfterCollectingNoExtraCommands() {
     queue(1);
     backlog.committed(32, MILLISECOND);
 

@@ -84,7 +84,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void withoutLeasesOnlyNewLeaderSubmitsExpiryCommand() {
+  void onlyNewLeaderSubmitsExpiryCommandIfNoLeasesExist() {
     LeaseExpiry elected = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
 
     new LeaseExpiry(new Standing(), null, carriedOut::add).expire(false);

@@ -28,7 +28,7 @@ final class LeaseGraceTest {
   }
 
   @Test
-  void leasesAreExtendedFromStartOfWorkThatHungAndFailed() {
+  void leasesAreExtendedWhenOperationHangsAndThenFails() {
     Lease lease = lease();
     grace.workBegins();
     passMoreThanItsTime();
@@ -44,7 +44,7 @@ final class LeaseGraceTest {
   }
 
   @Test
-  void leasesAreExtendedAfterWorkHangsInRead() {
+  void leasesAreExtendedAfterDatabaseReadHangs() {
     Lease lease = lease();
     grace.workBegins();
     passMoreThanItsTime();
@@ -90,8 +90,8 @@ final class LeaseGraceTest {
   }
 
   /**
-   * A quorum leader that has been replaced never sees a successful append, and may become the
-   * leader again days later.
+   * A deposed quorum leader never sees the successful append that would end the outage, and it may
+   * be re-elected days later.
    */
   @Test
   void outageIsDiscardedWhenInstanceStopsAppending() {

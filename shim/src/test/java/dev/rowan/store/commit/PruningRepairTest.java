@@ -26,8 +26,8 @@ class PruningRepairTest {
   private final AtomicBoolean losesPruning = new AtomicBoolean(true);
 
   /**
-   * Returns a store whose pruning was lost. Revisions 2 to 6 are two puts of a, a put of b, the
-   * deletion of b, and a put of c.
+   * Returns a store whose database has lost the result of pruning. Revisions 2 to 6 are: put a, put
+   * a, put b, delete b, put c.
    */
   private SmallStore storeWithLostPruning() throws LogException {
     RevisionLog file = Endpoint.parse("", folder).open(true);
@@ -79,7 +79,7 @@ class PruningRepairTest {
   }
 
   @Test
-  void endRevisionOfForgottenRowIsNextChangeOfItsKey() throws LogException {
+  void unprunedRowEndsAtRevisionThatSupersededIt() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       var rows = new ForgottenRows(store.view(), _ -> true);
 
@@ -92,7 +92,7 @@ class PruningRepairTest {
   }
 
   @Test
-  void historyReadRepeatsLostPruningAfterFailover() throws LogException {
+  void pruningLostInFailoverIsRedoneWhenHistoryIsRead() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       PruningRepair repair = repair(store, CompletableFuture.completedFuture(true));
       serverChanges.incrementAndGet();

@@ -42,7 +42,10 @@ final class RejectedRequestTest {
 
   private static final ByteString FULL = ByteString.copyFromUtf8("full");
 
-  /** "first", "a" and "b" are written one by one, "c" and "d" together. */
+  /**
+   * The expected number of appends: one each for "first", "a" and "b", and one for "c" and "d"
+   * together.
+   */
   private static final int APPENDS = 4;
 
   private static final Duration CALL_MAX = Duration.ofSeconds(30);
@@ -76,7 +79,7 @@ final class RejectedRequestTest {
   }
 
   @Test
-  void aFullDiskRejectsOnlyTheWritesOfABatch() throws Exception {
+  void onlyWritesInBatchFailWhenDiskIsFull() throws Exception {
     try (RevisionLog log = Endpoint.parse("", folder).open(true);
         Sequencer sequencer = sequencer(rejecting(log))) {
       CompletableFuture<PutResponse> first = put(sequencer, "first");

@@ -124,9 +124,9 @@ final class SequencerOutageTest {
   }
 
   /**
-   * Another instance has written, so it is impossible to tell whether the batch is in the log. That
-   * instance's changes may be read before the next batch, so the next batch must not expect to find
-   * unread changes.
+   * Another instance has written, so the sequencer can't tell whether its own batch was committed.
+   * It may catch up with that instance before the next batch, so it must not assume that unread
+   * changes remain.
    */
   @Test
   void writesContinueAfterCommitWithUnknownOutcome() throws Exception {

@@ -63,7 +63,7 @@ public final class SmallStore implements AutoCloseable {
   /**
    * Returns a store with history enabled.
    *
-   * @param excluded the prefixes of keys whose pruned rows the test doesn't retain
+   * @param excluded the key prefixes that the test excludes from the history
    */
   public static SmallStore keeping(Path folder, List<ByteString> excluded) throws LogException {
     RevisionLog log = Endpoint.parse("", folder).open(true);

@@ -40,7 +40,10 @@ class AutoCompactionTest {
     assertThat(periodic(Duration.ofSeconds(5)).period()).isEqualTo(Duration.ofMillis(500));
   }
 
-  /** The store is at revision k + 1 in step k, so a compacted revision reveals its own age. */
+  /**
+   * The store is at revision k + 1 in step k, so a revision number shows when that revision was
+   * written.
+   */
   @Test
   void shortRetentionCompactsOncePerRetentionPeriod() {
     AutoCompaction auto = periodic(Duration.ofMinutes(10));

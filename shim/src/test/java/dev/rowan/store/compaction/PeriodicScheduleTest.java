@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests the periodic schedule (CFG-3). Each step increments the revision, so a due revision reveals
- * its own age.
+ * Tests the periodic schedule (CFG-3). Each step increments the revision, so a revision number
+ * shows when that revision was written.
  */
 class PeriodicScheduleTest {
   private long revision = 1;

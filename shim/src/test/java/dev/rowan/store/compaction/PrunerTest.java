@@ -58,7 +58,10 @@ class PrunerTest {
         kept);
   }
 
-  /** Keys and rows are deleted in different orders, a few at a time, concurrently with a write. */
+  /**
+   * Pruning runs in small steps, concurrently with a write. It visits the keys and the rows in
+   * different orders.
+   */
   @Test
   void pruningLeavesOnlyReadableRows() throws Exception {
     try (SmallStore store = new SmallStore(folder);
@@ -109,7 +112,7 @@ class PrunerTest {
     }
   }
 
-  /** The rows are so large that one transaction moves fewer of them than a step requests. */
+  /** The rows are so large that a transaction can't move all the rows that a step requests. */
   @Test
   void largeRowsAreMovedIntoHistoryInSeveralSteps() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder);
@@ -132,8 +135,8 @@ class PrunerTest {
   }
 
   /**
-   * A second run would overlap with later compactions, and would drop rows from the index that are
-   * still stored.
+   * A second pruning run would overlap with later compactions. It would then remove rows from the
+   * index while they are still in the database.
    */
   @Test
   void clientArrivingDuringFirstStepDoesNotStartSecondRun() throws Exception {
@@ -165,7 +168,7 @@ class PrunerTest {
   }
 
   @Test
-  void runScheduledTwiceStartsOnlyOnce() throws Exception {
+  void pruningStartsOnlyOnceIfScheduledTwice() throws Exception {
     try (SmallStore store = SmallStore.keeping(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
@@ -187,7 +190,7 @@ class PrunerTest {
   }
 
   @Test
-  void waitingClientStartsDelayedRunImmediately() throws Exception {
+  void delayedPruningStartsImmediatelyWhenClientWaits() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -207,7 +210,7 @@ class PrunerTest {
   }
 
   @Test
-  void failingReplyDoesNotBlockOtherClients() throws Exception {
+  void failureToReplyToOneClientDoesNotBlockOthers() throws Exception {
     try (SmallStore store = new SmallStore(folder);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");

@@ -44,7 +44,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void nothingIsReplayedAfterHeadWithDifferentToken() {
+  void nothingIsReplayedIfHeadTokenDoesNotMatch() {
     add(1, Duration.ZERO);
     Head second = add(1, Duration.ZERO);
 

@@ -131,7 +131,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void startingMidwayThroughNamespaceDeletionRestoresAllObjects() throws Exception {
+  void allObjectsAreRestoredIfStartTimeIsDuringNamespaceDeletion() throws Exception {
     assertThat(file(request().setDeletedSince(revision(before + 5))))
         .contains("kind: Secret", "type: running");
   }
@@ -152,7 +152,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void secondRunAddsNewOwnerUidToCurrentObject() throws Exception {
+  void secondRunPointsOwnerReferenceAtRecreatedOwner() throws Exception {
     put(NAMESPACE, "v1", "Namespace", "", "");
     put(WIDGET, "example.com/v1", "Widget", ",\"uid\":\"new\"", "running");
     put(SECRET, "v1", "Secret", "", "edited since");
@@ -218,7 +218,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void activitySpansFirstToLastWrite() throws Exception {
+  void activityReportCoversFirstThroughLastWrite() throws Exception {
     HistoryActivityResponse.Builder activity =
         history.activity(HistoryActivityRequest.getDefaultInstance());
 

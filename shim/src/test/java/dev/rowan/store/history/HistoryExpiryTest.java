@@ -151,7 +151,8 @@ class HistoryExpiryTest {
   }
 
   /**
-   * With pauses, a store under constant write load could grow the history faster than it shrinks.
+   * If expiry paused between steps, constant writes could grow the history faster than expiry
+   * shrinks it.
    */
   @Test
   void historyOverQuotaShrinksWithoutPauses() throws Exception {
@@ -233,7 +234,7 @@ class HistoryExpiryTest {
 
       expiry(store, config, Runnable::run, timer, clock).check();
 
-      store.expire(0, 1); // This runs after any task that the check submitted.
+      store.expire(0, 1); // This call waits for any task that the check has submitted.
       assertThat(history(store).state()).isEqualTo(before);
     }
   }

@@ -55,7 +55,7 @@ class HistoryManifestsTest {
     return object("ConfigMap", "\"name\":\"a\",\"namespace\":\"shop\",\"uid\":\"u1\"", value);
   }
 
-  /** Returns a request for the objects deleted from the test key at any time. */
+  /** Returns a request for the test key's deleted objects, regardless of when they were deleted. */
   private static HistoryManifestsRequest deleted() {
     return HistoryManifestsRequest.newBuilder()
         .setKey(ByteString.copyFromUtf8(KEY))
@@ -105,8 +105,8 @@ class HistoryManifestsTest {
   }
 
   /**
-   * The document has a long line with no break to split at, and every character in it is a
-   * surrogate pair.
+   * The document can't be split at a line break, because it contains one very long line. Every
+   * character in that line is a surrogate pair.
    */
   @Test
   void longDocumentReservesMemoryAndIsSentInParts() throws Exception {

@@ -86,8 +86,8 @@ final class HistoryModel {
   }
 
   /**
-   * Moves the last compaction's garbage into the history, or deletes it if its key is excluded. The
-   * index still lists all these rows afterwards.
+   * Moves the compacted rows into the history, except that rows of excluded keys are deleted. The
+   * rows are not removed from the index.
    */
   static void prune(SmallStore store, HistoryExclusions kept) {
     long compacted = store.view().compactRevision();

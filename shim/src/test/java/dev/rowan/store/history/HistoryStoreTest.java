@@ -238,10 +238,7 @@ class HistoryStoreTest {
     }
   }
 
-  /**
-   * This also applies to a reader that doesn't know the options with which the history was
-   * recorded.
-   */
+  /** The read is rejected even if the reader wasn't configured with the excluded prefixes. */
   @Test
   void readOfExcludedKeyAtCompactedRevisionIsRejected() throws Exception {
     String tooLong = "k".repeat(History.KEY_BYTES_MAX + 1);

@@ -50,7 +50,7 @@ class MomentsTest {
    * be later than the requested time.
    */
   @Test
-  void changesSinceTimeIncludeChangesInSameSecond() throws Exception {
+  void queryByStartTimeIncludesChangesFromSameSecond() throws Exception {
     Instant second = Instant.now().minusSeconds(100);
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       log.keepHistory(List.of());
@@ -69,7 +69,7 @@ class MomentsTest {
   }
 
   @Test
-  void changesSinceTimeIncludeFirstTimestampedSecond() throws Exception {
+  void queryCanStartWithinFirstSecondOfHistory() throws Exception {
     Instant second = Instant.now().minusSeconds(100);
     try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
       Batches batches = new Batches(log.head());
@@ -92,8 +92,8 @@ class MomentsTest {
   }
 
   /**
-   * This happens after a boot with a clock that was ahead. All later changes have future timestamps
-   * too.
+   * Future timestamps appear if the machine boots with its clock set ahead. All later changes then
+   * have future timestamps too.
    */
   @Test
   void timeIsRejectedIfNextRevisionHasFutureTimestamp() throws Exception {

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests searches for a few keys among more rows than a single history query scans. */
+/**
+ * Tests searches in which only a few keys match, and there are more rows than one history query can
+ * scan.
+ */
 class SearchTest {
   private static final int KEYS = 2 * History.SEARCHED_MAX + 500;
   private static final KeysWanted SHOP =
@@ -59,7 +62,10 @@ class SearchTest {
     pastRows = new HistoryRows(store.log, store.state.values());
   }
 
-  /** The database query also matches the longer name "shopping", which the filter then excludes. */
+  /**
+   * Some keys are in the namespace "shopping". The database query for "shop" matches them too, so
+   * the filter must exclude them.
+   */
   private static String key(int number) {
     String namespace = number % 3_000 == 0 ? "shop" : number % 100 == 1 ? "shopping" : "other";
     return "/registry/kind%05d/%s/web".formatted(number, namespace);

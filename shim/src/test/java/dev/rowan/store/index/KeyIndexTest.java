@@ -39,7 +39,7 @@ class KeyIndexTest {
   }
 
   @Test
-  void replacingIndexAdoptsOtherStateAndLeavesOldViewsIntact() {
+  void replacingIndexContentsLeavesOldViewsIntact() {
     put("a", 2);
     put("b", 3);
     publish(3);

@@ -132,8 +132,8 @@ final class KeyModel {
   }
 
   /**
-   * Describes each change as a string that contains its row id, whether it is a deletion, and the
-   * id of the put that was visible at the previous revision (0 if the change creates the key).
+   * Describes each change as a string. The string contains the row id, whether the change is a
+   * deletion, and the row id of the key's previous value (0 if the change creates the key).
    */
   List<String> changes(byte[] from, byte @Nullable [] to, long first, long last) {
     List<String> changes = new ArrayList<>();

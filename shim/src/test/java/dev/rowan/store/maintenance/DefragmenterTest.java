@@ -82,7 +82,10 @@ class DefragmenterTest {
     assertThat(second.answer).isCompletedWithValue(DefragmentResponse.getDefaultInstance());
   }
 
-  /** Clients that arrive during a run may have deleted rows too late for that run to free them. */
+  /**
+   * A client that arrives during a run needs another run, because the current one may miss the rows
+   * that the client has just deleted.
+   */
   @Test
   void requestsArrivingDuringARunShareTheNextRun() {
     List<TestCall<DefragmentResponse>> later = new ArrayList<>();

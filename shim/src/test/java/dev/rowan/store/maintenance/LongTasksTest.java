@@ -37,8 +37,8 @@ class LongTasksTest {
   }
 
   /**
-   * Hashing a compaction delays pruning, so it takes priority over the hashes that clients request
-   * (M-5).
+   * Pruning waits for a compaction's hash, so that hash takes priority over the hashes that clients
+   * request (M-5).
    */
   @Test
   void urgentTasksRunBeforeOrdinaryTasks() {

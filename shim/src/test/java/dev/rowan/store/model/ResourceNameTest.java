@@ -30,7 +30,7 @@ class ResourceNameTest {
   }
 
   @Test
-  void countingFallsBackToWholeResourceWhenPrefixLimitIsReached() {
+  void keysAreCountedPerResourceOncePrefixLimitIsReached() {
     Set<ByteString> known = new HashSet<>();
 
     assertThat(counted("/registry/pods/a/1", known)).isEqualTo("/registry/pods/a/");
@@ -45,8 +45,8 @@ class ResourceNameTest {
   }
 
   /**
-   * Returns the prefix under which a key is counted, with a limit of one part, and adds that prefix
-   * to the known set.
+   * Returns the prefix under which a key is counted, and adds that prefix to the known set. Only
+   * one prefix may be more specific than a whole resource.
    */
   private static String counted(String key, Set<ByteString> known) {
     ByteString counted = ResourceName.counted(ByteString.copyFromUtf8(key), known, 1);

@@ -72,7 +72,7 @@ final class OffendersTest {
   }
 
   @Test
-  void crowdedStoreChargesCombinedGrowthButSparesLargeStableResource() {
+  void manySmallGrowingOwnersAreBlamedInsteadOfLargeStableOwner() {
     Map<String, Integer> before = Map.of("/pods/a/*", 700);
     Map<String, Integer> now = new HashMap<>(Map.of("/pods/a/*", 720));
     IntStream.range(0, 40).forEach(kind -> now.put("/" + kind + "/a/*", 5));

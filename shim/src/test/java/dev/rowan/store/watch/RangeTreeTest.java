@@ -23,8 +23,8 @@ class RangeTreeTest {
   private static final long SEED = Seed.get();
 
   /**
-   * The bytes that keys are built from. There are only a few, so that ranges overlap, and some are
-   * negative, so that a signed comparison would be detected.
+   * The bytes that keys are built from. There are only a few, so that ranges overlap. Some are
+   * negative, so that the test fails if bytes are compared as signed values.
    */
   private static final byte[] BYTES = {0, 1, 'a', 'b', 127, -128, -1};
 

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests that no response is larger than a client would receive from etcd, which sends each revision
- * separately.
+ * Tests that watch responses are no larger than etcd's. etcd sends each revision in a separate
+ * response.
  */
 class ResponseSizeTest {
   private static final int KEYS = 20;

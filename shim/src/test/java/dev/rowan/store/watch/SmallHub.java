@@ -28,7 +28,7 @@ final class SmallHub implements AutoCloseable {
   final SmallStore store;
   final WatchHub hub;
 
-  /** If set, the next query for rows throws this exception and clears it. */
+  /** If set, the next row query throws this exception and resets the field. */
   final AtomicReference<Throwable> failure = new AtomicReference<>();
 
   private final ValueCache values;

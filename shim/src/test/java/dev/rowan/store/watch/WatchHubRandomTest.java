@@ -75,8 +75,8 @@ class WatchHubRandomTest {
   }
 
   /**
-   * Forwards commits to the hub, but reports some of them as reloads, without their changes. Runs
-   * on the sequencer thread.
+   * Forwards commits to the hub. Some commits are reported as store reloads instead, so the hub
+   * doesn't receive their changes. Runs on the sequencer thread.
    */
   private final class Listener {
     private final SmallHub hub;

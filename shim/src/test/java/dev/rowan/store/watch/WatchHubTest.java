@@ -101,8 +101,8 @@ class WatchHubTest {
   }
 
   /**
-   * The backlog is too large for the hub thread, so a reader thread sends it, and stops whenever
-   * the stream is full.
+   * The backlog is too large for the hub thread, so a reader thread sends it. The reader thread
+   * pauses whenever the stream is full.
    */
   @Test
   void largeBacklogIsDeliveredUnderFlowControl() {
@@ -138,7 +138,7 @@ class WatchHubTest {
     }
     client.create(range("a", "").setStartRevision(3).setPrevKv(true));
     assertThat(client.next().getEvents(0).getKv().getModRevision()).isEqualTo(3);
-    // The first burst consists of 8 revisions, because that is how many are read at a time.
+    // Revisions are read 8 at a time, so the first burst contains 8 revisions.
     await().until(() -> hub.hub.counts().lagRevisions() == 20);
 
     store.compact(11);
@@ -256,8 +256,8 @@ class WatchHubTest {
   }
 
   /**
-   * A reload happens when this instance was disconnected and other instances pruned rows that it
-   * hadn't read yet.
+   * An instance reloads its store if, while it was disconnected, other instances pruned rows that
+   * it hadn't read yet.
    */
   @Test
   void retainedEventsAreDeliveredAfterStoreReload() {

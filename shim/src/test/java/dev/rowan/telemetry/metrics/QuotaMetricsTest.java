@@ -19,7 +19,7 @@ final class QuotaMetricsTest {
   }
 
   @Test
-  void otherLabelReportsPrefixClosestToItsLimit() {
+  void catchAllLabelRepresentsThePrefixClosestToItsLimit() {
     QuotaState state =
         QuotaState.newBuilder()
             .addLimited(limited("/a/", 9, 10))

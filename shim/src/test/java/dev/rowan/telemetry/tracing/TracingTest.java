@@ -161,7 +161,7 @@ class TracingTest {
         .contains("rpc.response.status_code=UNAVAILABLE");
   }
 
-  /** This happens when a call times out or is cancelled while it is waiting. */
+  /** A stage is still open if the call times out or is cancelled while waiting. */
   @Test
   void openStageSpanEndsWhenCallIsCancelled() {
     Tracer tracer =
@@ -184,7 +184,7 @@ class TracingTest {
    * trace.
    */
   @Test
-  void withinSetsCurrentTraceOnlyWhileTaskRuns() {
+  void currentTraceIsSetOnlyWhileTaskRuns() {
     Tracer tracer = SdkTracerProvider.builder().build().get("test");
     TracedCall call = new TracedCall(tracer, tracer.spanBuilder("call").startSpan());
     List<CallTrace> found = new ArrayList<>();

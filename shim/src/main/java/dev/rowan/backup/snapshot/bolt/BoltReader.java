@@ -24,8 +24,8 @@ public final class BoltReader implements AutoCloseable {
       ByteString.unsignedLexicographicalComparator();
 
   /**
-   * The range of page sizes to try when looking for the second meta page, if the first one is
-   * damaged.
+   * The range of page sizes to try when the first meta page is damaged and the second one has to be
+   * located.
    */
   private static final int PAGE_BYTES_FIRST = 1 << 10;
 
@@ -265,8 +265,8 @@ public final class BoltReader implements AutoCloseable {
   }
 
   private void checkPages(long number, long overflow, String name) throws DamagedException {
-    // Page numbers are assumed to fit into an int, because no bbolt file is larger than the 8 TB
-    // that this allows.
+    // Page numbers are assumed to fit in an int. That allows for 8 TB, which is more than any bbolt
+    // file needs.
     long last = Math.min(meta.pages(), Integer.MAX_VALUE) - 1;
     if (number < 2 || number > last || overflow > last - number) {
       throw new DamagedException("it is damaged: " + name + " is beyond the end of the file");

@@ -26,8 +26,7 @@ public final class BoltWriter {
   private final PageWriter pages;
 
   /**
-   * The buckets in the byte order of their names. That equals the string order because the names
-   * are ASCII.
+   * The buckets, sorted by name. The names are ASCII, so string order is the same as byte order.
    */
   private final Map<String, BoltBucket> buckets = new TreeMap<>();
 

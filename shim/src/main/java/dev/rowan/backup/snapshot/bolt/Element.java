@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
  *
  * @param key the key, which is unique within its bucket
  * @param value the value in a leaf; empty in a branch
- * @param child in a branch, the number of the page whose first key is this key; 0 in a leaf
+ * @param child in a branch, the number of the child page that starts with {@code key}; 0 in a leaf
  * @param flags in a leaf, {@link Page#BUCKET} if the value is a bucket
  */
 record Element(ByteString key, ByteString value, long child, int flags) {

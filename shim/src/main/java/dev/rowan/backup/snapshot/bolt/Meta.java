@@ -5,8 +5,8 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The content of a meta page, which points to the file's root. A file has two meta pages, of which
- * the valid one with the higher transaction number is used.
+ * The content of a meta page, which points to the file's root. A file has two meta pages. If both
+ * are valid, the one with the higher transaction number is used.
  *
  * @param pageBytes the size of a page
  * @param root the root page of the tree of buckets
@@ -21,7 +21,7 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
   private static final int MAGIC = 0xED0CDAED;
   private static final int VERSION = 2;
 
-  /** The number of bytes that the checksum covers, which are all the fields that precede it. */
+  /** The number of bytes covered by the checksum. It covers all preceding fields. */
   private static final int CHECKED_BYTES = 56;
 
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -65,7 +65,7 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
     return meta.plausible() ? meta : null;
   }
 
-  /** Returns whether this meta page is newer than the other one, or the other one is null. */
+  /** Returns true if {@code other} is null or older than this meta page. */
   boolean follows(@Nullable Meta other) {
     return other == null || transaction > other.transaction;
   }

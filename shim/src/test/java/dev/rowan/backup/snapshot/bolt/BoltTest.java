@@ -93,7 +93,7 @@ class BoltTest {
     assertBranchesAreNotSingle();
   }
 
-  /** Tries every number of leaves in a range around the capacity of one branch. */
+  /** Varies the number of leaves from just below to just above the capacity of one branch. */
   @Test
   void noBranchHasASingleChild() throws IOException {
     for (int leaves = 160; leaves < 360; leaves++) {
