@@ -18,13 +18,13 @@ import com.tngtech.archunit.core.domain.JavaMethod;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import dev.rowan.cli.CollectionTrigger;
+import dev.rowan.cli.GcTrigger;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Systemd;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.LogScans;
-import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.embed.server.ServerThread;
 import dev.rowan.net.grpc.EventLoops;
 import dev.rowan.net.tls.TlsContexts;
@@ -93,7 +93,7 @@ class ArchitectureTest {
               "dev.rowan.api.rpc")
           .or(describe("run on event loops", ArchitectureTest::runsOnEventLoops));
 
-  private static final List<String> SHAPELESS =
+  private static final List<String> GENERIC_SUFFIXES =
       List.of("Impl", "Manager", "Helper", "Helpers", "Util", "Utils");
 
   @Test
@@ -109,8 +109,9 @@ class ArchitectureTest {
   @Test
   void eachGroupDependsOnlyOnLowerGroups() throws IOException {
     List<String> groups = listed("Groups");
-    try (Stream<Path> folders = Files.list(Sources.ROOT.resolve("shim/src/main/java/dev/rowan"))) {
-      assertThat(folders.map(folder -> String.valueOf(folder.getFileName())))
+    try (Stream<Path> directories =
+        Files.list(Sources.ROOT.resolve("shim/src/main/java/dev/rowan"))) {
+      assertThat(directories.map(directory -> String.valueOf(directory.getFileName())))
           .containsExactlyInAnyOrderElementsOf(groups);
     }
 
@@ -294,7 +295,7 @@ class ArchitectureTest {
   void onlyS3ClassesDependOnAwsSdk() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*\\.(S3Bucket|S3Answer|AwsHttp)(\\$.*)?")
+        .haveNameNotMatching(".*\\.(S3Bucket|S3Error|AwsHttp)(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("software.amazon..")
@@ -373,7 +374,7 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("HistoryExclusions")
         .and()
-        .doNotHaveSimpleName("FirstCopy")
+        .doNotHaveSimpleName("InitialCopy")
         .and()
         .doNotHaveSimpleName("IndexLoader")
         .should()
@@ -381,7 +382,7 @@ class ArchitectureTest {
             describe(
                 "the database is asked",
                 call ->
-                    Stream.of(History.class, CommitLog.class, LogScans.class, LogUpkeep.class)
+                    Stream.of(History.class, CommitLog.class, LogScans.class, LogMaintenance.class)
                         .anyMatch(call.getTargetOwner()::isAssignableTo)))
         .check(ROWAN);
   }
@@ -439,7 +440,7 @@ class ArchitectureTest {
         .that()
         .resideInAnyPackage(
             "dev.rowan.store..",
-            "dev.rowan.follow..",
+            "dev.rowan.mirror..",
             "dev.rowan.quorum..",
             "dev.rowan.backup.continuous",
             "dev.rowan.server..")
@@ -469,7 +470,7 @@ class ArchitectureTest {
             "MessageSizeGuard",
             "Negotiator",
             "GrpcConnection",
-            "Detection",
+            "ProtocolDetector",
             "TlsDetection",
             "ProtocolDetection",
             "ConnectionMemory",
@@ -507,7 +508,7 @@ class ArchitectureTest {
                 belongToAnyOf(
                     Threads.class,
                     Host.class,
-                    CollectionTrigger.class,
+                    GcTrigger.class,
                     ServerThread.class,
                     EventLoops.class,
                     TlsContexts.class,
@@ -527,7 +528,7 @@ class ArchitectureTest {
         .and()
         .doNotHaveSimpleName("Checkpointer")
         .and()
-        .doNotHaveFullyQualifiedName("dev.rowan.follow.source.Source")
+        .doNotHaveFullyQualifiedName("dev.rowan.mirror.source.Source")
         .should()
         .callCodeUnitWhere(describe("a thread is made", ArchitectureTest::makesThread))
         .check(ROWAN);
@@ -557,7 +558,7 @@ class ArchitectureTest {
 
   @Test
   void classNamesHaveNoGenericSuffixes() {
-    for (String ending : SHAPELESS) {
+    for (String ending : GENERIC_SUFFIXES) {
       classes().should().haveSimpleNameNotEndingWith(ending).check(ROWAN);
     }
   }

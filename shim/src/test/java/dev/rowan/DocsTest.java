@@ -132,7 +132,7 @@ class DocsTest {
       classes.put(Sources.simpleName(source), Sources.qualifiedName(source));
     }
     List<List<String>> rows = new ArrayList<>();
-    for (Path directory : List.of(Documents.FOLDER, Documents.DEV)) {
+    for (Path directory : List.of(Documents.DIRECTORY, Documents.DEV)) {
       List<List<String>> table = Documents.table(directory.resolve("limits.md"), "Fixed limits");
       assertThat(table).isNotEmpty();
       rows.addAll(table);

@@ -15,11 +15,11 @@ import java.util.stream.Stream;
 public final class Documents {
   static final Path README = Sources.ROOT.resolve("README.md");
   static final Path CHANGELOG = Sources.ROOT.resolve("CHANGELOG.md");
-  static final Path FOLDER = Sources.ROOT.resolve("docs");
-  static final Path DEV = FOLDER.resolve("dev");
+  static final Path DIRECTORY = Sources.ROOT.resolve("docs");
+  static final Path DEV = DIRECTORY.resolve("dev");
   static final Path ARCHITECTURE = DEV.resolve("ARCHITECTURE.md");
   static final Path THREADS = DEV.resolve("threads.md");
-  public static final Path CONFIGURATION = FOLDER.resolve("configuration.md");
+  public static final Path CONFIGURATION = DIRECTORY.resolve("configuration.md");
 
   static final Path CONTRACT = DEV.resolve("contract.md");
   static final Path DECISIONS = DEV.resolve("decisions");
@@ -46,7 +46,7 @@ public final class Documents {
                 "packaging/src/main/dist/README.md")
             .map(Sources.ROOT::resolve)
             .collect(Collectors.toCollection(ArrayList::new));
-    try (Stream<Path> files = Files.walk(FOLDER)) {
+    try (Stream<Path> files = Files.walk(DIRECTORY)) {
       files.filter(file -> file.toString().endsWith(".md")).forEach(all::add);
     }
     return all;

@@ -25,7 +25,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  * tests, against running servers.
  */
 class OperationsTest {
-  private static final Path PAGE = Documents.FOLDER.resolve("troubleshooting.md");
+  private static final Path PAGE = Documents.DIRECTORY.resolve("troubleshooting.md");
   private static final Path RULES = Sources.ROOT.resolve("charts/rowan/files/rules.yaml");
 
   /** Matches a string literal, including any literals that are concatenated to it. */
@@ -34,7 +34,7 @@ class OperationsTest {
           "\"([^\"\\\\\n]*+(?:\\\\.[^\"\\\\\n]*+)*+"
               + "(?:\"\\s*+\\+\\s*+\"[^\"\\\\\n]*+(?:\\\\.[^\"\\\\\n]*+)*+)*+)\"");
 
-  private static final Pattern SEAM = Pattern.compile("\"\\s*\\+\\s*\"");
+  private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
 
   /** Matches a quoted error message that is returned to clients. */
   private static final Pattern ERROR = Pattern.compile("(?<!`)\"((?:etcdserver|rowan): [^\"]+)\"");
@@ -62,7 +62,7 @@ class OperationsTest {
     Set<String> literals = new HashSet<>();
     for (Path source : Sources.main()) {
       for (String literal : Documents.groups(LITERAL, Files.readString(source))) {
-        literals.add(SEAM.matcher(literal).replaceAll("").replace("\\\"", "\""));
+        literals.add(CONCATENATION.matcher(literal).replaceAll("").replace("\\\"", "\""));
       }
     }
     return literals;

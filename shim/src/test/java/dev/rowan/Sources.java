@@ -40,10 +40,10 @@ final class Sources {
     return all;
   }
 
-  private static List<Path> files(String folder) throws IOException {
+  private static List<Path> files(String directory) throws IOException {
     List<Path> found = new ArrayList<>();
     for (String module : MODULES) {
-      Path root = ROOT.resolve(module).resolve(folder);
+      Path root = ROOT.resolve(module).resolve(directory);
       if (Files.exists(root)) {
         try (Stream<Path> files = Files.walk(root)) {
           files.filter(file -> file.toString().endsWith(".java")).forEach(found::add);
@@ -65,7 +65,7 @@ final class Sources {
    */
   static String qualifiedName(Path source) {
     String path = source.toString();
-    String inFolder = path.substring(path.indexOf("/java/") + "/java/".length());
-    return inFolder.substring(0, inFolder.length() - ".java".length()).replace('/', '.');
+    String inDirectory = path.substring(path.indexOf("/java/") + "/java/".length());
+    return inDirectory.substring(0, inDirectory.length() - ".java".length()).replace('/', '.');
   }
 }

@@ -18,7 +18,7 @@ public final class ChangesPage {
   private final Head known;
   private final Head head;
   private final int rowsMax;
-  private final Continuity continuity;
+  private final ContinuityCheck continuity;
   private final List<LogRow> rows = new ArrayList<>();
   private long bytes;
   private boolean full;
@@ -47,7 +47,7 @@ public final class ChangesPage {
     this.known = known;
     this.head = head;
     this.rowsMax = rowsMax;
-    this.continuity = new Continuity(known.revision());
+    this.continuity = new ContinuityCheck(known.revision());
   }
 
   /** Throws if {@code head} belongs to a different store than {@code known}. */
@@ -84,19 +84,20 @@ public final class ChangesPage {
    * went backwards and then received new writes, so that known revision numbers were reused for
    * different changes.
    *
-   * @param tokenThere the token that the log has at the known position; null if it has none
+   * @param tokenAtKnownPosition the token that the log has at the known position; null if it has
+   *     none
    * @throws LogException.Pruned if the log no longer retains the known position
    */
-  public static void checkContinues(Head known, Head head, @Nullable Long tokenThere)
+  public static void checkContinues(Head known, Head head, @Nullable Long tokenAtKnownPosition)
       throws LogException {
     checkOrder(known, head);
-    if (tokenThere == null) {
+    if (tokenAtKnownPosition == null) {
       throw new LogException.Pruned(
           "position "
               + known.position()
               + " is older than the log retains: the log must be reloaded");
     }
-    if (tokenThere != known.token()) {
+    if (tokenAtKnownPosition != known.token()) {
       throw new LogException.Rewound(
           "the database went backwards and then received new writes: its batch at position "
               + known.position()
@@ -108,8 +109,8 @@ public final class ChangesPage {
 
   /** Adds the next row. Returns false, without adding the row, if the page is full. */
   public boolean add(LogRow row) throws LogException.Corrupt {
-    boolean begins = row.revision() != continuity.revision();
-    if (begins && (rows.size() >= rowsMax || bytes >= BYTES_MAX)) {
+    boolean startsRevision = row.revision() != continuity.revision();
+    if (startsRevision && (rows.size() >= rowsMax || bytes >= BYTES_MAX)) {
       full = true;
       return false;
     }

@@ -11,24 +11,24 @@ public interface DatabaseLog extends RevisionLog {
    *
    * @throws LogException.Conflict if the log has already been appended to
    */
-  default Filling fill() throws LogException {
+  default BulkLoad beginBulkLoad() throws LogException {
     Head fresh = head();
     fresh.checkFresh();
-    return fillAfter(fresh);
+    return beginBulkLoadAfter(fresh);
   }
 
   /**
-   * Starts a bulk load, as {@link #fill} does, that adds later revisions of the store that this log
-   * mirrors. Revisions may be skipped, so readers may have to reload the log. An existing {@link
-   * History} is preserved, and the timestamps of the new revisions are unknown.
+   * Starts a bulk load, as {@link #beginBulkLoad} does, that adds later revisions of the store that
+   * this log mirrors. Revisions may be skipped, so readers may have to reload the log. An existing
+   * {@link History} is preserved, and the timestamps of the new revisions are unknown.
    *
    * @throws LogException.Conflict if the head of the log isn't {@code base}
    */
-  Filling fillAfter(Head base) throws LogException;
+  BulkLoad beginBulkLoadAfter(Head base) throws LogException;
 
   /**
-   * Sets or clears the marker that identifies the store as a mirror ({@link Schema#FOLLOWER}).
-   * Unless the log is shared, only the appending thread may call this.
+   * Sets or clears the marker that identifies the store as a mirror ({@link Schema#MIRROR}). Unless
+   * the log is shared, only the appending thread may call this.
    */
-  void markFollower(boolean follows) throws LogException;
+  void markMirror(boolean follows) throws LogException;
 }

@@ -11,22 +11,22 @@ import org.jspecify.annotations.Nullable;
  * safe.
  */
 public final class FoundRows {
-  private final Places places;
+  private final Positions positions;
   private final @Nullable LogRow[] found;
   private long bytesLeft;
 
   public FoundRows(long[] ids, long bytesMax) {
-    this.places = new Places(ids);
+    this.positions = new Positions(ids);
     this.found = new @Nullable LogRow[ids.length];
     this.bytesLeft = bytesMax;
   }
 
   /** Adds the rows of a query result, stopping when their total size exceeds the limit. */
-  public void take(ResultSet result) throws SQLException {
+  public void addAll(ResultSet result) throws SQLException {
     while (!tooLarge() && result.next()) {
       LogRow row = Columns.row(result);
       bytesLeft -= row.value().size();
-      places.put(row, found);
+      positions.put(row, found);
     }
   }
 
@@ -43,15 +43,15 @@ public final class FoundRows {
    * Maps ids to their positions in the requested list. A database returns rows in any order, and
    * this class restores the requested order. An id may occur several times. Immutable.
    */
-  private static final class Places {
+  private static final class Positions {
     private final boolean ascending;
-    private final int[] placeBySorted;
+    private final int[] positionBySorted;
     private final long[] sorted;
 
-    Places(long[] ids) {
+    Positions(long[] ids) {
       ascending = ascending(ids);
-      placeBySorted = ascending ? new int[0] : sortedPlaces(ids);
-      sorted = ascending ? ids : Arrays.stream(placeBySorted).mapToLong(i -> ids[i]).toArray();
+      positionBySorted = ascending ? new int[0] : sortedPositions(ids);
+      sorted = ascending ? ids : Arrays.stream(positionBySorted).mapToLong(i -> ids[i]).toArray();
     }
 
     private static boolean ascending(long[] ids) {
@@ -63,11 +63,11 @@ public final class FoundRows {
       return true;
     }
 
-    private static int[] sortedPlaces(long[] ids) {
-      Integer[] places = new Integer[ids.length];
-      Arrays.setAll(places, i -> i);
-      Arrays.sort(places, (a, b) -> Long.compare(ids[a], ids[b]));
-      return Arrays.stream(places).mapToInt(Integer::intValue).toArray();
+    private static int[] sortedPositions(long[] ids) {
+      Integer[] positions = new Integer[ids.length];
+      Arrays.setAll(positions, i -> i);
+      Arrays.sort(positions, (a, b) -> Long.compare(ids[a], ids[b]));
+      return Arrays.stream(positions).mapToInt(Integer::intValue).toArray();
     }
 
     /** Stores a row at every position where its id was requested. */
@@ -81,7 +81,7 @@ public final class FoundRows {
         at--;
       }
       for (; at < sorted.length && sorted[at] == row.id(); at++) {
-        found[placeBySorted[at]] = row;
+        found[positionBySorted[at]] = row;
       }
     }
   }

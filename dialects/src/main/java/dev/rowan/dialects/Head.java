@@ -17,7 +17,7 @@ public record Head(long position, long revision, long compactRevision, long toke
   /**
    * The position of a store that was loaded by a restore or an import and hasn't been served yet.
    */
-  public static final long FILLED_POSITION = 2;
+  public static final long BULK_LOADED_POSITION = 2;
 
   /** Returns whether the log is new, meaning that no batch was ever appended. */
   public boolean isFresh() {

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * delete a  revision 9   row 9, end 9
  * </pre>
  *
- * <p>{@link LogUpkeep#keepHistory} creates the history. Only the appending thread may call {@link
- * #move}. Unless the log is shared, the same applies to {@link #expire}. Any thread may call the
- * other methods. All methods block on the database.
+ * <p>{@link LogMaintenance#keepHistory} creates the history. Only the appending thread may call
+ * {@link #move}. Unless the log is shared, the same applies to {@link #expire}. Any thread may call
+ * the other methods. All methods block on the database.
  */
 public interface History {
   /** The maximum number of rows that one call reads. */
@@ -32,7 +32,7 @@ public interface History {
    * The maximum number of rows that one substring search ({@link Keys#containing}) scans. Scanning
    * this many takes a few milliseconds.
    */
-  int SEARCHED_MAX = 20_000;
+  int SEARCH_ROWS_MAX = 20_000;
 
   /** The maximum key length, in bytes, that every database can index. */
   int KEY_BYTES_MAX = 2000;
@@ -48,14 +48,14 @@ public interface History {
    * set back. A timestamp can be ahead by at most this amount, and one further in the future is
    * invalid.
    */
-  Duration CLOCKS_DIFFER_MAX = Duration.ofMinutes(10);
+  Duration CLOCK_SKEW_MAX = Duration.ofMinutes(10);
 
   /**
    * Moves rows from the log into the history. The same transaction also does the work of {@link
-   * LogUpkeep#prune}. Rows that are missing from the log are skipped, because another instance has
-   * already moved them. If the database is full, the rows are deleted instead, to free space.
+   * LogMaintenance#prune}. Rows that are missing from the log are skipped, because another instance
+   * has already moved them. If the database is full, the rows are deleted instead, to free space.
    *
-   * @param ids at most {@link LogUpkeep#PRUNE_ROWS_MAX} row ids
+   * @param ids at most {@link LogMaintenance#PRUNE_ROWS_MAX} row ids
    * @param ends the end revision of each row; 0 to delete the row without retaining it
    * @return the number of rows processed, counted from the start of {@code ids}. It is smaller than
    *     requested if the rows are large, but at least one
@@ -69,7 +69,7 @@ public interface History {
    *
    * <p>Once all expired rows are gone, this method deletes the expired timestamps. It keeps the
    * latest one, which becomes the start of the history. It also invalidates timestamps that are
-   * more than {@link #CLOCKS_DIFFER_MAX} in the future, so the local clock must be correct.
+   * more than {@link #CLOCK_SKEW_MAX} in the future, so the local clock must be correct.
    *
    * @param rowsMax the maximum number of rows or timestamps to delete, at most {@link #ROWS_MAX}
    * @return the number of deleted rows or timestamps; 0 if none are left
@@ -80,7 +80,7 @@ public interface History {
    * Returns whether rows should expire early because the disk is nearly full. True only if a full
    * disk would be fatal to the log, and the log can reuse the freed space.
    */
-  default boolean lacksSpace() throws LogException {
+  default boolean isLowOnSpace() throws LogException {
     return false;
   }
 
@@ -112,7 +112,7 @@ public interface History {
   record Keys(ByteString from, @Nullable ByteString to, ByteString containing) {}
 
   /** The position of a row, both in id order and in key order. */
-  record Place(long id, ByteString key) {
+  record Cursor(long id, ByteString key) {
     /** Returns the smallest key that sorts after this key. */
     public ByteString nextKey() {
       return key.concat(ByteString.copyFrom(new byte[] {0}));
@@ -127,7 +127,7 @@ public interface History {
    *     search for changes stops at a revision boundary, the position consists of that revision's
    *     first id and an empty key
    */
-  record Page(List<BareRow> rows, @Nullable Place last) {
+  record Page(List<BareRow> rows, @Nullable Cursor last) {
     public static final Page EMPTY = new Page(List.of(), null);
   }
 

@@ -1,7 +1,7 @@
 package dev.rowan.dialects;
 
 import dev.rowan.dialects.sql.KineQueries;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -21,7 +21,7 @@ public record KineSummary(long revision, long newestPut) {
   /** Reads the table, which must exist. */
   public static KineSummary read(Connection connection, Sql sql) throws SQLException {
     return new KineSummary(
-        sql.number(connection, Rendered.KINE_NEWEST_ID),
-        sql.number(connection, Rendered.KINE_NEWEST_PUT));
+        sql.number(connection, RenderedStatement.KINE_NEWEST_ID),
+        sql.number(connection, RenderedStatement.KINE_NEWEST_PUT));
   }
 }

@@ -3,7 +3,7 @@ package dev.rowan.dialects;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.rowan.dialects.sql.KineQueries;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -40,7 +40,7 @@ public final class KineTable implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KineTable.class);
 
   /** A read fails if the server sends nothing for this long. */
-  private static final int SILENCE_MAX_MILLIS = 10 * 60 * 1000;
+  private static final int READ_TIMEOUT_MILLIS = 10 * 60 * 1000;
 
   /** PostgreSQL, MariaDB and MySQL accept this before the first query of a transaction. */
   private static final String SNAPSHOT =
@@ -50,12 +50,12 @@ public final class KineTable implements AutoCloseable {
   private static final int FETCH_ROWS = 100;
 
   private static final ByteString COMPACT_KEY = ByteString.copyFromUtf8(KineQueries.COMPACT_KEY);
-  private static final ByteString APISERVERS_KEY =
+  private static final ByteString APISERVER_COMPACT_KEY =
       ByteString.copyFromUtf8("compact_rev_key_apiserver");
 
   /**
-   * The format of the value that kine stores under {@link #APISERVERS_KEY}. It starts with the
-   * key's version, and newer kine releases append the client's value.
+   * The format of the value that kine stores under {@link #APISERVER_COMPACT_KEY}. It starts with
+   * the key's version, and newer kine releases append the client's value.
    */
   private static final Pattern VERSIONED = Pattern.compile("(?s)([0-9]{1,18})(?:\\|(.*))?");
 
@@ -67,11 +67,11 @@ public final class KineTable implements AutoCloseable {
 
   /** Translates the errors of a dialect. */
   public interface Errors {
-    LogException translate(SQLException e, String doing);
+    LogException translate(SQLException e, String operation);
   }
 
   /** Sets up a transaction that has just started. */
-  public interface Beginning {
+  public interface TransactionSetup {
     void with(Connection connection) throws SQLException;
   }
 
@@ -99,7 +99,7 @@ public final class KineTable implements AutoCloseable {
    * @param name the name of the database, for use in messages
    */
   public static KineTable ofServer(
-      DataSource source, Sql sql, String name, Errors errors, Beginning beginning)
+      DataSource source, Sql sql, String name, Errors errors, TransactionSetup setup)
       throws LogException {
     Connection connection = connect(source, name, errors);
     return open(
@@ -109,13 +109,13 @@ public final class KineTable implements AutoCloseable {
         errors,
         () -> {
           // The timeout is long because the server may have to sort a large table.
-          connection.setNetworkTimeout(Runnable::run, SILENCE_MAX_MILLIS);
+          connection.setNetworkTimeout(Runnable::run, READ_TIMEOUT_MILLIS);
           connection.setReadOnly(true);
           connection.setAutoCommit(false);
           try (Statement statement = connection.createStatement()) {
             statement.execute(SNAPSHOT);
           }
-          beginning.with(connection);
+          setup.with(connection);
         });
   }
 
@@ -147,7 +147,11 @@ public final class KineTable implements AutoCloseable {
       begin.run();
       KineQueries queries = new KineQueries(sql);
       return new KineTable(
-          connection, queries, name, errors, sql.number(connection, Rendered.KINE_NEWEST_ID));
+          connection,
+          queries,
+          name,
+          errors,
+          sql.number(connection, RenderedStatement.KINE_NEWEST_ID));
     } catch (SQLException e) {
       close(connection);
       throw errors.translate(e, "reading kine's table in " + name);
@@ -196,7 +200,7 @@ public final class KineTable implements AutoCloseable {
           received[0]++;
           LogRow row = result.getInt(7) == 0 ? row(result) : null;
           if (row != null && !row.key().equals(COMPACT_KEY)) {
-            rows.add(row.key().equals(APISERVERS_KEY) ? compactKey(row) : row);
+            rows.add(row.key().equals(APISERVER_COMPACT_KEY) ? compactKey(row) : row);
           }
         });
     checkCount(received[0], ids.size());

@@ -2,7 +2,7 @@ package dev.rowan.dialects;
 
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -41,10 +41,10 @@ public record LogReads(Connection connection, Sql sql) {
   public void load(Head head, long prunedRevision, LoadVisitor visitor, Check check)
       throws SQLException, LogException {
     liveMeta(visitor::meta);
-    Continuity continuity = new Continuity(Math.max(1, prunedRevision));
+    ContinuityCheck continuity = new ContinuityCheck(Math.max(1, prunedRevision));
     pages(
-        Rendered.KEYS_AFTER,
-        Rendered.LOAD_ROWS,
+        RenderedStatement.KEYS_AFTER,
+        RenderedStatement.LOAD_ROWS,
         -1,
         row -> {
           check.run();
@@ -60,20 +60,20 @@ public record LogReads(Connection connection, Sql sql) {
   /** Fills a page with the changes after a head. */
   public Changes changes(Head known, ChangesPage page) throws SQLException, LogException {
     pages(
-        Rendered.ROWS_AFTER,
-        Rendered.VALUE_ROWS,
+        RenderedStatement.ROWS_AFTER,
+        RenderedStatement.VALUE_ROWS,
         RowId.last(known.revision()),
         row -> page.add(Columns.row(row)));
     List<MetaRow> changed = new ArrayList<>();
     if (!page.full()) {
-      meta(changed::add, Rendered.META_AFTER, known.position());
+      meta(changed::add, RenderedStatement.META_AFTER, known.position());
     }
     return page.end(changed);
   }
 
   /** Reads the meta rows that haven't been removed, in the same order as a scan. */
   public void liveMeta(Consumer<MetaRow> rows) throws SQLException {
-    meta(rows, Rendered.LIVE_META);
+    meta(rows, RenderedStatement.LIVE_META);
   }
 
   /** Implements {@link LogScans#bareRows}. */
@@ -81,7 +81,7 @@ public record LogReads(Connection connection, Sql sql) {
     Map<Long, BareRow> rows = new HashMap<>();
     if (ids.length > 0) {
       String list = LongStream.of(ids).mapToObj(Long::toString).collect(Collectors.joining(","));
-      String query = sql.text(Rendered.BARE_ROWS);
+      String query = sql.text(RenderedStatement.BARE_ROWS);
       int parameter = query.lastIndexOf('?');
       try (Statement select = connection.createStatement();
           ResultSet result =
@@ -97,7 +97,8 @@ public record LogReads(Connection connection, Sql sql) {
     return found;
   }
 
-  private void meta(Consumer<MetaRow> rows, Rendered query, long... values) throws SQLException {
+  private void meta(Consumer<MetaRow> rows, RenderedStatement query, long... values)
+      throws SQLException {
     try (PreparedStatement select = sql.prepare(connection, query, values);
         ResultSet result = select.executeQuery()) {
       while (result.next()) {
@@ -109,7 +110,7 @@ public record LogReads(Connection connection, Sql sql) {
   /**
    * Reads all rows after an id by repeating a query that returns {@code pageRows} rows at a time.
    */
-  private void pages(Rendered query, int pageRows, long after, RowReader reader)
+  private void pages(RenderedStatement query, int pageRows, long after, RowReader reader)
       throws SQLException, LogException {
     try (PreparedStatement select = sql.prepare(connection, query)) {
       long last = after;

@@ -18,7 +18,7 @@ public final class Outages {
    * server; there are too many connections; the server is shutting down, has crashed or is
    * starting; the server is a standby that hasn't been promoted yet.
    */
-  private static final Set<String> STATES =
+  private static final Set<String> TRANSIENT_STATES =
       Set.of("08001", "08P01", "53300", "57P01", "57P02", "57P03", "25006");
 
   /**
@@ -26,7 +26,7 @@ public final class Outages {
    * total or for this user; the server is shutting down; a Galera node isn't ready; a lock is held,
    * for example by a backup; the server is a replica that hasn't been promoted yet.
    */
-  private static final Set<Integer> CODES =
+  private static final Set<Integer> TRANSIENT_CODES =
       Set.of(1040, 1047, 1053, 1203, 1205, 1226, 1290, 1792, 1836);
 
   /**
@@ -50,26 +50,26 @@ public final class Outages {
    * Returns whether the failure is transient, so that the same call may succeed later without
    * operator action.
    */
-  public static boolean mayPass(LogException failure) {
+  public static boolean isTransient(LogException failure) {
     if (!(failure instanceof LogException.Unavailable)) {
       return false;
     }
-    boolean passing = false;
+    boolean transientFailure = false;
     for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
       if (cause instanceof SSLException) {
         // A rejected certificate will be rejected again, but a connection that broke during the
         // handshake may succeed on a retry.
-        return brokeOff(cause.getCause());
+        return isBrokenConnection(cause.getCause());
       }
       if (cause instanceof IOException) {
         return true;
       }
       if (cause instanceof SQLException error) {
         // The innermost error is the most specific, because the pool and Flyway only wrap it.
-        passing = mayPass(error);
+        transientFailure = isTransient(error);
       }
     }
-    return passing;
+    return transientFailure;
   }
 
   /** Returns whether a failure indicates that the store's file, database or tables are missing. */
@@ -87,17 +87,17 @@ public final class Outages {
     return failure instanceof LogException.Vanished;
   }
 
-  private static boolean brokeOff(@Nullable Throwable cause) {
+  private static boolean isBrokenConnection(@Nullable Throwable cause) {
     return cause instanceof IOException && !(cause instanceof SSLException);
   }
 
-  private static boolean mayPass(SQLException error) {
+  private static boolean isTransient(SQLException error) {
     if (String.valueOf(error.getMessage()).contains(PARAMETER_REFUSED)) {
       return false;
     }
     return error instanceof SQLTransientException
         || String.valueOf(error.getMessage()).contains(SLOW_LOGIN)
-        || CODES.contains(error.getErrorCode())
-        || (error.getSQLState() != null && STATES.contains(error.getSQLState()));
+        || TRANSIENT_CODES.contains(error.getErrorCode())
+        || (error.getSQLState() != null && TRANSIENT_STATES.contains(error.getSQLState()));
   }
 }

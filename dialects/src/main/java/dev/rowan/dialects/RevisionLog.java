@@ -7,7 +7,7 @@ package dev.rowan.dialects;
  * the database, also implement {@link SharedLog}. {@code ServerLog} provides most of the
  * implementation for a database server. All methods block on the database.
  */
-public interface RevisionLog extends CommitLog, LogScans, LogUpkeep, AutoCloseable {
+public interface RevisionLog extends CommitLog, LogScans, LogMaintenance, AutoCloseable {
 
   /**
    * Makes loads, scans and defragmentation fail with {@link LogException.Unavailable}, so that the

@@ -26,24 +26,24 @@ public final class Schema {
    * Added to the stored version while the store is a mirror. An older version of Rowan then rejects
    * the store instead of accepting writes to it.
    */
-  public static final int FOLLOWER = 100;
+  public static final int MIRROR = 100;
 
   /** The migration files, in order. The first one creates version 1. */
   public static final List<String> MIGRATIONS = List.of("V1__log.sql", "V2__history.sql");
 
   /** The table in which Flyway records Rowan's migrations. */
-  public static final String RECORD = "rowan_schema_history";
+  public static final String MIGRATION_TABLE = "rowan_schema_history";
 
   private Schema() {}
 
   /** Returns whether a stored version marks the store as a mirror. */
-  public static boolean isFollower(int stored) {
-    return stored == FOLLOWER + LOG || stored == FOLLOWER + HISTORY;
+  public static boolean isMirror(int stored) {
+    return stored == MIRROR + LOG || stored == MIRROR + HISTORY;
   }
 
   /** Returns the schema version that a stored version represents, without the mirror marker. */
-  public static int ofTables(int stored) {
-    return isFollower(stored) ? stored - FOLLOWER : stored;
+  public static int tableVersion(int stored) {
+    return isMirror(stored) ? stored - MIRROR : stored;
   }
 
   /**
@@ -53,7 +53,8 @@ public final class Schema {
    * @param wanted the minimum required version
    * @throws LogException.Corrupt if the database was written by a newer version of Rowan
    */
-  public static boolean behind(int found, int wanted, String where) throws LogException.Corrupt {
+  public static boolean needsMigration(int found, int wanted, String where)
+      throws LogException.Corrupt {
     if (found > HISTORY) {
       throw new LogException.Corrupt(
           where
@@ -106,7 +107,7 @@ public final class Schema {
     return Flyway.configure(Schema.class.getClassLoader())
         .dataSource(source)
         .locations("classpath:dev/rowan/migrations/" + dialect)
-        .table(RECORD)
+        .table(MIGRATION_TABLE)
         .placeholders(Map.of("clusterId", Long.toString(newClusterId())))
         // The schema may contain other applications' tables. The caller has checked that their
         // names don't conflict with Rowan's.

@@ -1,6 +1,6 @@
 package dev.rowan.dialects;
 
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,30 +23,30 @@ public interface SharedLog extends RevisionLog {
   long awaitAppend(Duration atMost) throws InterruptedException;
 
   /** The maximum time that an instance waits for the write lock. */
-  Duration TURN_WAIT_MAX = Duration.ofMillis(500);
+  Duration WRITE_LOCK_WAIT_MAX = Duration.ofMillis(500);
 
   /**
-   * Acquires the write lock, which is held until the next append or {@link #endTurn}. The lock is
-   * granted in request order, and avoids conflicts between instances. It is only an optimization:
-   * {@link #append} alone decides whether a batch commits, with or without the lock. Only the
-   * appending thread may call this.
+   * Acquires the write lock, which is held until the next append or {@link #releaseWriteLock}. The
+   * lock is granted in request order, and avoids conflicts between instances. It is only an
+   * optimization: {@link #append} alone decides whether a batch commits, with or without the lock.
+   * Only the appending thread may call this.
    *
    * @return the changes after {@code known} at the time the lock was acquired, as in {@link
    *     #changesSince}. Null if the lock wasn't acquired, because the wait timed out, a call
    *     failed, or the log has no write lock
    */
-  default @Nullable Changes takeTurn(Head known, int rowsMax) {
+  default @Nullable Changes acquireWriteLock(Head known, int rowsMax) {
     return null;
   }
 
   /** Releases the write lock if this instance holds it. */
-  default void endTurn() {}
+  default void releaseWriteLock() {}
 
   /**
    * How long an instance is considered alive after its last announcement, measured by the
    * database's clock.
    */
-  Duration INSTANCE_LIVES = Rendered.INSTANCE_LIVES;
+  Duration INSTANCE_TTL = RenderedStatement.INSTANCE_TTL;
 
   /**
    * Announces this instance to the other instances that share the log.

@@ -1,7 +1,7 @@
 package dev.rowan.dialects;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param token the token of the latest batch
  * @param clusterId the cluster id if the store is a file; 0 on a database server
  * @param firstKey the key of the oldest row; empty if the log has no rows
- * @param ofMember whether the store is the file of a quorum member
+ * @param memberFile whether the store is the file of a quorum member
  * @param meta the meta rows of the requested buckets
  */
 public record StoreSummary(
@@ -28,7 +28,7 @@ public record StoreSummary(
     long token,
     long clusterId,
     ByteString firstKey,
-    boolean ofMember,
+    boolean memberFile,
     List<MetaRow> meta) {
   public StoreSummary {
     meta = List.copyOf(meta);
@@ -36,11 +36,11 @@ public record StoreSummary(
 
   /** Reads Rowan's tables, which must exist. Returns null for a new, empty store. */
   public static @Nullable StoreSummary read(
-      Connection connection, Sql sql, List<String> buckets, long clusterId, boolean ofMember)
+      Connection connection, Sql sql, List<String> buckets, long clusterId, boolean memberFile)
       throws SQLException {
     ByteString firstKey = firstKey(connection, sql);
     List<MetaRow> meta = meta(connection, sql, buckets);
-    try (PreparedStatement select = sql.prepare(connection, Rendered.NEWEST_HEAD);
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.NEWEST_HEAD);
         ResultSet head = select.executeQuery()) {
       if (!head.next()) {
         throw new SQLException("the head table is empty");
@@ -55,13 +55,13 @@ public record StoreSummary(
               head.getLong(4),
               clusterId,
               firstKey,
-              ofMember,
+              memberFile,
               meta);
     }
   }
 
   private static ByteString firstKey(Connection connection, Sql sql) throws SQLException {
-    try (PreparedStatement select = sql.prepare(connection, Rendered.FIRST_KEY);
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.FIRST_KEY);
         ResultSet result = select.executeQuery()) {
       return result.next() ? ByteString.copyFrom(result.getBytes(1)) : ByteString.EMPTY;
     }
@@ -71,7 +71,7 @@ public record StoreSummary(
   public static List<MetaRow> meta(Connection connection, Sql sql, List<String> buckets)
       throws SQLException {
     List<MetaRow> rows = new ArrayList<>();
-    try (PreparedStatement select = sql.prepare(connection, Rendered.META_IN_BUCKET)) {
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.META_IN_BUCKET)) {
       for (String bucket : buckets) {
         select.setString(1, bucket);
         try (ResultSet result = select.executeQuery()) {

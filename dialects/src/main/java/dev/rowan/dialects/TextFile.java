@@ -14,7 +14,7 @@ import java.nio.file.Path;
  * UTF-8 and UTF-16, which Windows PowerShell writes. A byte order mark is required only for UTF-16.
  */
 public final class TextFile {
-  private static final String MARK = "\uFEFF";
+  private static final String BYTE_ORDER_MARK = "\uFEFF";
 
   private TextFile() {}
 
@@ -27,7 +27,7 @@ public final class TextFile {
    */
   public static String read(Path file, String name, int bytesMax) throws IOException {
     byte[] bytes = bytes(file, name, bytesMax);
-    return withoutMark(new String(bytes, charset(bytes)));
+    return withoutByteOrderMark(new String(bytes, charset(bytes)));
   }
 
   /** Reads a file of at most {@code bytesMax} bytes, reporting errors as {@link #read} does. */
@@ -51,7 +51,7 @@ public final class TextFile {
       // A NUL character suggests UTF-16 without a byte order mark, or UTF-32.
       throw new CharacterCodingException();
     }
-    return withoutMark(text);
+    return withoutByteOrderMark(text);
   }
 
   /**
@@ -63,11 +63,11 @@ public final class TextFile {
     while (end > 0 && (text.charAt(end - 1) == '\n' || text.charAt(end - 1) == '\r')) {
       end--;
     }
-    return withoutMark(text.substring(0, end));
+    return withoutByteOrderMark(text.substring(0, end));
   }
 
-  private static String withoutMark(String text) {
-    return text.startsWith(MARK) ? text.substring(1) : text;
+  private static String withoutByteOrderMark(String text) {
+    return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
   }
 
   private static Charset charset(byte[] bytes) {

@@ -84,7 +84,7 @@ public interface HistoryContract extends LogFixture {
     assertThat(log().bareRows(all)).containsExactly(null, null, null, bare(5), null, null, bare(8));
     assertThat(history.rows(all))
         .containsExactly(row(2), row(3), row(4), null, row(6), row(7), null);
-    assertThat(Loaded.from(log()).rows()).hasSize(2);
+    assertThat(LoadedLog.from(log()).rows()).hasSize(2);
   }
 
   @Test
@@ -286,7 +286,7 @@ public interface HistoryContract extends LogFixture {
 
     assertThat(history.move(ids, ends)).isEqualTo(206);
 
-    assertThat(Loaded.from(log()).rows()).hasSize(2);
+    assertThat(LoadedLog.from(log()).rows()).hasSize(2);
     assertThat(history.rows(new long[] {ids[205], ids[206]})).containsExactly(all.get(205), null);
   }
 
@@ -316,7 +316,7 @@ public interface HistoryContract extends LogFixture {
     History history = move(List.of(kept, dropped), 9);
 
     assertThat(changes(history)).containsExactly(BareRow.of(kept));
-    assertThat(Loaded.from(log()).rows()).isEmpty();
+    assertThat(LoadedLog.from(log()).rows()).isEmpty();
     assertThat(history.state().bytes()).isEqualTo(History.KEY_BYTES_MAX + 1);
   }
 

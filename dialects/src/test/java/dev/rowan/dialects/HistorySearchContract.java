@@ -7,9 +7,9 @@ import static dev.rowan.dialects.HistoryContract.range;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.dialects.History.Cursor;
 import dev.rowan.dialects.History.Keys;
 import dev.rowan.dialects.History.Page;
-import dev.rowan.dialects.History.Place;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -23,8 +23,8 @@ public interface HistorySearchContract extends LogFixture {
     return new Keys(ByteString.EMPTY, null, part);
   }
 
-  private static Place place(LogRow row) {
-    return new Place(row.id(), row.key());
+  private static Cursor position(LogRow row) {
+    return new Cursor(row.id(), row.key());
   }
 
   @Test
@@ -42,7 +42,7 @@ public interface HistorySearchContract extends LogFixture {
     assertThat(history.changes(0, NEWEST, containing(odd), false, 10))
         .isEqualTo(new Page(bare(rows.subList(0, 1)), null));
     assertThat(history.changes(0, NEWEST, containing(bytes("web")), false, 1))
-        .isEqualTo(new Page(bare(rows.subList(2, 3)), place(rows.get(2))));
+        .isEqualTo(new Page(bare(rows.subList(2, 3)), position(rows.get(2))));
     assertThat(history.changes(0, NEWEST, containing(bytes("web")), true, 10))
         .isEqualTo(Page.EMPTY);
   }
@@ -66,7 +66,7 @@ public interface HistorySearchContract extends LogFixture {
    */
   @Test
   default void searchStopsAtRowLimitAndReturnsResumePosition() throws LogException {
-    int most = History.SEARCHED_MAX;
+    int most = History.SEARCH_ROWS_MAX;
     List<LogRow> rows = new ArrayList<>();
     for (int i = 0; i < most + 2; i++) {
       String key = "k%05d.".formatted(i);
@@ -78,12 +78,12 @@ public interface HistorySearchContract extends LogFixture {
     List<LogRow> wanted = List.of(rows.get(0), rows.get(most / 2), rows.get(most));
 
     assertThat(history.at(29_999, allButLast, 10))
-        .isEqualTo(new Page(bare(wanted.subList(0, 2)), place(rows.get(most - 1))));
+        .isEqualTo(new Page(bare(wanted.subList(0, 2)), position(rows.get(most - 1))));
     assertThat(history.changes(0, NEWEST, allButLast, false, 10))
         .isEqualTo(
             new Page(
                 bare(wanted.subList(1, 3).reversed()),
-                new Place(rows.get(1).id(), ByteString.EMPTY)));
+                new Cursor(rows.get(1).id(), ByteString.EMPTY)));
     assertThat(history.changes(0, rows.get(1).id(), allButLast, false, 10))
         .isEqualTo(new Page(bare(wanted.subList(0, 1)), null));
     assertThat(history.at(29_999, containing(rows.get(most - 1).key()), 10).rows())

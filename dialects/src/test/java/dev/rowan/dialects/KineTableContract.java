@@ -140,14 +140,14 @@ public abstract class KineTableContract {
 
     try (DatabaseLog log = endpoint.open(false)) {
       assertThat(endpoint.findStore(List.of())).isNull();
-      try (Filling filling = log.fill()) {
+      try (BulkLoad bulkLoad = log.beginBulkLoad()) {
         LogRow deletion =
             new LogRow(RowId.first(5), ByteString.copyFromUtf8("/b"), ByteString.EMPTY, 0, 0, 0);
-        filling.add(
+        bulkLoad.add(
             List.of(
                 live(2, "/a", 2, 1, 0), live(3, "/b", 3, 1, 0), live(4, "/a", 2, 2, 0), deletion),
             List.of(wanted, new MetaRow("other", wanted.id(), wanted.blob())));
-        head = filling.finish(5, 2, 2);
+        head = bulkLoad.finish(5, 2, 2);
       }
     }
 

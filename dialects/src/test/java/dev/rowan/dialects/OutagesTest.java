@@ -30,13 +30,13 @@ final class OutagesTest {
     LogException rejected =
         catchThrowableOfType(LogException.class, () -> endpoint.open(false).close());
 
-    assertThat(Outages.mayPass(rejected)).as("%s", rejected).isTrue();
+    assertThat(Outages.isTransient(rejected)).as("%s", rejected).isTrue();
   }
 
   @Test
   void loginTimeoutIsTransient() {
     var slow = new SQLException("connectTimeout (5000ms) reached during authentication phase");
-    assertThat(Outages.mayPass(new LogException.Unavailable("connecting", slow))).isTrue();
+    assertThat(Outages.isTransient(new LogException.Unavailable("connecting", slow))).isTrue();
   }
 
   @ParameterizedTest
@@ -55,10 +55,12 @@ final class OutagesTest {
     "08006, 0, false", // the certificate is for a different host
     ", 0, false"
   })
-  void serverErrorCodeDeterminesWhetherFailureIsTransient(String state, int code, boolean mayPass) {
-    assertThat(mayPass(new SQLException("", state, code))).isEqualTo(mayPass);
-    assertThat(mayPass(new SQLTransientConnectionException("", new SQLException("", state, code))))
-        .isEqualTo(mayPass);
+  void serverErrorCodeDeterminesWhetherFailureIsTransient(
+      String state, int code, boolean isTransient) {
+    assertThat(isTransient(new SQLException("", state, code))).isEqualTo(isTransient);
+    assertThat(
+            isTransient(new SQLTransientConnectionException("", new SQLException("", state, code))))
+        .isEqualTo(isTransient);
   }
 
   @Test
@@ -66,8 +68,8 @@ final class OutagesTest {
     var rejected = new SSLHandshakeException("", new CertificateException());
     var broken = new SSLHandshakeException("", new EOFException());
 
-    assertThat(mayPass(new SQLException("", "08006", rejected))).isFalse();
-    assertThat(mayPass(new SQLException("", "08006", broken))).isTrue();
+    assertThat(isTransient(new SQLException("", "08006", rejected))).isFalse();
+    assertThat(isTransient(new SQLException("", "08006", broken))).isTrue();
   }
 
   /** PgBouncer uses the same SQLSTATE for all its errors. */
@@ -75,16 +77,16 @@ final class OutagesTest {
   void optionRejectedByPoolerIsPermanentFailure() {
     String message = "FATAL: unsupported startup parameter: options";
 
-    assertThat(mayPass(new SQLException(message, "08P01"))).isFalse();
+    assertThat(isTransient(new SQLException(message, "08P01"))).isFalse();
   }
 
   @Test
   void corruptionIsNotTransient() {
-    assertThat(Outages.mayPass(new LogException.Corrupt("", new SQLException("", "08001"))))
+    assertThat(Outages.isTransient(new LogException.Corrupt("", new SQLException("", "08001"))))
         .isFalse();
   }
 
-  private static boolean mayPass(SQLException error) {
-    return Outages.mayPass(new LogException.Unavailable("", error));
+  private static boolean isTransient(SQLException error) {
+    return Outages.isTransient(new LogException.Unavailable("", error));
   }
 }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.CommitLog.Changes;
-import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -61,7 +61,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
 
     assertThat(head).isEqualTo(new Head(1, 1, -1, 0, head.clusterId()));
     assertThat(head.clusterId()).isNotZero();
-    assertThat(Loaded.from(log).rows()).isEmpty();
+    assertThat(LoadedLog.from(log).rows()).isEmpty();
   }
 
   @Test
@@ -122,7 +122,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
     log.append(batches.next(empty, deletion));
 
     assertThat(log.rows(new long[] {empty.id(), deletion.id()})).containsExactly(empty, deletion);
-    assertThat(Loaded.from(log).rows()).extracting(LogRow::deleted).containsExactly(false, true);
+    assertThat(LoadedLog.from(log).rows()).extracting(LogRow::deleted).containsExactly(false, true);
   }
 
   @Test
@@ -158,7 +158,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
 
     log.append(batches.next(rows));
 
-    assertThat(Loaded.from(log).rows()).hasSize(10_000);
+    assertThat(LoadedLog.from(log).rows()).hasSize(10_000);
     assertThat(log.head()).isEqualTo(batches.head());
   }
 
@@ -170,7 +170,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
     log.append(batch);
 
     assertThat(log.head()).isEqualTo(batches.head());
-    assertThat(Loaded.from(log).rows()).hasSize(1);
+    assertThat(LoadedLog.from(log).rows()).hasSize(1);
   }
 
   @Test
@@ -183,7 +183,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
     assertThatThrownBy(() -> log.append(late)).isInstanceOf(LogException.Conflict.class);
 
     assertThat(log.head()).isEqualTo(batches.head());
-    assertThat(Loaded.from(log).meta()).isEmpty();
+    assertThat(LoadedLog.from(log).meta()).isEmpty();
   }
 
   @Test
@@ -198,7 +198,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
 
     log.append(batches.withMeta(changed, removed));
 
-    assertThat(Loaded.from(log).meta()).containsExactly(changed);
+    assertThat(LoadedLog.from(log).meta()).containsExactly(changed);
     assertThat(log.changesSince(known, 10).meta()).containsExactlyInAnyOrder(changed, removed);
     assertThat(log.changesSince(log.head(), 10).meta()).isEmpty();
   }
@@ -284,7 +284,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
 
     assertThat(log.rows(new long[] {first.id(), second.id(), third.id()}))
         .containsExactly(null, null, third);
-    assertThat(Loaded.from(log).rows()).hasSize(1);
+    assertThat(LoadedLog.from(log).rows()).hasSize(1);
     assertThatThrownBy(() -> log.changesSince(known, 10)).isInstanceOf(LogException.Pruned.class);
     Head after = new Head(known.position(), second.revision(), -1, 0, known.clusterId());
     assertThat(log.changesSince(after, 10).rows()).containsExactly(third);
@@ -305,12 +305,12 @@ public abstract class RevisionLogContract<L extends RevisionLog>
 
   @Test
   void pruneRejectsTooManyRows() throws LogException {
-    long[] many = LongStream.range(0, LogUpkeep.PRUNE_ROWS_MAX).map(i -> i << 30).toArray();
+    long[] many = LongStream.range(0, LogMaintenance.PRUNE_ROWS_MAX).map(i -> i << 30).toArray();
 
     log.prune(many);
     log.prune(new long[0]);
 
-    assertThatThrownBy(() -> log.prune(new long[LogUpkeep.PRUNE_ROWS_MAX + 1]))
+    assertThatThrownBy(() -> log.prune(new long[LogMaintenance.PRUNE_ROWS_MAX + 1]))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -325,7 +325,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
     reopen();
 
     assertThat(log.head()).isEqualTo(head);
-    Loaded loaded = Loaded.from(log);
+    LoadedLog loaded = LoadedLog.from(log);
     assertThat(loaded.head()).isEqualTo(head);
     assertThat(loaded.meta()).containsExactly(meta);
     assertThat(loaded.rows()).extracting(LogRow::id).containsExactly(row.id());
@@ -358,8 +358,8 @@ public abstract class RevisionLogContract<L extends RevisionLog>
     log.append(batches.withMeta(LEASE, upper, lower, capital));
     Head head = log.head();
 
-    Scanned scanned =
-        Scanned.from(
+    ScannedLog scanned =
+        ScannedLog.from(
             log,
             Long.MAX_VALUE,
             () -> {
@@ -370,7 +370,7 @@ public abstract class RevisionLogContract<L extends RevisionLog>
     assertThat(scanned.head()).isEqualTo(head);
     assertThat(scanned.rows()).isEqualTo(rows);
     assertThat(scanned.meta()).containsExactly(capital, lower, upper, LEASE);
-    assertThat(Scanned.from(log).rows()).hasSize(201);
+    assertThat(ScannedLog.from(log).rows()).hasSize(201);
   }
 
   private void changeAll(List<LogRow> rows) {

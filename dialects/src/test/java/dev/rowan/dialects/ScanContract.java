@@ -25,13 +25,13 @@ public interface ScanContract extends LogFixture {
     }
     log().append(batches().next(rows));
 
-    Scanned whole = Scanned.from(log());
-    Scanned part = Scanned.from(log(), rows.get(170).id(), () -> true);
-    Scanned declined = Scanned.from(log(), Long.MAX_VALUE, () -> false);
+    ScannedLog whole = ScannedLog.from(log());
+    ScannedLog part = ScannedLog.from(log(), rows.get(170).id(), () -> true);
+    ScannedLog declined = ScannedLog.from(log(), Long.MAX_VALUE, () -> false);
 
-    assertThat(whole).isEqualTo(new Scanned(batches().head(), List.of(first, second), rows));
+    assertThat(whole).isEqualTo(new ScannedLog(batches().head(), List.of(first, second), rows));
     assertThat(part.rows()).isEqualTo(rows.subList(0, 171));
-    assertThat(declined).isEqualTo(new Scanned(batches().head(), List.of(), List.of()));
+    assertThat(declined).isEqualTo(new ScannedLog(batches().head(), List.of(), List.of()));
   }
 
   @Test
@@ -45,8 +45,8 @@ public interface ScanContract extends LogFixture {
     LogRow later = batches().put("later", "value");
     Batch meanwhile = batches().next(later);
     long[] pruned = {rows.get(0).id(), rows.get(150).id()};
-    Scanned.Collecting collecting =
-        new Scanned.Collecting(() -> true) {
+    ScannedLog.Collecting collecting =
+        new ScannedLog.Collecting(() -> true) {
           @Override
           public void row(LogRow row) {
             if (rows.isEmpty()) {
@@ -58,7 +58,7 @@ public interface ScanContract extends LogFixture {
 
     log().scan(Long.MAX_VALUE, collecting);
 
-    assertThat(collecting.scanned()).isEqualTo(new Scanned(before, List.of(), rows));
+    assertThat(collecting.scanned()).isEqualTo(new ScannedLog(before, List.of(), rows));
     assertThat(log().rows(new long[] {pruned[0], later.id()})).containsExactly(null, later);
   }
 
@@ -78,7 +78,7 @@ public interface ScanContract extends LogFixture {
     log().append(batches().next(row));
     for (int i = 0; i < 10; i++) {
       LogScans.ScanVisitor failing =
-          new Scanned.Collecting(() -> true) {
+          new ScannedLog.Collecting(() -> true) {
             @Override
             public void row(LogRow failed) {
               throw new IllegalArgumentException("enough");
@@ -89,7 +89,7 @@ public interface ScanContract extends LogFixture {
 
     LogRow second = batches().put("b", "1");
     log().append(batches().next(second));
-    assertThat(Scanned.from(log()).rows()).containsExactly(row, second);
+    assertThat(ScannedLog.from(log()).rows()).containsExactly(row, second);
   }
 
   /** CFG-4: shutdown doesn't wait for running hashes and snapshots. */
@@ -98,7 +98,7 @@ public interface ScanContract extends LogFixture {
     LogRow row = batches().put("a", "1");
     log().append(batches().next(row, batches().put("b", "1")));
     LogScans.ScanVisitor interrupting =
-        new Scanned.Collecting(() -> true) {
+        new ScannedLog.Collecting(() -> true) {
           @Override
           public void row(LogRow scanned) {
             log().interrupt();
@@ -108,8 +108,8 @@ public interface ScanContract extends LogFixture {
     assertThatThrownBy(() -> log().scan(Long.MAX_VALUE, interrupting))
         .isInstanceOf(LogException.Unavailable.class);
 
-    assertThatThrownBy(() -> Scanned.from(log())).isInstanceOf(LogException.Unavailable.class);
-    assertThatThrownBy(() -> Loaded.from(log())).isInstanceOf(LogException.Unavailable.class);
+    assertThatThrownBy(() -> ScannedLog.from(log())).isInstanceOf(LogException.Unavailable.class);
+    assertThatThrownBy(() -> LoadedLog.from(log())).isInstanceOf(LogException.Unavailable.class);
     assertThatThrownBy(log()::defragment).isInstanceOf(LogException.Unavailable.class);
     log().append(batches().next(batches().put("c", "1")));
     assertThat(log().head()).isEqualTo(batches().head());
@@ -127,11 +127,11 @@ public interface ScanContract extends LogFixture {
     log().append(batches().next(rows));
     defragment(log());
     awaitInUse(size -> size > 7_000_000);
-    for (int from = 0; from < rows.size(); from += LogUpkeep.PRUNE_ROWS_MAX) {
+    for (int from = 0; from < rows.size(); from += LogMaintenance.PRUNE_ROWS_MAX) {
       // Every tenth row is kept, so that pruning alone doesn't empty any page.
       log()
           .prune(
-              rows.subList(from, from + LogUpkeep.PRUNE_ROWS_MAX).stream()
+              rows.subList(from, from + LogMaintenance.PRUNE_ROWS_MAX).stream()
                   .mapToLong(LogRow::id)
                   .filter(id -> RowId.revision(id) % 10 != 0)
                   .toArray());
@@ -141,7 +141,7 @@ public interface ScanContract extends LogFixture {
 
     awaitInUse(size -> size < 3_000_000);
     List<LogRow> kept = rows.stream().filter(row -> RowId.revision(row.id()) % 10 == 0).toList();
-    assertThat(Scanned.from(log()).rows()).isEqualTo(kept);
+    assertThat(ScannedLog.from(log()).rows()).isEqualTo(kept);
     LogRow next = batches().put("next", "1");
     log().append(batches().next(next));
     assertThat(log().rows(new long[] {next.id()})).containsExactly(next);

@@ -21,10 +21,11 @@ public final class AgentJar {
    * Returns the JVM flags that load the agent. A JVM with an agent can't use the class cache, so
    * the flags also limit JIT compilation to keep startup fast.
    *
-   * @param dials the file that contains the agent's {@link dev.rowan.it.agent.FaultSettings}
+   * @param faultSettingsFile the file that contains the agent's {@link
+   *     dev.rowan.it.agent.FaultSettings}
    */
-  public static List<String> flags(Path dials) {
-    return List.of("-javaagent:" + Once.JAR + "=" + dials, "-XX:TieredStopAtLevel=1");
+  public static List<String> flags(Path faultSettingsFile) {
+    return List.of("-javaagent:" + Once.JAR + "=" + faultSettingsFile, "-XX:TieredStopAtLevel=1");
   }
 
   /** Builds the jar once per JVM. */
@@ -35,7 +36,7 @@ public final class AgentJar {
       Manifest manifest = new Manifest();
       manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
       manifest.getMainAttributes().putValue("Premain-Class", Agent.class.getName());
-      Path jar = Server.newFolder("agent").resolve("agent.jar");
+      Path jar = Server.newDirectory("agent").resolve("agent.jar");
       try (OutputStream file = Files.newOutputStream(jar);
           JarOutputStream entries = new JarOutputStream(file, manifest)) {
         for (Path compiled : compiled()) {
@@ -51,8 +52,8 @@ public final class AgentJar {
     }
 
     private static List<Path> compiled() throws IOException {
-      Path folder = Path.of(Agent.class.getResource("Agent.class").getPath()).getParent();
-      try (Stream<Path> files = Files.list(folder)) {
+      Path directory = Path.of(Agent.class.getResource("Agent.class").getPath()).getParent();
+      try (Stream<Path> files = Files.list(directory)) {
         return files.filter(file -> !file.endsWith("package-info.class")).toList();
       }
     }

@@ -8,7 +8,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.Required;
+import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.harness.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -38,15 +38,15 @@ public final class Browser implements AutoCloseable {
   private final HttpClient http = HttpClient.newHttpClient();
   private final ServerProcess driver;
   private final String url;
-  private final Path folder;
+  private final Path directory;
   private final String session;
 
   private Browser(Programs programs) {
     int port = Ports.free();
-    folder = Server.newFolder("browser");
+    directory = Server.newDirectory("browser");
     List<String> command = new ArrayList<>(programs.driver);
     command.add("--port=" + port);
-    driver = ServerProcess.start(command, folder.resolve("log"), READY).awaitReady();
+    driver = ServerProcess.start(command, directory.resolve("log"), READY).awaitReady();
     url = "http://127.0.0.1:" + port + "/session";
     session = "/" + begin(programs.browser).get("sessionId").getAsString();
     JsonObject downloads = new JsonObject();
@@ -63,7 +63,7 @@ public final class Browser implements AutoCloseable {
    *     case the reason is printed
    */
   private record Programs(List<String> driver, String browser) {
-    private static final String FOLDER = "/usr/lib/chromium/";
+    private static final String DIRECTORY = "/usr/lib/chromium/";
 
     static final Programs FOUND = find();
 
@@ -79,8 +79,8 @@ public final class Browser implements AutoCloseable {
                 "chromium-common",
                 "chromium-driver");
         return new Programs(
-            packages.command(FOLDER + "chromedriver"),
-            packages.file(FOLDER + "chromium-headless-shell").toString());
+            packages.command(DIRECTORY + "chromedriver"),
+            packages.file(DIRECTORY + "chromium-headless-shell").toString());
       } catch (IOException e) {
         System.out.println("no Chromium: " + e.getMessage());
         return new Programs(List.of(), "");
@@ -91,7 +91,7 @@ public final class Browser implements AutoCloseable {
   /** Opens a browser window. Aborts the calling test if Chromium is not available. */
   public static Browser open() {
     if (Programs.FOUND.driver.isEmpty()) {
-      throw Required.missing(
+      throw RequiredPrograms.missing(
           "Chromium is not installed, and apt-get download does not give it; see the output");
     }
     return new Browser(Programs.FOUND);
@@ -125,19 +125,19 @@ public final class Browser implements AutoCloseable {
 
   /** Clicks on an element. */
   public void click(String selector) {
-    at(selector, "/click", new JsonObject());
+    actOn(selector, "/click", new JsonObject());
   }
 
   /** Replaces the text of a field. */
   public void type(String selector, String text) {
-    at(selector, "/clear", new JsonObject());
+    actOn(selector, "/clear", new JsonObject());
     JsonObject body = new JsonObject();
     body.addProperty("text", text);
-    at(selector, "/value", body);
+    actOn(selector, "/value", body);
   }
 
   /** Performs an action on an element as soon as the element exists and is usable. */
-  private void at(String selector, String action, JsonObject body) {
+  private void actOn(String selector, String action, JsonObject body) {
     JsonObject wanted = new JsonObject();
     wanted.addProperty("using", "css selector");
     wanted.addProperty("value", selector);
@@ -214,7 +214,7 @@ public final class Browser implements AutoCloseable {
 
   /** Returns the download directory. */
   public Path downloads() {
-    return folder.resolve("downloads");
+    return directory.resolve("downloads");
   }
 
   /** Calls a method of the Chrome DevTools Protocol. */

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 /** A connection to a server, with a stub for each service. Thread-safe. */
 public record Client(ManagedChannel channel) implements AutoCloseable {
   /** The deadline of each call. */
-  public static final Duration CALL_MAX = Duration.ofSeconds(30);
+  public static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
 
   /** Creates a client for a server on this machine. The first call opens the connection. */
   public static Client connect(int port) {
@@ -26,19 +26,19 @@ public record Client(ManagedChannel channel) implements AutoCloseable {
   }
 
   public KVGrpc.KVBlockingStub kv() {
-    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
+    return KVGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_TIMEOUT);
   }
 
   public LeaseGrpc.LeaseBlockingStub lease() {
-    return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
+    return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_TIMEOUT);
   }
 
   public ClusterGrpc.ClusterBlockingStub cluster() {
-    return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
+    return ClusterGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_TIMEOUT);
   }
 
   public MaintenanceGrpc.MaintenanceBlockingStub maintenance() {
-    return MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_MAX);
+    return MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_TIMEOUT);
   }
 
   /** Opens a Watch stream. */

@@ -28,8 +28,8 @@ public final class Embedded implements Server.Running {
 
   /** Starts a server on a new SQLite file. */
   public static Server overSqlite(String... flags) {
-    Path folder = Server.newFolder("embedded");
-    return start(folder, "sqlite://" + folder.resolve("rowan.db"), flags);
+    Path directory = Server.newDirectory("embedded");
+    return start(directory, "sqlite://" + directory.resolve("rowan.db"), flags);
   }
 
   /** Starts a server on a new PostgreSQL database. */
@@ -44,7 +44,7 @@ public final class Embedded implements Server.Running {
 
   /** Starts a server on a database that may already contain data. */
   public static Server over(String endpoint, String... flags) {
-    return start(Server.newFolder("embedded"), endpoint, flags);
+    return start(Server.newDirectory("embedded"), endpoint, flags);
   }
 
   /** Starts a new quorum. */
@@ -57,10 +57,10 @@ public final class Embedded implements Server.Running {
                     .toArray(String[]::new)));
   }
 
-  private static Server start(Path folder, String endpoint, String... flags) {
+  private static Server start(Path directory, String endpoint, String... flags) {
     int port = Ports.free();
-    Embedded running = new Embedded(Rowan.arguments(folder, port, endpoint, flags));
-    return new Server("embedded", running, port, folder, List.of());
+    Embedded running = new Embedded(Rowan.arguments(directory, port, endpoint, flags));
+    return new Server("embedded", running, port, directory, List.of());
   }
 
   /** Runs a subcommand, such as {@code rowan copy}, to completion. */
@@ -73,18 +73,18 @@ public final class Embedded implements Server.Running {
 
   /** Runs a command that must succeed, and returns its output. */
   public static String output(String... arguments) {
-    return ended(0, arguments);
+    return runExpectingStatus(0, arguments);
   }
 
   /** Runs a command that must fail, and returns its output. */
   public static String failure(String... arguments) {
-    return ended(1, arguments);
+    return runExpectingStatus(1, arguments);
   }
 
-  private static String ended(int status, String... arguments) {
-    Exec ended = command(List.of(arguments));
-    assertThat(ended.status()).as(ended.output()).isEqualTo(status);
-    return ended.output();
+  private static String runExpectingStatus(int status, String... arguments) {
+    Exec runExpectingStatus = command(List.of(arguments));
+    assertThat(runExpectingStatus.status()).as(runExpectingStatus.output()).isEqualTo(status);
+    return runExpectingStatus.output();
   }
 
   @Override

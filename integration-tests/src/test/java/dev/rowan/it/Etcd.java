@@ -22,20 +22,20 @@ public final class Etcd {
 
   /** Starts a server with a new data directory, and waits until it is ready. */
   public static Server start(String... flags) {
-    return over(Server.newFolder("etcd"), Ports.free(), flags);
+    return over(Server.newDirectory("etcd"), Ports.free(), flags);
   }
 
   /**
    * Starts a server whose data directory may already exist, and waits until it is ready.
    *
-   * @param folder the parent of the data directory, {@code data}
+   * @param directory the parent of the data directory, {@code data}
    */
-  public static Server over(Path folder, int peerPort, String... flags) {
+  public static Server over(Path directory, int peerPort, String... flags) {
     int port = Ports.free();
     String peerUrl = Members.url(peerPort);
     ServerProcess process =
-        launch(folder, "oracle", port, peerPort, "oracle=" + peerUrl, peerUrl, flags);
-    return new Server("etcd", process.awaitReady(), port, folder);
+        launch(directory, "oracle", port, peerPort, "oracle=" + peerUrl, peerUrl, flags);
+    return new Server("etcd", process.awaitReady(), port, directory);
   }
 
   /**
@@ -73,13 +73,16 @@ public final class Etcd {
    */
   public static Server member(
       String name, int port, int listen, String cluster, String peerUrl, String... flags) {
-    Path folder = Server.newFolder("etcd-member");
+    Path directory = Server.newDirectory("etcd-member");
     return new Server(
-        "etcd-member", launch(folder, name, port, listen, cluster, peerUrl, flags), port, folder);
+        "etcd-member",
+        launch(directory, name, port, listen, cluster, peerUrl, flags),
+        port,
+        directory);
   }
 
   private static ServerProcess launch(
-      Path folder,
+      Path directory,
       String name,
       int port,
       int listen,
@@ -91,7 +94,7 @@ public final class Etcd {
             List.of(
                 GoBinaries.path(GoProgram.ETCD).toString(),
                 "--name=" + name,
-                "--data-dir=" + folder.resolve("data"),
+                "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=" + Members.url(port),
                 "--advertise-client-urls=" + Members.url(port),
                 "--listen-peer-urls=" + Members.url(listen),
@@ -102,6 +105,6 @@ public final class Etcd {
                 // the load on the shared disk.
                 "--unsafe-no-fsync"));
     command.addAll(Arrays.asList(flags));
-    return ServerProcess.start(command, folder.resolve("log"));
+    return ServerProcess.start(command, directory.resolve("log"));
   }
 }

@@ -19,11 +19,11 @@ public final class Etcdctl {
     String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
     environment.merge("PATH", programs, (path, first) -> first + ":" + path);
     // A snapshot has no timeout by default, and may be large.
-    String patience = command.command().contains("snapshot") ? "10m" : "30s";
+    String timeout = command.command().contains("snapshot") ? "10m" : "30s";
     TIMEOUTS.forEach((flag, variable) -> {
       // etcdctl rejects a setting that is given both as a flag and as an environment variable.
       if (command.command().stream().noneMatch(word -> word.contains(flag))) {
-        environment.put(variable, patience);
+        environment.put(variable, timeout);
       }
     });
     return command;

@@ -33,7 +33,7 @@ public final class Launcher {
   private static final List<String> DIST_FILES =
       List.of("rowan.jar", "launch.sh", "jvm.options", "small.options");
 
-  private static final Path FOLDERS = Path.of("target", "launcher").toAbsolutePath();
+  private static final Path DIRECTORIES = Path.of("target", "launcher").toAbsolutePath();
 
   private Launcher() {}
 
@@ -47,15 +47,15 @@ public final class Launcher {
    * ready.
    */
   public static Server start(Path script) {
-    Path folder = Server.newFolder("launcher");
+    Path directory = Server.newDirectory("launcher");
     int port = Ports.free();
     List<String> command =
         List.of(
             script.toString(),
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:" + port);
-    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
-    return new Server("launcher", process.awaitReady(), port, folder);
+    ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
+    return new Server("launcher", process.awaitReady(), port, directory);
   }
 
   /** Returns the path of the launcher script in the directory that contains the packaged server. */
@@ -67,29 +67,29 @@ public final class Launcher {
    * Copies the script to another directory and links the same build there. The caller may add
    * sources.
    */
-  public static Path copy(Path folder) throws IOException {
+  public static Path copy(Path directory) throws IOException {
     Path built = Once.SCRIPT.resolveSibling("shim/target/dist");
     Files.createSymbolicLink(
-        Files.createDirectories(folder.resolve("shim/target")).resolve("dist"), built);
-    Files.createSymbolicLink(folder.resolve(".mvn"), Once.SCRIPT.resolveSibling(".mvn"));
-    return Files.copy(Once.SCRIPT, folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
+        Files.createDirectories(directory.resolve("shim/target")).resolve("dist"), built);
+    Files.createSymbolicLink(directory.resolve(".mvn"), Once.SCRIPT.resolveSibling(".mvn"));
+    return Files.copy(Once.SCRIPT, directory.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
   /**
    * Copies the script and the build to another directory, without class caches. Returns the script.
    */
-  public static Path untrained(Path folder) throws IOException {
-    Path copy = Files.createDirectories(folder.resolve("shim/target/dist"));
+  public static Path untrained(Path directory) throws IOException {
+    Path copy = Files.createDirectories(directory.resolve("shim/target/dist"));
     for (String file : DIST_FILES) {
       Files.copy(DIST.resolve(file), copy.resolve(file));
     }
     Files.createSymbolicLink(copy.resolve("lib"), DIST.resolve("lib"));
     Files.createSymbolicLink(copy.resolve("native"), DIST.resolve("native"));
-    Files.createDirectory(folder.resolve(".mvn"));
-    Files.copy(ROOT.resolve(JDK_SCRIPT), folder.resolve(JDK_SCRIPT));
+    Files.createDirectory(directory.resolve(".mvn"));
+    Files.copy(ROOT.resolve(JDK_SCRIPT), directory.resolve(JDK_SCRIPT));
     Files.createFile(copy.resolve("built"));
     return Files.copy(
-        ROOT.resolve("rowan"), folder.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
+        ROOT.resolve("rowan"), directory.resolve("rowan"), StandardCopyOption.COPY_ATTRIBUTES);
   }
 
   /** Returns the command that starts Rowan with additional JVM flags. */
@@ -112,17 +112,19 @@ public final class Launcher {
         throw new IllegalStateException("the server is not packaged: " + DIST);
       }
       try {
-        Files.createDirectories(FOLDERS);
+        Files.createDirectories(DIRECTORIES);
         try (FileChannel channel =
                 FileChannel.open(
-                    FOLDERS.resolve("lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+                    DIRECTORIES.resolve("lock"),
+                    StandardOpenOption.CREATE,
+                    StandardOpenOption.WRITE);
             FileLock _ = channel.lock()) {
-          Path folder = FOLDERS.resolve(Long.toString(built()));
-          if (!Files.exists(folder)) {
-            fill(folder);
+          Path directory = DIRECTORIES.resolve(Long.toString(built()));
+          if (!Files.exists(directory)) {
+            fill(directory);
           }
-          train(folder);
-          return folder.resolve("rowan");
+          train(directory);
+          return directory.resolve("rowan");
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -146,17 +148,17 @@ public final class Launcher {
       return newest;
     }
 
-    private static void fill(Path folder) throws IOException {
-      Path filling = Files.createTempDirectory(FOLDERS, "filling");
-      untrained(filling);
-      Files.move(filling, folder, StandardCopyOption.ATOMIC_MOVE);
+    private static void fill(Path directory) throws IOException {
+      Path bulkLoad = Files.createTempDirectory(DIRECTORIES, "filling");
+      untrained(bulkLoad);
+      Files.move(bulkLoad, directory, StandardCopyOption.ATOMIC_MOVE);
     }
 
     /**
      * Trains the class caches listed in {@code -Drowan.caches}, and marks the remaining caches as
      * failed so that no training runs during a test. A cache pays off after about 50 server starts.
      */
-    private static void train(Path folder) throws IOException {
+    private static void train(Path directory) throws IOException {
       List<String> wanted = List.of(System.getProperty("rowan.caches", "").split(",", -1));
       // The launcher names its caches in the same way.
       String key =
@@ -167,14 +169,14 @@ public final class Launcher {
                   System.getProperty("java.home"))
               .strip();
       for (String kind : List.of("alone", "quorum")) {
-        Path cache = folder.resolve("shim/target/dist/" + kind + "-" + key + ".aot");
+        Path cache = directory.resolve("shim/target/dist/" + kind + "-" + key + ".aot");
         Path failed = Path.of(cache + ".failed");
         if (!wanted.contains(kind)) {
           Files.writeString(failed, "");
         } else if (!Files.exists(cache)) {
           Files.deleteIfExists(failed);
           String flag = kind.equals("quorum") ? "--initial-cluster=" : "--name=alone";
-          Exec.output(folder.resolve("rowan").toString(), "--version", flag);
+          Exec.output(directory.resolve("rowan").toString(), "--version", flag);
           assertThat(cache).as("see %s.log", cache).exists();
         }
       }

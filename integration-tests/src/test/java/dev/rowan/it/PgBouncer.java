@@ -32,12 +32,12 @@ public final class PgBouncer implements AutoCloseable {
    *
    * @param poolSize the maximum number of server connections per database
    */
-  public static PgBouncer before(String endpoint, int poolSize) {
+  public static PgBouncer inFrontOf(String endpoint, int poolSize) {
     return start(endpoint, poolSize, "transaction");
   }
 
   /**
-   * Like {@link #before}, but in session mode, in which each client keeps its server connection.
+   * Like {@link #inFrontOf}, but in session mode, in which each client keeps its server connection.
    */
   public static PgBouncer inSessionMode(String endpoint, int poolSize) {
     return start(endpoint, poolSize, "session");
@@ -46,9 +46,9 @@ public final class PgBouncer implements AutoCloseable {
   private static PgBouncer start(String endpoint, int poolSize, String mode) {
     List<String> program = DebianPackages.program("pgbouncer", "/usr/sbin/pgbouncer");
     int port = Ports.free();
-    Path folder = Server.newFolder("pgbouncer");
+    Path directory = Server.newDirectory("pgbouncer");
     try {
-      Path users = Files.writeString(folder.resolve("users"), "\"postgres\" \"\"\n");
+      Path users = Files.writeString(directory.resolve("users"), "\"postgres\" \"\"\n");
       String settings =
           """
           [databases]
@@ -70,8 +70,8 @@ public final class PgBouncer implements AutoCloseable {
         command.addAll(List.of("unshare", "--user"));
       }
       command.addAll(program);
-      command.add(Files.writeString(folder.resolve("settings"), settings).toString());
-      ServerProcess process = ServerProcess.start(command, folder.resolve("log"), READY);
+      command.add(Files.writeString(directory.resolve("settings"), settings).toString());
+      ServerProcess process = ServerProcess.start(command, directory.resolve("log"), READY);
       return new PgBouncer(process.awaitReady(), port);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -24,8 +24,8 @@ public final class Rowan {
 
   /** Starts a server on a new SQLite file, and waits until it is ready. */
   public static Server overSqlite(String... flags) {
-    Path folder = Server.newFolder("rowan-sqlite");
-    return start("rowan-sqlite", folder, "sqlite://" + folder.resolve("rowan.db"), flags);
+    Path directory = Server.newDirectory("rowan-sqlite");
+    return start("rowan-sqlite", directory, "sqlite://" + directory.resolve("rowan.db"), flags);
   }
 
   /**
@@ -33,20 +33,20 @@ public final class Rowan {
    * ready.
    */
   public static Server withHeap(int megabytes, String... flags) {
-    Path folder = Server.newFolder("rowan-heap");
-    return withHeap(megabytes, folder, "sqlite://" + folder.resolve("rowan.db"), flags);
+    Path directory = Server.newDirectory("rowan-heap");
+    return withHeap(megabytes, directory, "sqlite://" + directory.resolve("rowan.db"), flags);
   }
 
   /** Starts a server with the given heap size in MiB on a database, and waits until it is ready. */
   public static Server overWithHeap(String endpoint, int megabytes, String... flags) {
-    return withHeap(megabytes, Server.newFolder("rowan-heap"), endpoint, flags);
+    return withHeap(megabytes, Server.newDirectory("rowan-heap"), endpoint, flags);
   }
 
-  private static Server withHeap(int megabytes, Path folder, String endpoint, String... flags) {
+  private static Server withHeap(int megabytes, Path directory, String endpoint, String... flags) {
     int port = Ports.free();
     List<String> jvm = List.of("-Xmx" + megabytes + "m", "-XX:+ExitOnOutOfMemoryError");
-    ServerProcess process = launch(jvm, folder, port, endpoint, flags);
-    return new Server("rowan-heap", process.awaitReady(), port, folder);
+    ServerProcess process = launch(jvm, directory, port, endpoint, flags);
+    return new Server("rowan-heap", process.awaitReady(), port, directory);
   }
 
   /** Starts a server on a new PostgreSQL database, and waits until it is ready. */
@@ -61,7 +61,7 @@ public final class Rowan {
 
   /** Starts a server on a database that may already contain data, and waits until it is ready. */
   public static Server over(String endpoint, String... flags) {
-    return start("rowan-shared", Server.newFolder("rowan-shared"), endpoint, flags);
+    return start("rowan-shared", Server.newDirectory("rowan-shared"), endpoint, flags);
   }
 
   /**
@@ -69,50 +69,50 @@ public final class Rowan {
    * directory, so that it doesn't warn about files left behind by other tests. Requires GNU env.
    */
   public static Server inOwnDirectory(String endpoint, String... flags) {
-    Path folder = Server.newFolder("rowan-shared");
+    Path directory = Server.newDirectory("rowan-shared");
     int port = Ports.free();
-    List<String> command = new ArrayList<>(List.of("env", "--chdir=" + folder));
-    command.addAll(Launcher.command(List.of(), arguments(folder, port, endpoint, flags)));
-    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
-    return new Server("rowan-shared", process.awaitReady(), port, folder);
+    List<String> command = new ArrayList<>(List.of("env", "--chdir=" + directory));
+    command.addAll(Launcher.command(List.of(), arguments(directory, port, endpoint, flags)));
+    ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
+    return new Server("rowan-shared", process.awaitReady(), port, directory);
   }
 
   /** Starts an {@link #OPTIMISED} server on a database, and waits until it is ready. */
   public static Server optimised(String endpoint, String... flags) {
-    Path folder = Server.newFolder("rowan-optimised");
+    Path directory = Server.newDirectory("rowan-optimised");
     int port = Ports.free();
-    ServerProcess process = launch(OPTIMISED, folder, port, endpoint, flags);
-    return new Server("rowan-optimised", process.awaitReady(), port, folder);
+    ServerProcess process = launch(OPTIMISED, directory, port, endpoint, flags);
+    return new Server("rowan-optimised", process.awaitReady(), port, directory);
   }
 
   /** Returns the endpoint of a new SQLite file. */
   public static String newFile() {
-    return "sqlite://" + Server.newFolder("rowan-file").resolve("rowan.db");
+    return "sqlite://" + Server.newDirectory("rowan-file").resolve("rowan.db");
   }
 
   /** Starts a server on another server's port and database, and waits until it is ready. */
-  public static Server beside(Server other, String endpoint, String... flags) {
-    Path folder = Server.newFolder("rowan-beside");
-    ServerProcess process = launch(folder, other.port(), endpoint, flags);
-    return new Server("rowan-beside", process.awaitReady(), other.port(), folder);
+  public static Server onSamePort(Server other, String endpoint, String... flags) {
+    Path directory = Server.newDirectory("rowan-beside");
+    ServerProcess process = launch(directory, other.port(), endpoint, flags);
+    return new Server("rowan-beside", process.awaitReady(), other.port(), directory);
   }
 
   /** Starts a server and returns immediately. The database may be unavailable. */
   public static Server starting(String endpoint, String... flags) {
-    Path folder = Server.newFolder("rowan-starting");
+    Path directory = Server.newDirectory("rowan-starting");
     int port = Ports.free();
-    return new Server("rowan-starting", launch(folder, port, endpoint, flags), port, folder);
+    return new Server("rowan-starting", launch(directory, port, endpoint, flags), port, directory);
   }
 
   /** Starts a server that is expected to exit by itself. Returns immediately. */
   public static ServerProcess launch(String endpoint, String... flags) {
-    return launch(Server.newFolder("rowan"), Ports.free(), endpoint, flags);
+    return launch(Server.newDirectory("rowan"), Ports.free(), endpoint, flags);
   }
 
   /** Starts a subcommand, such as {@code rowan copy}, without waiting for it to finish. */
   public static ServerProcess command(List<String> arguments) {
     return ServerProcess.start(
-        Launcher.command(List.of(), arguments), Server.newFolder("command").resolve("log"));
+        Launcher.command(List.of(), arguments), Server.newDirectory("command").resolve("log"));
   }
 
   /**
@@ -143,44 +143,44 @@ public final class Rowan {
       List<String> jvm, String name, int port, int listen, String cluster, String... flags) {
     List<String> own = new ArrayList<>(Members.flags(name, listen, cluster));
     own.addAll(Arrays.asList(flags));
-    Path folder = Server.newFolder("rowan-member");
-    String endpoint = "sqlite://" + folder.resolve("data").resolve("rowan.db");
-    ServerProcess process = launch(jvm, folder, port, endpoint, own.toArray(String[]::new));
-    return new Server("rowan-member", process, port, folder);
+    Path directory = Server.newDirectory("rowan-member");
+    String endpoint = "sqlite://" + directory.resolve("data").resolve("rowan.db");
+    ServerProcess process = launch(jvm, directory, port, endpoint, own.toArray(String[]::new));
+    return new Server("rowan-member", process, port, directory);
   }
 
   /**
    * Starts a quorum member whose data is in the given directory, without waiting until it is ready.
    */
-  public static Server member(Path folder, int port, String... flags) {
-    String endpoint = "sqlite://" + folder.resolve("data").resolve("rowan.db");
-    return new Server("rowan-member", launch(folder, port, endpoint, flags), port, folder);
+  public static Server member(Path directory, int port, String... flags) {
+    String endpoint = "sqlite://" + directory.resolve("data").resolve("rowan.db");
+    return new Server("rowan-member", launch(directory, port, endpoint, flags), port, directory);
   }
 
-  private static Server start(String name, Path folder, String endpoint, String... flags) {
+  private static Server start(String name, Path directory, String endpoint, String... flags) {
     int port = Ports.free();
-    ServerProcess process = launch(folder, port, endpoint, flags);
-    return new Server(name, process.awaitReady(), port, folder);
+    ServerProcess process = launch(directory, port, endpoint, flags);
+    return new Server(name, process.awaitReady(), port, directory);
   }
 
-  private static ServerProcess launch(Path folder, int port, String endpoint, String... flags) {
-    return launch(List.of(), folder, port, endpoint, flags);
+  private static ServerProcess launch(Path directory, int port, String endpoint, String... flags) {
+    return launch(List.of(), directory, port, endpoint, flags);
   }
 
   private static ServerProcess launch(
-      List<String> jvm, Path folder, int port, String endpoint, String... flags) {
-    List<String> arguments = arguments(folder, port, endpoint, flags);
-    return ServerProcess.start(Launcher.command(jvm, arguments), folder.resolve("log"));
+      List<String> jvm, Path directory, int port, String endpoint, String... flags) {
+    List<String> arguments = arguments(directory, port, endpoint, flags);
+    return ServerProcess.start(Launcher.command(jvm, arguments), directory.resolve("log"));
   }
 
   /**
    * Returns the flags for a server that doesn't share its local state with the servers of other
    * tests.
    */
-  static List<String> arguments(Path folder, int port, String endpoint, String... flags) {
+  static List<String> arguments(Path directory, int port, String endpoint, String... flags) {
     List<String> arguments = arguments(port, endpoint, flags);
     if (!endpoint.startsWith("sqlite")) {
-      arguments.addFirst("--state-dir=" + folder);
+      arguments.addFirst("--state-dir=" + directory);
     }
     return arguments;
   }

@@ -22,11 +22,11 @@ public record Scrape(Map<String, Double> series, Map<String, String> types) {
 
   /** Scrapes the metrics from a local port. */
   public static Scrape of(int port) {
-    return parse(ask(port, "/metrics"));
+    return parse(fetch(port, "/metrics"));
   }
 
   /** Fetches a path from a local port and returns the response body. */
-  public static String ask(int port, String path) {
+  public static String fetch(int port, String path) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
     try {

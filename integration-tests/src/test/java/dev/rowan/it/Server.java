@@ -2,7 +2,7 @@ package dev.rowan.it;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
@@ -21,12 +21,12 @@ import java.util.stream.Stream;
  * the tests start hundreds of etcd servers and each preallocates 128 MB. The log is kept under
  * {@code target}.
  *
- * @param folder the directory that contains the data and the log
+ * @param directory the directory that contains the data and the log
  * @param others the other cluster members, which are closed together with this server
  */
-public record Server(String name, Running running, int port, Path folder, List<Server> others)
+public record Server(String name, Running running, int port, Path directory, List<Server> others)
     implements AutoCloseable {
-  private static final Duration ELECTED_MAX = Duration.ofSeconds(60);
+  private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(60);
 
   /** Controls a server that runs either in its own process or in this JVM. */
   interface Running {
@@ -50,8 +50,8 @@ public record Server(String name, Running running, int port, Path folder, List<S
   }
 
   /** Creates a server that runs in its own process and has no other members to close. */
-  public Server(String name, ServerProcess process, int port, Path folder) {
-    this(name, new OwnProcess(process), port, folder, List.of());
+  public Server(String name, ServerProcess process, int port, Path directory) {
+    this(name, new OwnProcess(process), port, directory, List.of());
   }
 
   /** Returns the server's process. Fails for an {@link Embedded} server, which has none. */
@@ -71,8 +71,8 @@ public record Server(String name, Running running, int port, Path folder, List<S
   /** Waits until one of these members is the leader, and returns it. */
   public static Server leader(List<Server> members) {
     return await()
-        .atMost(ELECTED_MAX)
-        .until(() -> members.stream().filter(Server::leads).findFirst(), Optional::isPresent)
+        .atMost(ELECTION_TIMEOUT)
+        .until(() -> members.stream().filter(Server::isLeader).findFirst(), Optional::isPresent)
         .orElseThrow();
   }
 
@@ -83,11 +83,11 @@ public record Server(String name, Running running, int port, Path folder, List<S
         members.stream().filter(member -> !member.equals(leader)).findFirst().orElseThrow();
     List<Server> others = members.stream().filter(member -> !member.equals(follower)).toList();
     return new Server(
-        follower.name + " follower", follower.running, follower.port, follower.folder, others);
+        follower.name + " follower", follower.running, follower.port, follower.directory, others);
   }
 
   /** Returns whether this server reports itself as the leader. */
-  public boolean leads() {
+  public boolean isLeader() {
     try (Client client = client()) {
       StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());
       return status.getLeader() == status.getHeader().getMemberId();
@@ -95,8 +95,8 @@ public record Server(String name, Running running, int port, Path folder, List<S
   }
 
   /** Creates an empty directory for a server's data and log. */
-  public static Path newFolder(String name) {
-    return Folders.kept(name);
+  public static Path newDirectory(String name) {
+    return Directories.createRetained(name);
   }
 
   /** Creates a client for this server. */
@@ -119,14 +119,14 @@ public record Server(String name, Running running, int port, Path folder, List<S
   @Override
   public void close() {
     running.stop();
-    deleteData(folder);
+    deleteData(directory);
     others.forEach(Server::close);
   }
 
-  private static void deleteData(Path folder) {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static void deleteData(Path directory) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        if (!file.equals(folder) && !file.equals(folder.resolve("log"))) {
+        if (!file.equals(directory) && !file.equals(directory.resolve("log"))) {
           Files.delete(file);
         }
       }

@@ -60,12 +60,12 @@ public final class SlowLink implements AutoCloseable {
   private void serve(Socket client) throws IOException, InterruptedException {
     try (client;
         Socket server = new Socket(InetAddress.getLoopbackAddress(), target)) {
-      start(() -> carry(server, client));
-      carry(client, server);
+      start(() -> forward(server, client));
+      forward(client, server);
     }
   }
 
-  private void carry(Socket from, Socket to) throws IOException, InterruptedException {
+  private void forward(Socket from, Socket to) throws IOException, InterruptedException {
     BlockingQueue<Packet> packets = new LinkedBlockingQueue<>();
     start(() -> receive(from, packets));
     try (to) {

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class StreamSession<Q, R> implements AutoCloseable {
   /** The timeout for a response, which is long enough even for a busy machine. */
-  private static final Duration NEXT_MAX = Duration.ofSeconds(60);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
 
   private final BlockingQueue<Received<R>> received = new LinkedBlockingQueue<>();
   private final ClientCallStreamObserver<Q> requests;
@@ -61,8 +61,8 @@ public final class StreamSession<Q, R> implements AutoCloseable {
 
   /** Waits for the next response or the end of the stream. Fails after a timeout. */
   public Received<R> next() {
-    return poll(NEXT_MAX)
-        .orElseThrow(() -> new IllegalStateException("nothing came in " + NEXT_MAX));
+    return poll(RESPONSE_TIMEOUT)
+        .orElseThrow(() -> new IllegalStateException("nothing came in " + RESPONSE_TIMEOUT));
   }
 
   /** Waits for the next response or the end of the stream. Returns empty after the timeout. */

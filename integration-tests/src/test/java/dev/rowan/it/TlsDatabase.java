@@ -26,13 +26,13 @@ public record TlsDatabase(
   }
 
   /** Starts a database, and writes the client's files to the directory. */
-  public static TlsDatabase start(Product product, Path folder) {
+  public static TlsDatabase start(Product product, Path directory) {
     Authority authority = new Authority();
-    Path root = authority.writeRoot(folder);
-    List<Path> pair = Authority.write(folder, "server", authority.server());
+    Path root = authority.writeRoot(directory);
+    List<Path> pair = Authority.write(directory, "server", authority.server());
     X509Bundle user = authority.client("rowan");
-    Path certificate = Authority.write(folder, "user", user).getFirst();
-    Path key = Authority.writeSec1(folder, "user", user);
+    Path certificate = Authority.write(directory, "user", user).getFirst();
+    Path key = Authority.writeSec1(directory, "user", user);
     return switch (product) {
       case POSTGRES -> {
         var server =

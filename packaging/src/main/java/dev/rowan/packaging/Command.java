@@ -14,10 +14,10 @@ final class Command {
    * Environment variables that would change how the JVM or Rowan runs. They are removed, because
    * packages must not depend on them.
    */
-  private static final List<String> FOREIGN =
+  private static final List<String> REMOVED_VARIABLES =
       List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS", "JDK_AOT_VM_OPTIONS");
 
-  private static final List<String> FOREIGN_PREFIXES = List.of("ETCD_", "ROWAN_", "KINE_");
+  private static final List<String> REMOVED_PREFIXES = List.of("ETCD_", "ROWAN_", "KINE_");
 
   /** The timeout of a command, which is long enough for a download over a slow network. */
   private static final int MINUTES_MAX = 15;
@@ -29,29 +29,29 @@ final class Command {
    *
    * @throws IOException if the command fails or times out
    */
-  static String run(Path folder, Map<String, String> environment, List<String> command)
+  static String run(Path directory, Map<String, String> environment, List<String> command)
       throws IOException, InterruptedException {
-    return run(folder, environment, command, false);
+    return run(directory, environment, command, false);
   }
 
   /** Runs a command and returns its standard output, followed by its standard error. */
-  static String runWithErrors(Path folder, List<String> command)
+  static String runWithErrors(Path directory, List<String> command)
       throws IOException, InterruptedException {
-    return run(folder, Map.of("LC_ALL", "C"), command, true);
+    return run(directory, Map.of("LC_ALL", "C"), command, true);
   }
 
   private static String run(
-      Path folder, Map<String, String> environment, List<String> command, boolean withErrors)
+      Path directory, Map<String, String> environment, List<String> command, boolean withErrors)
       throws IOException, InterruptedException {
     Path output = Files.createTempFile("rowan-packaging", ".out");
     Path errors = Files.createTempFile("rowan-packaging", ".err");
     try {
       ProcessBuilder builder =
           new ProcessBuilder(command)
-              .directory(folder.toFile())
+              .directory(directory.toFile())
               .redirectOutput(output.toFile())
               .redirectError(errors.toFile());
-      builder.environment().keySet().removeIf(Command::isForeign);
+      builder.environment().keySet().removeIf(Command::shouldRemove);
       builder.environment().putAll(environment);
       Process process = builder.start();
       process.getOutputStream().close();
@@ -76,7 +76,8 @@ final class Command {
     }
   }
 
-  private static boolean isForeign(String variable) {
-    return FOREIGN.contains(variable) || FOREIGN_PREFIXES.stream().anyMatch(variable::startsWith);
+  private static boolean shouldRemove(String variable) {
+    return REMOVED_VARIABLES.contains(variable)
+        || REMOVED_PREFIXES.stream().anyMatch(variable::startsWith);
   }
 }

@@ -43,7 +43,7 @@ record DebianPackage(String version, Path file) {
    * Downloads a package for the given architecture, preferring a newer security update to the
    * released version.
    */
-  static DebianPackage of(String name, Machine machine, Downloads downloads)
+  static DebianPackage of(String name, Architecture machine, Downloads downloads)
       throws IOException, InterruptedException {
     Candidate released = candidate(name, machine, ARCHIVE, RELEASE, downloads);
     Candidate updated = candidate(name, machine, SECURITY, RELEASE + "-security", downloads);
@@ -51,9 +51,9 @@ record DebianPackage(String version, Path file) {
     if (newest.fields.isEmpty()) {
       throw new IOException("Debian " + RELEASE + " has no package " + name);
     }
-    URI there = URI.create(newest.archive + newest.fields.get("Filename"));
+    URI packageUri = URI.create(newest.archive + newest.fields.get("Filename"));
     String sha256 = String.valueOf(newest.fields.get("SHA256"));
-    return new DebianPackage(newest.version(), downloads.file(there, sha256));
+    return new DebianPackage(newest.version(), downloads.file(packageUri, sha256));
   }
 
   /**
@@ -71,7 +71,7 @@ record DebianPackage(String version, Path file) {
   }
 
   private static Candidate candidate(
-      String name, Machine machine, String archive, String suite, Downloads downloads)
+      String name, Architecture machine, String archive, String suite, Downloads downloads)
       throws IOException, InterruptedException {
     URI from =
         URI.create(archive + "dists/" + suite + "/main/binary-" + machine.name + "/Packages.xz");
@@ -138,29 +138,29 @@ record DebianPackage(String version, Path file) {
    *
    * @param wanted selects files by their paths, which have no leading dot or slash
    */
-  List<Path> unpack(Predicate<String> wanted, Path folder) throws IOException {
+  List<Path> unpack(Predicate<String> wanted, Path directory) throws IOException {
     try (ArArchiveInputStream archive = new ArArchiveInputStream(Files.newInputStream(file))) {
       for (ArArchiveEntry part = archive.getNextEntry();
           part != null;
           part = archive.getNextEntry()) {
         if (part.getName().startsWith(DATA)) {
           var plain = new XZCompressorInputStream(archive);
-          return unpack(new TarArchiveInputStream(plain), wanted, folder);
+          return unpack(new TarArchiveInputStream(plain), wanted, directory);
         }
       }
     }
     throw new IOException(file + " has no " + DATA);
   }
 
-  private static List<Path> unpack(TarArchiveInputStream tar, Predicate<String> wanted, Path folder)
-      throws IOException {
+  private static List<Path> unpack(
+      TarArchiveInputStream tar, Predicate<String> wanted, Path directory) throws IOException {
     List<Path> files = new ArrayList<>();
     for (TarArchiveEntry entry = tar.getNextEntry(); entry != null; entry = tar.getNextEntry()) {
       String path = entry.getName().replaceFirst("^\\./", "");
       boolean linked = entry.isSymbolicLink() || entry.isLink();
       if (entry.isFile() && !linked && wanted.test(path)) {
-        Path target = folder.resolve(path).normalize();
-        if (!target.startsWith(folder)) {
+        Path target = directory.resolve(path).normalize();
+        if (!target.startsWith(directory)) {
           throw new IOException(
               "a file in the package would be unpacked outside the target directory: " + path);
         }

@@ -13,9 +13,9 @@ import java.util.stream.Stream;
 /**
  * The directory that users unpack, which contains bin, lib, runtime and the documentation.
  *
- * @param folder the location where the build creates the directory
+ * @param directory the location where the build creates the directory
  */
-record Distribution(Path folder) {
+record Distribution(Path directory) {
   /**
    * The kinds of class cache. A single server and a quorum member load different classes, so each
    * has its own cache.
@@ -28,9 +28,9 @@ record Distribution(Path folder) {
    * Adds the Java runtime, the SBOM, the man page and the class caches to the assembled directory.
    */
   void complete(Inputs inputs) throws IOException, InterruptedException {
-    Path lib = folder.resolve("lib");
+    Path lib = directory.resolve("lib");
     runtime(lib);
-    Files.writeString(folder.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
+    Files.writeString(directory.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
     manual(inputs);
     // Set the timestamps before building the class caches, because changing a jar's modification
     // time invalidates them.
@@ -46,12 +46,12 @@ record Distribution(Path folder) {
     try (Stream<Path> files = Files.list(lib)) {
       jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
     }
-    RuntimeImage.make(RuntimeImage.modules(jars), folder.resolve("runtime"));
+    RuntimeImage.build(RuntimeImage.modules(jars), directory.resolve("runtime"));
   }
 
   /** Returns the SBOM entry of the Java runtime, with the version from its release file. */
   private Sbom.Component openJdk() throws IOException {
-    String version = RuntimeImage.property(folder.resolve("runtime"), "JAVA_VERSION");
+    String version = RuntimeImage.property(directory.resolve("runtime"), "JAVA_VERSION");
     return new Sbom.Component(
         "platform",
         "openjdk",
@@ -61,18 +61,20 @@ record Distribution(Path folder) {
   }
 
   private void manual(Inputs inputs) throws IOException, InterruptedException {
-    String java = folder.resolve("runtime/bin/java").toString();
+    String java = directory.resolve("runtime/bin/java").toString();
     String help =
         Command.run(
-            folder, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.cli.Main", "help", "flags"));
+            directory,
+            Map.of(),
+            List.of(java, "-cp", jar(), "dev.rowan.cli.Main", "help", "flags"));
     String date = inputs.time().atZone(ZoneOffset.UTC).toLocalDate().toString();
-    Path pages = Files.createDirectories(folder.resolve("share/man/man1"));
+    Path pages = Files.createDirectories(directory.resolve("share/man/man1"));
     Files.writeString(pages.resolve("rowan.1"), ManPage.of(help, inputs.version(), date));
   }
 
   /** Builds a cache of the classes that a server loads and links, to speed up later startups. */
   private void train(String kind) throws IOException, InterruptedException {
-    Path cache = folder.resolve("lib").resolve(kind + ".aot");
+    Path cache = directory.resolve("lib").resolve(kind + ".aot");
     for (int attempt = 1; !Files.exists(cache); attempt++) {
       try {
         train(kind, cache);
@@ -88,14 +90,14 @@ record Distribution(Path folder) {
   }
 
   private void train(String kind, Path cache) throws IOException, InterruptedException {
-    Path natives = folder.resolve("lib/native");
+    Path natives = directory.resolve("lib/native");
     Command.run(
-        folder,
+        directory,
         Map.of("MALLOC_ARENA_MAX", "2"),
         List.of(
-            folder.resolve("runtime/bin/java").toString(),
+            directory.resolve("runtime/bin/java").toString(),
             "-XX:AOTCacheOutput=" + cache,
-            "@" + folder.resolve("lib/jvm.options"),
+            "@" + directory.resolve("lib/jvm.options"),
             // Limit the heap, because above 32 GB the JVM uses larger pointers, and JVMs with
             // smaller heaps couldn't use the resulting cache.
             "-Xmx1g",
@@ -111,11 +113,11 @@ record Distribution(Path folder) {
   }
 
   private String jar() {
-    return folder.resolve("lib/rowan.jar").toString();
+    return directory.resolve("lib/rowan.jar").toString();
   }
 
   private void setTimes(Instant time) throws IOException {
-    try (Stream<Path> paths = Files.walk(folder)) {
+    try (Stream<Path> paths = Files.walk(directory)) {
       for (Path path : paths.filter(path -> !Files.isSymbolicLink(path)).toList()) {
         Files.setLastModifiedTime(path, FileTime.from(time));
       }

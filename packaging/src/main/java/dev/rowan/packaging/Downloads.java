@@ -20,14 +20,14 @@ import java.util.concurrent.TimeUnit;
 /**
  * Downloads files from public registries over HTTPS.
  *
- * @param folder the directory in which files with a known digest are cached for later builds
+ * @param directory the directory in which files with a known digest are cached for later builds
  */
-record Downloads(Path folder) {
-  private static final Duration CONNECT_MAX = Duration.ofSeconds(20);
+record Downloads(Path directory) {
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(20);
   private static final int HTTP_PORT = 80;
   private static final int ATTEMPTS_MAX = 3;
   private static final int PAUSE_SECONDS = 3;
-  private static final Duration ANSWER_MAX = Duration.ofMinutes(5);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofMinutes(5);
 
   /** Thrown if a registry is unreachable or doesn't have the file. */
   static final class Unreachable extends IOException {
@@ -42,15 +42,15 @@ record Downloads(Path folder) {
    * Returns the file with the given digest, downloading it unless an earlier build has cached it.
    */
   Path file(URI from, String sha256) throws IOException, InterruptedException {
-    Path file = folder.resolve(sha256);
+    Path file = directory.resolve(sha256);
     if (!Files.exists(file) || !digest(Files.readAllBytes(file)).equals(sha256)) {
       byte[] content = content(from);
       if (!digest(content).equals(sha256)) {
         throw new IOException(from + " has the SHA-256 " + digest(content) + ", not " + sha256);
       }
-      Files.createDirectories(folder);
-      Path whole = Files.write(Files.createTempFile(folder, "download", null), content);
-      Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.createDirectories(directory);
+      Path temporary = Files.write(Files.createTempFile(directory, "download", null), content);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     }
     return file;
   }
@@ -81,10 +81,10 @@ record Downloads(Path folder) {
   }
 
   private static byte[] contentOnce(URI from) throws IOException, InterruptedException {
-    HttpRequest request = HttpRequest.newBuilder(from).timeout(ANSWER_MAX).build();
+    HttpRequest request = HttpRequest.newBuilder(from).timeout(RESPONSE_TIMEOUT).build();
     try (HttpClient client =
         HttpClient.newBuilder()
-            .connectTimeout(CONNECT_MAX)
+            .connectTimeout(CONNECT_TIMEOUT)
             .followRedirects(HttpClient.Redirect.NORMAL)
             .proxy(proxy(System.getenv()))
             .build()) {

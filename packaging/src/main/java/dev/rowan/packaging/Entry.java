@@ -12,17 +12,17 @@ sealed interface Entry {
   int ROOT = 0;
 
   /** The mode of world-readable files. */
-  int PLAIN = 0644;
+  int FILE_MODE = 0644;
 
   /** The mode of executables and directories that all users can access. */
-  int OPEN = 0755;
+  int EXECUTABLE_MODE = 0755;
 
   String path();
 
   /** A directory, where {@code owner} is a user id. */
-  record Folder(String path, int mode, int owner) implements Entry {
-    static Folder of(String path) {
-      return new Folder(path, OPEN, ROOT);
+  record Directory(String path, int mode, int owner) implements Entry {
+    static Directory of(String path) {
+      return new Directory(path, EXECUTABLE_MODE, ROOT);
     }
   }
 
@@ -39,18 +39,18 @@ sealed interface Entry {
    * Returns the entries for a directory tree, with {@code below} as their path prefix. Their modes
    * don't depend on the build host.
    */
-  static List<Entry> tree(Path folder, String below) throws IOException {
+  static List<Entry> tree(Path directory, String below) throws IOException {
     List<Entry> entries = new ArrayList<>();
-    try (Stream<Path> paths = Files.walk(folder)) {
+    try (Stream<Path> paths = Files.walk(directory)) {
       for (Path path : paths.toList()) {
         String name =
-            path.equals(folder) ? below : below + "/" + folder.relativize(path).toString();
+            path.equals(directory) ? below : below + "/" + directory.relativize(path).toString();
         if (Files.isSymbolicLink(path)) {
           entries.add(new Link(name, Files.readSymbolicLink(path).toString()));
         } else if (Files.isDirectory(path)) {
-          entries.add(Folder.of(name));
+          entries.add(Directory.of(name));
         } else {
-          entries.add(new File(name, Files.isExecutable(path) ? OPEN : PLAIN, path));
+          entries.add(new File(name, Files.isExecutable(path) ? EXECUTABLE_MODE : FILE_MODE, path));
         }
       }
     }

@@ -13,48 +13,48 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Go module that a binary depends on, or Go's standard library.
  *
- * @param folder the module's directory, which contains its licence
+ * @param directory the module's directory, which contains its licence
  */
-record GoModule(String path, String version, Path folder) {
+record GoModule(String path, String version, Path directory) {
   private static final String FORMAT =
       "{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}";
 
   /**
    * Lists the modules that are linked into the given binaries.
    *
-   * @param folder the directory of the module from which the binaries are built
+   * @param directory the directory of the module from which the binaries are built
    * @param environment the environment variables of the build
    */
-  static List<GoModule> of(Path folder, Map<String, String> environment, List<String> programs)
+  static List<GoModule> of(Path directory, Map<String, String> environment, List<String> programs)
       throws IOException, InterruptedException {
     List<GoModule> modules = new ArrayList<>();
     List<String> list = new ArrayList<>(List.of("list", "-deps", "-f", FORMAT));
     list.addAll(programs);
-    String listed = go(folder, environment, list.toArray(String[]::new));
+    String listed = go(directory, environment, list.toArray(String[]::new));
     for (String module : listed.lines().filter(line -> !line.isBlank()).distinct().toList()) {
       String[] parts = module.split(" ", 3);
       modules.add(new GoModule(parts[0], parts[1], Path.of(parts[2])));
     }
-    String version = go(folder, environment, "env", "GOVERSION").strip().replaceFirst("^go", "");
-    Path root = Path.of(go(folder, environment, "env", "GOROOT").strip());
+    String version = go(directory, environment, "env", "GOVERSION").strip().replaceFirst("^go", "");
+    Path root = Path.of(go(directory, environment, "env", "GOROOT").strip());
     modules.add(new GoModule("std", version, root));
     return modules;
   }
 
-  private static String go(Path folder, Map<String, String> environment, String... arguments)
+  private static String go(Path directory, Map<String, String> environment, String... arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("go"));
     command.addAll(List.of(arguments));
-    return Command.run(folder, environment, command);
+    return Command.run(directory, environment, command);
   }
 
   /** Returns the module's licence file. */
   Path license() throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       return files
           .filter(file -> file.getFileName().toString().startsWith("LICENSE"))
           .min(Comparator.naturalOrder())
-          .orElseThrow(() -> new IOException(path + " has no licence in " + folder));
+          .orElseThrow(() -> new IOException(path + " has no licence in " + directory));
     }
   }
 
@@ -63,7 +63,7 @@ record GoModule(String path, String version, Path folder) {
    * redistributing this file.
    */
   @Nullable Path notice() {
-    Path notice = folder.resolve("NOTICE");
+    Path notice = directory.resolve("NOTICE");
     return Files.exists(notice) ? notice : null;
   }
 
@@ -72,11 +72,11 @@ record GoModule(String path, String version, Path folder) {
         "library",
         path,
         version,
-        expression(Files.readString(license())),
+        licenseExpression(Files.readString(license())),
         "pkg:golang/" + path + "@" + version);
   }
 
-  private String expression(String text) throws IOException {
+  private String licenseExpression(String text) throws IOException {
     List<String> found = new ArrayList<>();
     if (text.contains("Apache License")) {
       found.add("Apache-2.0");

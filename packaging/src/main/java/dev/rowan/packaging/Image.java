@@ -33,12 +33,12 @@ record Image(Distribution distribution, Path work) {
   private static final List<String> ETCD_TOOLS = List.of("etcdctl", "etcdutl");
 
   /** Builds the image and writes it to a file. */
-  void make(Inputs inputs, Path target) throws IOException, InterruptedException {
+  void build(Inputs inputs, Path target) throws IOException, InterruptedException {
     Files.createDirectories(work);
     OciLayout layout = new OciLayout(work, inputs.time());
     layout.layer(systemLayer(inputs));
     // The runtime has its own layer, because it changes only with the JDK.
-    List<Entry> files = Entry.tree(distribution.folder(), HOME);
+    List<Entry> files = Entry.tree(distribution.directory(), HOME);
     layout.layer(files.stream().filter(Image::isRuntime).toList());
     layout.layer(files.stream().filter(entry -> !isRuntime(entry)).toList());
     layout.write(target, inputs.machine(), config(inputs), "rowan:" + inputs.version());
@@ -50,37 +50,37 @@ record Image(Distribution distribution, Path work) {
 
   private List<Entry> systemLayer(Inputs inputs) throws IOException, InterruptedException {
     SystemLibraries libraries = SystemLibraries.of(inputs.machine(), inputs.downloads(), work);
-    libraries.check(distribution.folder());
+    libraries.check(distribution.directory());
     List<Entry> entries = new ArrayList<>(libraries.entries());
-    for (String folder : List.of("bin", "etc", "opt", "var", "var/lib")) {
-      entries.add(Entry.Folder.of(folder));
+    for (String directory : List.of("bin", "etc", "opt", "var", "var/lib")) {
+      entries.add(Entry.Directory.of(directory));
     }
-    entries.add(new Entry.Folder("tmp", 01777, Entry.ROOT));
+    entries.add(new Entry.Directory("tmp", 01777, Entry.ROOT));
     // A new volume inherits the owner of its mount point.
-    entries.add(Entry.Folder.of("bitnami"));
+    entries.add(Entry.Directory.of("bitnami"));
     for (String data : List.of("var/lib/rowan", "var/lib/etcd", "bitnami/etcd", "db")) {
-      entries.add(new Entry.Folder(data, 0755, USER));
+      entries.add(new Entry.Directory(data, 0755, USER));
     }
     entries.add(
         new Entry.Text(
             "etc/passwd",
-            Entry.PLAIN,
+            Entry.FILE_MODE,
             """
             root:x:0:0:root:/:/bin/sh
             rowan:x:65532:65532:rowan:/var/lib/rowan:/bin/sh
             """));
-    entries.add(new Entry.Text("etc/group", Entry.PLAIN, "root:x:0:\nrowan:x:65532:\n"));
-    entries.add(new Entry.Text("etc/nsswitch.conf", Entry.PLAIN, "hosts: files dns\n"));
-    entries.add(new Entry.File("bin/sh", Entry.OPEN, buildProgram(inputs, "sh", ".")));
+    entries.add(new Entry.Text("etc/group", Entry.FILE_MODE, "root:x:0:\nrowan:x:65532:\n"));
+    entries.add(new Entry.Text("etc/nsswitch.conf", Entry.FILE_MODE, "hosts: files dns\n"));
+    entries.add(new Entry.File("bin/sh", Entry.EXECUTABLE_MODE, buildProgram(inputs, "sh", ".")));
     PROGRAMS.forEach(name -> entries.add(new Entry.Link("bin/" + name, "sh")));
     // etcd's image installs its binaries in this directory.
-    for (String folder : List.of("usr", "usr/local", "usr/local/bin")) {
-      entries.add(Entry.Folder.of(folder));
+    for (String directory : List.of("usr", "usr/local", "usr/local/bin")) {
+      entries.add(Entry.Directory.of(directory));
     }
     entries.add(new Entry.Link("usr/local/bin/etcd", "/bin/sh"));
     for (String name : ETCD_TOOLS) {
       Path program = buildProgram(inputs, name, goPackageOf(name));
-      entries.add(new Entry.File("bin/" + name, Entry.OPEN, program));
+      entries.add(new Entry.File("bin/" + name, Entry.EXECUTABLE_MODE, program));
       entries.add(new Entry.Link("usr/local/bin/" + name, "/bin/" + name));
     }
     entries.addAll(licenses(inputs, libraries));
@@ -124,12 +124,12 @@ record Image(Distribution distribution, Path work) {
   private static List<Entry> licenses(Inputs inputs, SystemLibraries libraries)
       throws IOException, InterruptedException {
     List<Entry> entries = new ArrayList<>();
-    String folder = "licenses";
-    entries.add(Entry.Folder.of(folder));
+    String directory = "licenses";
+    entries.add(Entry.Directory.of(directory));
     entries.add(
         new Entry.Text(
-            folder + "/README",
-            Entry.PLAIN,
+            directory + "/README",
+            Entry.FILE_MODE,
             """
             /opt/rowan: see LICENSE, licenses and sbom.json there, and runtime/legal.
             /bin: a binary built from packaging/tools in Rowan's sources, and etcd's unmodified
@@ -145,15 +145,15 @@ record Image(Distribution distribution, Path work) {
     List<String> programs = new ArrayList<>(List.of("."));
     ETCD_TOOLS.forEach(name -> programs.add(goPackageOf(name)));
     for (GoModule module : GoModule.of(inputs.tools(), goEnvironment(inputs), programs)) {
-      String name = folder + "/" + module.path().replace('/', '_');
-      entries.add(new Entry.File(name, Entry.PLAIN, module.license()));
+      String name = directory + "/" + module.path().replace('/', '_');
+      entries.add(new Entry.File(name, Entry.FILE_MODE, module.license()));
       Path notice = module.notice();
       if (notice != null) {
-        entries.add(new Entry.File(name + ".NOTICE", Entry.PLAIN, notice));
+        entries.add(new Entry.File(name + ".NOTICE", Entry.FILE_MODE, notice));
       }
       components.add(module.component());
     }
-    entries.add(new Entry.Text(folder + "/sbom.json", Entry.PLAIN, Sbom.of(components)));
+    entries.add(new Entry.Text(directory + "/sbom.json", Entry.FILE_MODE, Sbom.of(components)));
     return entries;
   }
 

@@ -13,4 +13,9 @@ import java.time.Instant;
  * @param downloads fetches the files that aren't available on the build host
  */
 record Inputs(
-    Path tools, Path bom, String version, Instant time, Machine machine, Downloads downloads) {}
+    Path tools,
+    Path bom,
+    String version,
+    Instant time,
+    Architecture machine,
+    Downloads downloads) {}

@@ -33,7 +33,7 @@ final class OciLayout {
   private final Instant time;
   private final List<Entry> entries = new ArrayList<>();
   private final List<Blob> layers = new ArrayList<>();
-  private final List<String> contents = new ArrayList<>();
+  private final List<String> diffIds = new ArrayList<>();
 
   /**
    * Creates an image without layers. Layers are stored in the {@code work} directory until the
@@ -42,8 +42,8 @@ final class OciLayout {
   OciLayout(Path work, Instant time) {
     this.work = work;
     this.time = time;
-    entries.add(Entry.Folder.of("blobs"));
-    entries.add(Entry.Folder.of("blobs/sha256"));
+    entries.add(Entry.Directory.of("blobs"));
+    entries.add(Entry.Directory.of("blobs/sha256"));
   }
 
   /** A blob of the image, with the fields of its OCI descriptor. */
@@ -64,9 +64,9 @@ final class OciLayout {
       Tar.write(tar, time, files);
     }
     String digest = HexFormat.of().formatHex(packed.digest());
-    entries.add(new Entry.File(BLOBS + digest, Entry.PLAIN, file));
+    entries.add(new Entry.File(BLOBS + digest, Entry.FILE_MODE, file));
     layers.add(new Blob(TYPES + "layer.v1.tar+gzip", digest, Files.size(file)));
-    contents.add("sha256:" + HexFormat.of().formatHex(plain.digest()));
+    diffIds.add("sha256:" + HexFormat.of().formatHex(plain.digest()));
   }
 
   /**
@@ -76,24 +76,24 @@ final class OciLayout {
    *     specification
    * @param name the name and tag in Docker, such as rowan:1.0
    */
-  void write(Path target, Machine machine, Map<String, Object> config, String name)
+  void write(Path target, Architecture machine, Map<String, Object> config, String name)
       throws IOException {
     Map<String, Object> image = new TreeMap<>();
     image.put("architecture", machine.name);
     image.put("os", "linux");
     image.put("created", time.toString());
     image.put("config", config);
-    image.put("rootfs", Map.of("type", "layers", "diff_ids", contents));
+    image.put("rootfs", Map.of("type", "layers", "diff_ids", diffIds));
     Blob configuration = add("config.v1+json", image);
     Map<String, Object> manifest = new TreeMap<>();
     manifest.put("schemaVersion", 2);
     manifest.put("mediaType", TYPES + "manifest.v1+json");
     manifest.put("config", configuration.descriptor());
     manifest.put("layers", layers.stream().map(Blob::descriptor).toList());
-    Blob described = add("manifest.v1+json", manifest);
-    Map<String, Object> listed = described.descriptor();
-    listed.put("platform", Map.of("architecture", machine.name, "os", "linux"));
-    listed.put(
+    Blob manifestBlob = add("manifest.v1+json", manifest);
+    Map<String, Object> indexEntry = manifestBlob.descriptor();
+    indexEntry.put("platform", Map.of("architecture", machine.name, "os", "linux"));
+    indexEntry.put(
         "annotations",
         Map.of(
             "io.containerd.image.name",
@@ -103,10 +103,11 @@ final class OciLayout {
     Map<String, Object> index = new TreeMap<>();
     index.put("schemaVersion", 2);
     index.put("mediaType", TYPES + "index.v1+json");
-    index.put("manifests", List.of(listed));
-    entries.add(new Entry.Text("index.json", Entry.PLAIN, json(index)));
-    entries.add(new Entry.Text("oci-layout", Entry.PLAIN, "{\"imageLayoutVersion\":\"1.0.0\"}"));
-    entries.add(new Entry.Text("manifest.json", Entry.PLAIN, forDocker(configuration, name)));
+    index.put("manifests", List.of(indexEntry));
+    entries.add(new Entry.Text("index.json", Entry.FILE_MODE, json(index)));
+    entries.add(
+        new Entry.Text("oci-layout", Entry.FILE_MODE, "{\"imageLayoutVersion\":\"1.0.0\"}"));
+    entries.add(new Entry.Text("manifest.json", Entry.FILE_MODE, forDocker(configuration, name)));
     try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(target))) {
       Tar.write(out, time, entries);
     }
@@ -144,7 +145,7 @@ final class OciLayout {
     String json = json(content);
     byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
     String digest = HexFormat.of().formatHex(sha256().digest(bytes));
-    entries.add(new Entry.Text(BLOBS + digest, Entry.PLAIN, json));
+    entries.add(new Entry.Text(BLOBS + digest, Entry.FILE_MODE, json));
     return new Blob(TYPES + type, digest, bytes.length);
   }
 

@@ -21,31 +21,31 @@ final class Packaging {
    *     files, a directory for downloads, and whether to fail the build if the image can't be built
    */
   public static void main(String[] args) throws IOException, InterruptedException {
-    Path folder = Path.of(args[0]);
-    Machine machine =
-        Machine.here()
+    Path directory = Path.of(args[0]);
+    Architecture machine =
+        Architecture.current()
             .orElseThrow(() ->
                 new IllegalStateException("packages need Linux with glibc, on amd64 or arm64"));
     Inputs inputs =
         new Inputs(
             Path.of("tools").toAbsolutePath(),
-            folder.resolveSibling("bom.json"),
+            directory.resolveSibling("bom.json"),
             args[1],
             Instant.parse(args[2]),
             machine,
             new Downloads(Path.of(args[3])));
-    Distribution distribution = new Distribution(folder);
+    Distribution distribution = new Distribution(directory);
     distribution.complete(inputs);
 
     boolean required = Boolean.parseBoolean(args[4]) || "true".equals(System.getenv("CI"));
-    Path image = Path.of(folder + "-image.tar");
+    Path image = Path.of(directory + "-image.tar");
     Files.deleteIfExists(image);
     if (!hasGo()) {
       skipImage("Go is not on the PATH", required);
       return;
     }
     try {
-      new Image(distribution, Path.of(folder + "-image")).make(inputs, image);
+      new Image(distribution, Path.of(directory + "-image")).build(inputs, image);
     } catch (Downloads.Unreachable e) {
       skipImage(String.valueOf(e.getMessage()), required);
     }
@@ -60,6 +60,6 @@ final class Packaging {
 
   private static boolean hasGo() {
     return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
-        .anyMatch(folder -> Files.isExecutable(Path.of(folder, "go")));
+        .anyMatch(directory -> Files.isExecutable(Path.of(directory, "go")));
   }
 }

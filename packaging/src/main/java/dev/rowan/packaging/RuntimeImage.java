@@ -22,7 +22,7 @@ final class RuntimeImage {
    * The modules that jdeps doesn't find, because they are used through reflection, as services or
    * by name.
    */
-  private static final Set<String> UNSEEN =
+  private static final Set<String> UNDETECTED_MODULES =
       Set.of(
           // These provide Kerberos, which a database may require.
           "jdk.security.auth",
@@ -69,14 +69,14 @@ final class RuntimeImage {
     String found = run("jdeps", arguments).lines().reduce("", (before, line) -> line);
     Set<String> modules =
         Arrays.stream(found.split(",", -1)).collect(Collectors.toCollection(TreeSet::new));
-    modules.addAll(UNSEEN);
+    modules.addAll(UNDETECTED_MODULES);
     modules.remove(UNUSED);
     modules.removeIf(module -> ModuleFinder.ofSystem().find(module).isEmpty());
     return modules;
   }
 
   /** Builds a runtime in a new directory. */
-  static void make(Set<String> modules, Path folder) {
+  static void build(Set<String> modules, Path directory) {
     run(
         "jlink",
         List.of(
@@ -86,7 +86,7 @@ final class RuntimeImage {
             "--no-man-pages",
             "--no-header-files",
             "--output",
-            folder.toString()));
+            directory.toString()));
   }
 
   /** Reads a property, such as JAVA_VERSION or MODULES, from a runtime's release file. */

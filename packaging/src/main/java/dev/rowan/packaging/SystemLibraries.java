@@ -16,16 +16,16 @@ import java.util.stream.Stream;
  *
  * @param version the version of the Debian package
  * @param files the unpacked libraries, which are all in one directory
- * @param letters the LC_CTYPE file of the C.UTF-8 locale, which allows non-ASCII characters in file
- *     names
+ * @param ctypeFile the LC_CTYPE file of the C.UTF-8 locale, which allows non-ASCII characters in
+ *     file names
  */
-record SystemLibraries(Machine machine, String version, List<Path> files, Path letters) {
+record SystemLibraries(Architecture machine, String version, List<Path> files, Path ctypeFile) {
   /** Matches the libraries that binaries link against, or need for looking up hosts and users. */
   private static final String NAMES =
       "(?:ld-linux-.*|lib(?:c|m|dl|pthread|rt|resolv|util|nss_dns|nss_files))\\.so\\.[0-9]+";
 
   /** The path of the file that defines the character set of the C.UTF-8 locale. */
-  private static final String LETTERS = "usr/lib/locale/C.utf8/LC_CTYPE";
+  private static final String CTYPE_PATH = "usr/lib/locale/C.utf8/LC_CTYPE";
 
   /**
    * The message that the loader prints if a library, or the required version of a library, is
@@ -34,20 +34,21 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
   private static final String NOT_FOUND = "not found";
 
   /** Downloads the libraries for the given architecture. */
-  static SystemLibraries of(Machine machine, Downloads downloads, Path work)
+  static SystemLibraries of(Architecture machine, Downloads downloads, Path work)
       throws IOException, InterruptedException {
     DebianPackage library = DebianPackage.of("libc6", machine, downloads);
-    String folder = "usr/lib/" + machine.triplet + "/";
-    List<Path> files = library.unpack(path -> path.matches(folder + NAMES), work.resolve("libc6"));
-    List<Path> letters =
+    String directory = "usr/lib/" + machine.triplet + "/";
+    List<Path> files =
+        library.unpack(path -> path.matches(directory + NAMES), work.resolve("libc6"));
+    List<Path> ctypeFile =
         DebianPackage.of("libc-bin", machine, downloads)
-            .unpack(LETTERS::equals, work.resolve("libc-bin"));
-    if (letters.size() != 1) {
-      throw new IOException("libc-bin has no " + LETTERS);
+            .unpack(CTYPE_PATH::equals, work.resolve("libc-bin"));
+    if (ctypeFile.size() != 1) {
+      throw new IOException("libc-bin has no " + CTYPE_PATH);
     }
     SystemLibraries libraries =
-        new SystemLibraries(machine, library.version(), files, letters.getFirst());
-    if (files.stream().noneMatch(libraries::starts)) {
+        new SystemLibraries(machine, library.version(), files, ctypeFile.getFirst());
+    if (files.stream().noneMatch(libraries::isLoader)) {
       throw new IOException("libc6 " + library.version() + " has no " + machine.loaderName());
     }
     return libraries;
@@ -60,7 +61,7 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
    * @throws IOException if a library is missing or too old
    */
   void check(Path distribution) throws IOException, InterruptedException {
-    Path loader = files.stream().filter(this::starts).findFirst().orElseThrow();
+    Path loader = files.stream().filter(this::isLoader).findFirst().orElseThrow();
     Path runtime = distribution.resolve("runtime/lib");
     String path =
         Stream.of(loader.getParent(), runtime, runtime.resolve("server"))
@@ -79,15 +80,15 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
   }
 
   /** Returns whether a file is the dynamic loader. */
-  private boolean starts(Path file) {
+  private boolean isLoader(Path file) {
     return file.endsWith(machine.loaderName());
   }
 
-  private static List<Path> binaries(Path folder) throws IOException {
-    try (Stream<Path> all = Files.walk(folder)) {
+  private static List<Path> binaries(Path directory) throws IOException {
+    try (Stream<Path> all = Files.walk(directory)) {
       return all.filter(Files::isRegularFile)
           .filter(file ->
-              file.toString().endsWith(".so") || file.equals(folder.resolve("runtime/bin/java")))
+              file.toString().endsWith(".so") || file.equals(directory.resolve("runtime/bin/java")))
           .toList();
     }
   }
@@ -114,17 +115,17 @@ record SystemLibraries(Machine machine, String version, List<Path> files, Path l
     List<Entry> entries = new ArrayList<>();
     for (Path file : files) {
       String path =
-          starts(file) ? machine.loader : "lib/" + machine.triplet + "/" + file.getFileName();
-      entries.add(new Entry.File(path, Entry.OPEN, file));
+          isLoader(file) ? machine.loader : "lib/" + machine.triplet + "/" + file.getFileName();
+      entries.add(new Entry.File(path, Entry.EXECUTABLE_MODE, file));
     }
-    entries.add(new Entry.File(LETTERS, Entry.PLAIN, letters));
-    for (String folder : List.of("usr/lib", "usr/lib/locale", "usr/lib/locale/C.utf8")) {
-      entries.add(Entry.Folder.of(folder));
+    entries.add(new Entry.File(CTYPE_PATH, Entry.FILE_MODE, ctypeFile));
+    for (String directory : List.of("usr/lib", "usr/lib/locale", "usr/lib/locale/C.utf8")) {
+      entries.add(Entry.Directory.of(directory));
     }
     String first = machine.loader.substring(0, machine.loader.indexOf('/'));
     Stream.of("lib", "lib/" + machine.triplet, first)
         .distinct()
-        .forEach(path -> entries.add(Entry.Folder.of(path)));
+        .forEach(path -> entries.add(Entry.Directory.of(path)));
     return entries;
   }
 }

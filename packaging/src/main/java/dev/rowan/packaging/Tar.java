@@ -33,7 +33,7 @@ final class Tar {
       throws IOException {
     TarArchiveEntry header =
         switch (entry) {
-          case Entry.Folder folder -> header(folder.path() + "/", folder.mode());
+          case Entry.Directory directory -> header(directory.path() + "/", directory.mode());
           case Entry.File file -> {
             TarArchiveEntry sized = header(file.path(), file.mode());
             sized.setSize(Files.size(file.content()));
@@ -51,7 +51,7 @@ final class Tar {
             yield linked;
           }
         };
-    int owner = entry instanceof Entry.Folder folder ? folder.owner() : Entry.ROOT;
+    int owner = entry instanceof Entry.Directory directory ? directory.owner() : Entry.ROOT;
     header.setIds(owner, owner);
     header.setNames("", "");
     header.setModTime(time.toEpochMilli());

@@ -28,15 +28,15 @@ import org.junit.jupiter.api.io.TempDir;
 class OciLayoutTest {
   private static final Instant TIME = Instant.parse("2026-01-01T00:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path image(String name) throws IOException {
-    Path work = Files.createDirectory(folder.resolve(name + ".work"));
+    Path work = Files.createDirectory(directory.resolve(name + ".work"));
     OciLayout layout = new OciLayout(work, TIME);
-    layout.layer(List.of(Entry.Folder.of("a"), new Entry.Text("a/b", Entry.PLAIN, "b")));
-    layout.layer(List.of(new Entry.Text("c", Entry.PLAIN, "c")));
-    Path target = folder.resolve(name);
-    layout.write(target, Machine.ARM64, Map.of("User", "1:1"), "rowan:7");
+    layout.layer(List.of(Entry.Directory.of("a"), new Entry.Text("a/b", Entry.FILE_MODE, "b")));
+    layout.layer(List.of(new Entry.Text("c", Entry.FILE_MODE, "c")));
+    Path target = directory.resolve(name);
+    layout.write(target, Architecture.ARM64, Map.of("User", "1:1"), "rowan:7");
     return target;
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TarTest {
   private static final Instant TIME = Instant.parse("2026-01-01T00:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static byte[] tar(List<Entry> entries) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -30,12 +30,12 @@ class TarTest {
 
   @Test
   void sameEntriesInAnyOrderProduceIdenticalArchive() throws IOException {
-    Path file = Files.writeString(folder.resolve("file"), "content");
+    Path file = Files.writeString(directory.resolve("file"), "content");
     List<Entry> entries =
         List.of(
-            Entry.Folder.of("a"),
-            new Entry.File("a/b", Entry.PLAIN, file),
-            new Entry.Text("a/c", Entry.OPEN, "text"),
+            Entry.Directory.of("a"),
+            new Entry.File("a/b", Entry.FILE_MODE, file),
+            new Entry.Text("a/c", Entry.EXECUTABLE_MODE, "text"),
             new Entry.Link("a/d", "c"));
     byte[] before = tar(entries);
     Files.writeString(file, "content");
@@ -47,8 +47,8 @@ class TarTest {
   void entriesHaveFixedTimestampAndNoUserName() throws IOException {
     List<Entry> entries =
         List.of(
-            new Entry.Text("t".repeat(150), Entry.PLAIN, "text"),
-            new Entry.Folder("home", 0700, 65532),
+            new Entry.Text("t".repeat(150), Entry.FILE_MODE, "text"),
+            new Entry.Directory("home", 0700, 65532),
             new Entry.Link("link", "home"));
     List<String> read = new ArrayList<>();
 
@@ -67,16 +67,16 @@ class TarTest {
 
   @Test
   void treePreservesExecutableBitsAndSymlinks() throws IOException {
-    Path program = Files.createFile(folder.resolve("program"));
+    Path program = Files.createFile(directory.resolve("program"));
     assertThat(program.toFile().setExecutable(true)).isTrue();
-    Files.createDirectory(folder.resolve("sub"));
-    Files.createSymbolicLink(folder.resolve("sub/link"), Path.of("../program"));
+    Files.createDirectory(directory.resolve("sub"));
+    Files.createSymbolicLink(directory.resolve("sub/link"), Path.of("../program"));
 
-    assertThat(Entry.tree(folder, "top"))
+    assertThat(Entry.tree(directory, "top"))
         .containsExactlyInAnyOrder(
-            Entry.Folder.of("top"),
-            new Entry.File("top/program", Entry.OPEN, program),
-            Entry.Folder.of("top/sub"),
+            Entry.Directory.of("top"),
+            new Entry.File("top/program", Entry.EXECUTABLE_MODE, program),
+            Entry.Directory.of("top/sub"),
             new Entry.Link("top/sub/link", "../program"));
   }
 }

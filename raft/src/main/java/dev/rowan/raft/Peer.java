@@ -5,7 +5,7 @@ package dev.rowan.raft;
  *
  * @param id the member's id, which is never 0 and is never reused for another member
  * @param address the address at which other members reach this one, in the format of {@link
- *     PeerAddress#place}
+ *     PeerAddress#endpoint}
  */
 public record Peer(long id, String address, Role role) {
 

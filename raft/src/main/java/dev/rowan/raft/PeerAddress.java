@@ -9,11 +9,11 @@ import java.util.regex.Pattern;
 /**
  * One of the addresses of a member.
  *
- * @param place the endpoint: either host:port, with an IPv6 host in brackets, or {@link #UNIX}
+ * @param endpoint the endpoint: either host:port, with an IPv6 host in brackets, or {@link #UNIX}
  *     followed by a socket path. Raft's configuration stores only this part
  * @param secure whether connections use TLS
  */
-public record PeerAddress(String place, boolean secure) {
+public record PeerAddress(String endpoint, boolean secure) {
   /**
    * The prefix of a unix socket endpoint. It is unambiguous, because a host name can't contain a
    * slash.
@@ -26,7 +26,7 @@ public record PeerAddress(String place, boolean secure) {
   private static final Pattern NAMED_SOCKET = Pattern.compile("(?:.*/)?([^/:]+):[^/:]*");
 
   public PeerAddress {
-    parse(place);
+    parse(endpoint);
   }
 
   /**
@@ -34,46 +34,46 @@ public record PeerAddress(String place, boolean secure) {
    *
    * @throws IllegalArgumentException if the string isn't a valid endpoint
    */
-  public static SocketAddress parse(String place) {
-    if (place.startsWith(UNIX) && place.length() > UNIX.length()) {
-      return UnixDomainSocketAddress.of(place.substring(UNIX.length()));
+  public static SocketAddress parse(String endpoint) {
+    if (endpoint.startsWith(UNIX) && endpoint.length() > UNIX.length()) {
+      return UnixDomainSocketAddress.of(endpoint.substring(UNIX.length()));
     }
-    int colon = place.lastIndexOf(':');
+    int colon = endpoint.lastIndexOf(':');
     if (colon > 0) {
-      String host = place.substring(0, colon);
+      String host = endpoint.substring(0, colon);
       if (host.startsWith("[") && host.endsWith("]")) {
         host = host.substring(1, host.length() - 1);
       }
       try {
-        int port = Integer.parseInt(place.substring(colon + 1));
+        int port = Integer.parseInt(endpoint.substring(colon + 1));
         if (port > 0 && port <= PORT_MAX && !host.isEmpty()) {
           return InetSocketAddress.createUnresolved(host, port);
         }
       } catch (NumberFormatException e) {
-        throw new IllegalArgumentException(expected(place), e);
+        throw new IllegalArgumentException(expected(endpoint), e);
       }
     }
-    throw new IllegalArgumentException(expected(place));
+    throw new IllegalArgumentException(expected(endpoint));
   }
 
   /**
    * Returns the host name against which an endpoint's certificate is verified. For a unix socket
    * this is localhost, unless the file name has the form host:port.
    */
-  public static String host(String place) {
-    if (parse(place) instanceof InetSocketAddress inet) {
+  public static String host(String endpoint) {
+    if (parse(endpoint) instanceof InetSocketAddress inet) {
       return inet.getHostString();
     }
-    Matcher named = NAMED_SOCKET.matcher(place.substring(UNIX.length()));
+    Matcher named = NAMED_SOCKET.matcher(endpoint.substring(UNIX.length()));
     return named.matches() ? named.group(1) : "localhost";
   }
 
-  private static String expected(String place) {
-    return "a peer address must be host:port or " + UNIX + "path, not " + place;
+  private static String expected(String endpoint) {
+    return "a peer address must be host:port or " + UNIX + "path, not " + endpoint;
   }
 
   @Override
   public String toString() {
-    return secure ? place + " (TLS)" : place;
+    return secure ? endpoint + " (TLS)" : endpoint;
   }
 }

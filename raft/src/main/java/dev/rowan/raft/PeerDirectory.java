@@ -23,14 +23,14 @@ public final class PeerDirectory {
    * Creates a directory in which no member is listed yet.
    *
    * @param expected the addresses of the expected members, whose ids may not be known yet. These
-   *     addresses are the fallback for members that aren't {@linkplain #list listed}
+   *     addresses are the fallback for members that aren't {@linkplain #setMembers listed}
    */
   public PeerDirectory(Collection<List<PeerAddress>> expected) {
     this.expected = expected.stream().map(PeerDirectory::secureFirst).toList();
   }
 
   /** Replaces the addresses of all members, including this member. */
-  public void list(Map<Long, List<PeerAddress>> members) {
+  public void setMembers(Map<Long, List<PeerAddress>> members) {
     Map<Long, List<PeerAddress>> byId = new HashMap<>();
     members.forEach((id, addresses) -> byId.put(id, secureFirst(addresses)));
     List<PeerAddress> all = members.values().stream().flatMap(List::stream).toList();
@@ -54,22 +54,22 @@ public final class PeerDirectory {
   /**
    * Returns the addresses of a member, with the preferred one first. The list is never empty.
    *
-   * @param place the member's endpoint in Raft's configuration. If the endpoint isn't listed, it is
-   *     assumed to require TLS whenever any member uses TLS
+   * @param endpoint the member's endpoint in Raft's configuration. If the endpoint isn't listed, it
+   *     is assumed to require TLS whenever any member uses TLS
    * @param listensSecurely whether this member accepts TLS
    */
-  public List<PeerAddress> addresses(long peerId, String place, boolean listensSecurely) {
+  public List<PeerAddress> addresses(long peerId, String endpoint, boolean listensSecurely) {
     Listing now = listing;
     List<PeerAddress> listed = now.byId.getOrDefault(peerId, List.of());
     if (!listed.isEmpty()) {
       return listed;
     }
     for (List<PeerAddress> addresses : expected) {
-      if (addresses.stream().anyMatch(address -> address.place().equals(place))) {
+      if (addresses.stream().anyMatch(address -> address.endpoint().equals(endpoint))) {
         return addresses;
       }
     }
-    return List.of(new PeerAddress(place, listensSecurely || now.anySecure));
+    return List.of(new PeerAddress(endpoint, listensSecurely || now.anySecure));
   }
 
   /** Returns whether all listed addresses require TLS. Returns false if no members are listed. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param memberId this member's id, which must not be 0, and must be among {@code peers} if any are
  *     given
- * @param folder the log directory, which is created if it is missing
+ * @param dir the log directory, which is created if it is missing
  * @param listeners the sockets to which other members connect; at least one is required
  * @param peers the initial members of a new cluster, which must be the same on every member, or
  *     empty when joining a cluster. Ignored once the directory contains a log
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record RaftConfig(
     long clusterId,
     long memberId,
-    Path folder,
+    Path dir,
     List<Listener> listeners,
     List<Peer> peers,
     Start start,
@@ -77,7 +77,7 @@ public record RaftConfig(
   public RaftConfig(
       long clusterId,
       long memberId,
-      Path folder,
+      Path dir,
       InetSocketAddress listen,
       List<Peer> peers,
       Start start,
@@ -87,7 +87,7 @@ public record RaftConfig(
     this(
         clusterId,
         memberId,
-        folder,
+        dir,
         List.of(new Listener(listen, tls != null)),
         peers,
         start,
@@ -128,9 +128,9 @@ public record RaftConfig(
    * The size limits of a member's requests and log.
    *
    * @param entryBytesMax the maximum size of a proposal in bytes
-   * @param waitingMax the maximum number of pending proposals. The same limit applies separately to
+   * @param pendingMax the maximum number of pending proposals. The same limit applies separately to
    *     pending calls
-   * @param waitingBytesMax the maximum total size of pending proposals. The same limit applies
+   * @param pendingBytesMax the maximum total size of pending proposals. The same limit applies
    *     separately to pending calls. Snapshots leave this much disk space free for the log
    * @param snapshotEntries the number of entries after which the state is persisted and the earlier
    *     log is deleted, like etcd's --snapshot-count. This happens sooner if the entries fill 128
@@ -142,8 +142,8 @@ public record RaftConfig(
    */
   public record Limits(
       int entryBytesMax,
-      int waitingMax,
-      long waitingBytesMax,
+      int pendingMax,
+      long pendingBytesMax,
       int snapshotEntries,
       int catchUpEntries,
       int segmentBytes) {
@@ -152,7 +152,7 @@ public record RaftConfig(
         new Limits(8 * MIB, 1_000, 64L * MIB, 10_000, 5_000, 4 * MIB);
 
     public Limits {
-      if (entryBytesMax < 1 || waitingMax < 1 || waitingBytesMax < entryBytesMax) {
+      if (entryBytesMax < 1 || pendingMax < 1 || pendingBytesMax < entryBytesMax) {
         throw new IllegalArgumentException(
             "the limits on pending proposals must allow at least one proposal of the maximum "
                 + "size");

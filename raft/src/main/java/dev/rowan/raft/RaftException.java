@@ -24,8 +24,8 @@ public abstract sealed class RaftException extends Exception {
   }
 
   /** The directory belongs to another cluster or member, or its owner is unknown. */
-  public static final class WrongFolder extends RaftException {
-    public WrongFolder(String message) {
+  public static final class WrongDirectory extends RaftException {
+    public WrongDirectory(String message) {
       super(message);
     }
   }
@@ -58,7 +58,7 @@ public abstract sealed class RaftException extends Exception {
     }
 
     /** Returns whether a future failed with this kind of exception, possibly wrapped. */
-    public static boolean causes(Throwable thrown) {
+    public static boolean isCauseOf(Throwable thrown) {
       boolean wrapped =
           thrown instanceof CompletionException || thrown instanceof ExecutionException;
       return (wrapped ? thrown.getCause() : thrown) instanceof NotDone;

@@ -64,11 +64,11 @@ public interface RaftMember extends AutoCloseable {
    * calls in flight.
    *
    * @param request the request, which must not exceed the maximum size of an entry
-   * @param atMost how long to wait for the response
+   * @param timeout how long to wait for the response
    * @throws IllegalArgumentException if the request is too large, or is addressed to this member
    *     itself
    */
-  CompletableFuture<ByteString> call(long peerId, ByteString request, Duration atMost);
+  CompletableFuture<ByteString> call(long peerId, ByteString request, Duration timeout);
 
   RaftStatus status();
 
@@ -88,10 +88,10 @@ public interface RaftMember extends AutoCloseable {
    * is empty until the membership change is complete and committed. Only the leader has this
    * information about other members.
    */
-  Set<Long> withNewestMembers();
+  Set<Long> membersWithLatestConfiguration();
 
   /** Checks whether all the given members respond to a new call within one election timeout. */
-  CompletableFuture<Boolean> allAnswer(Set<Long> peerIds);
+  CompletableFuture<Boolean> allRespond(Set<Long> peerIds);
 
   /**
    * Returns the replication progress of the other members, or an empty list if this member isn't
@@ -106,7 +106,7 @@ public interface RaftMember extends AutoCloseable {
   void stepDownWhile(BooleanSupplier stalled);
 
   /** Returns this member's counters and timings. */
-  RaftMeasures measures();
+  RaftMetrics measures();
 
   /**
    * Transfers leadership to another voter. Fails with {@link RaftException.ChangeRejected} if this
@@ -139,7 +139,7 @@ public interface RaftMember extends AutoCloseable {
   CompletableFuture<Void> changeAddress(long peerId, String address);
 
   /** Returns a future that is completed with the reason once this member has stopped. */
-  CompletableFuture<RaftStop> stopped();
+  CompletableFuture<StopReason> stopped();
 
   /** Stops this member. The state machine is not called after this method returns. */
   @Override

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * the same order, so an entry's effect must depend only on the state and the entry.
  *
  * <p><b>Order.</b> One thread at a time, the applier, calls {@link #apply}, {@link #store}, {@link
- * #configured}, {@link #passed}, {@link #persist} and {@link #install}, in log order and without
+ * #configured}, {@link #skipped}, {@link #persist} and {@link #install}, in log order and without
  * gaps: after {@link #applied} has returned n, either the next entry is n+1 or a later snapshot is
  * installed. Before the applier starts, the thread that opens the member may install a snapshot
  * that was received earlier.
@@ -44,7 +44,7 @@ public interface RaftStateMachine {
    * Returns the entry that removes all other members from the state, or null if none is needed. A
    * forced recovery appends this entry together with its change to Raft's configuration.
    */
-  default @Nullable ByteString alone(long memberId) {
+  default @Nullable ByteString soleMemberEntry(long memberId) {
     return null;
   }
 
@@ -72,7 +72,7 @@ public interface RaftStateMachine {
   void configured(LogPosition position, List<Peer> peers) throws IOException;
 
   /** Skips an entry that has nothing to apply. */
-  void passed(LogPosition position) throws IOException;
+  void skipped(LogPosition position) throws IOException;
 
   /**
    * Makes the applied entries durable.

@@ -37,7 +37,7 @@
  * dev.rowan.raft.RaftStateMachine#persist}; they are replayed from {@link
  * dev.rowan.raft.RaftStateMachine#applied}. {@code persist} is called after a certain number of
  * entries or bytes, and the earlier part of the log is then deleted in whole files. {@code
- * RaftFolder} describes the files, and checks them before the member starts.
+ * RaftDirectory} describes the files, and checks them before the member starts.
  *
  * <p><b>Snapshots.</b> A member that needs deleted entries requests a snapshot from the leader. On
  * the leader, {@link dev.rowan.raft.RaftStateMachine#snapshot} writes a file while entries are

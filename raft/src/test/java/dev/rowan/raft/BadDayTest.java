@@ -21,12 +21,12 @@ class BadDayTest {
   private static final RaftConfig.Limits SMALL_FILES =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 10_000, 5_000, 4 << 10);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void leaderWhoseDiskStallsStepsDown() throws Exception {
     HeldDisk disk = new HeldDisk();
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       cluster.write("before");
       long stalled = cluster.awaitLeader();
       cluster.member(stalled).measures().setObserver(disk);
@@ -36,7 +36,7 @@ class BadDayTest {
 
       cluster.write("after");
       disk.release();
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
     } finally {
       disk.release();
     }
@@ -49,7 +49,7 @@ class BadDayTest {
   void leaderWhoseStateMachineStallsStepsDown() throws Exception {
     var timing =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofMillis(500), Duration.ofSeconds(2));
-    try (Cluster cluster = new Cluster(folder).timing(timing).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(timing).begin(3)) {
       cluster.write("before");
       long stalled = cluster.awaitLeader();
 
@@ -59,7 +59,7 @@ class BadDayTest {
       }
 
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
     }
   }
 
@@ -68,7 +68,7 @@ class BadDayTest {
   void pendingTransferToDeadMemberDoesNotBlockWrites() throws Exception {
     RaftConfig.Timing endless =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofHours(1));
-    try (Cluster cluster = new Cluster(folder).timing(endless).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(endless).begin(3)) {
       long dead = cluster.aFollower();
       cluster.close(dead);
       cluster.write("it lacks this");
@@ -87,7 +87,7 @@ class BadDayTest {
   @Test
   void leaderStopsIfFollowerNeedsMissingLogFile() throws Exception {
     try (Cluster cluster =
-        new Cluster(folder, SMALL_FILES, null).timing(Cluster.PATIENT).begin(3)) {
+        new Cluster(directory, SMALL_FILES, null).timing(Cluster.PATIENT).begin(3)) {
       long behind = cluster.aFollower();
       cluster.close(behind);
       for (int i = 0; i < 40; i++) {
@@ -100,7 +100,7 @@ class BadDayTest {
       cluster.write("applied");
       leader = cluster.awaitLeader();
       RaftMember damaged = cluster.member(leader);
-      try (Stream<Path> files = Files.walk(cluster.folder(leader))) {
+      try (Stream<Path> files = Files.walk(cluster.dir(leader))) {
         for (Path file : files.filter(each -> each.toString().matches(".*/log_.?.-.?.")).toList()) {
           Files.delete(file);
         }
@@ -111,22 +111,22 @@ class BadDayTest {
       assertThat(Cluster.get(damaged.stopped())).asString().contains("Raft's log is damaged at");
       cluster.close(leader);
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
     }
   }
 
   @Test
   void memberThatLostItsDiskRecoversDataFromLeader() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       cluster.write("before");
-      cluster.awaitSame("before");
+      cluster.awaitReplicated("before");
       long lost = cluster.aFollower();
       cluster.close(lost);
-      Folders.clear(cluster.folder(lost));
+      Directories.clear(cluster.dir(lost));
 
       cluster.open(lost, RaftConfig.Start.NEW);
 
-      cluster.awaitSame("before");
+      cluster.awaitReplicated("before");
     }
   }
 
@@ -134,7 +134,7 @@ class BadDayTest {
   void removalIsRejectedIfTooFewMembersWouldBeUpToDate() throws Exception {
     RaftConfig.Timing impatient =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(3));
-    try (Cluster cluster = new Cluster(folder).timing(impatient).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(impatient).begin(3)) {
       cluster.close(cluster.aFollower());
       cluster.write("the one that is down lacks this");
       long other = cluster.aFollower();
@@ -153,7 +153,7 @@ class BadDayTest {
    */
   @Test
   void stoppedLearnerDoesNotPreventAnotherFromJoining() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       for (long id = 2; id <= 3; id++) {
         cluster.open(id, RaftConfig.Start.JOIN);
         Cluster.get(cluster.member(1).addLearner(id, cluster.address(id)));
@@ -163,7 +163,7 @@ class BadDayTest {
 
       cluster.open(2, RaftConfig.Start.JOIN);
 
-      cluster.awaitSame("without 3");
+      cluster.awaitReplicated("without 3");
     }
   }
 
@@ -172,11 +172,11 @@ class BadDayTest {
    */
   @Test
   void newMemberKeepsRunningIfItsAdditionIsNeverCommitted() throws Exception {
-    try (Cluster cluster = new Cluster(folder);
-        Cluster others = new Cluster(folder.resolve("others"));
-        PlayedMember leader = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
+    try (Cluster cluster = new Cluster(directory);
+        Cluster others = new Cluster(directory.resolve("others"));
+        FakePeer leader = new FakePeer(cluster, RaftConfig.Start.JOIN)) {
       List<Peer> peers = cluster.config(1, RaftConfig.Start.NEW).peers();
-      others.name(3, cluster.listen(3));
+      others.register(3, cluster.listen(3));
       others.open(3, RaftConfig.Start.NEW);
       others.write("without it");
       var _ = leader.append(1, -1, Peers.entry(new LogPosition(1, 0), peers));

@@ -28,7 +28,7 @@ class CallTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(300);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
@@ -42,7 +42,7 @@ class CallTest {
   @Test
   void callsArriveInOrderAndMayCompleteInAnyOrder() throws Exception {
     record Held(ByteString request, CompletableFuture<ByteString> answer) {}
-    try (Cluster cluster = Cluster.of(2, folder)) {
+    try (Cluster cluster = Cluster.of(2, directory)) {
       List<Held> held = Collections.synchronizedList(new ArrayList<>());
       cluster
           .asked(2)
@@ -72,7 +72,7 @@ class CallTest {
 
   @Test
   void responseLargerThanOneFrameArrivesIntact() throws Exception {
-    try (Cluster cluster = Cluster.of(2, folder)) {
+    try (Cluster cluster = Cluster.of(2, directory)) {
       byte[] large = new byte[21 << 20];
       new java.util.Random(5).nextBytes(large);
       ByteString answer = ByteString.copyFrom(large);
@@ -88,7 +88,7 @@ class CallTest {
 
   @Test
   void oversizedRequestAndCallToSelfAreRejected() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       int max = RaftConfig.Limits.DEFAULT.entryBytesMax();
       ByteString larger = ByteString.copyFrom(new byte[max + 1]);
 
@@ -101,7 +101,7 @@ class CallTest {
 
   @Test
   void handlerFailureIsReportedAsUnknownOutcome() throws Exception {
-    try (Cluster cluster = Cluster.of(2, folder)) {
+    try (Cluster cluster = Cluster.of(2, directory)) {
       cluster
           .asked(2)
           .answers(request -> {
@@ -124,7 +124,7 @@ class CallTest {
 
   @Test
   void timedOutCallIsReportedAsUnknownOutcome() throws Exception {
-    try (Cluster cluster = Cluster.of(2, folder)) {
+    try (Cluster cluster = Cluster.of(2, directory)) {
       Cluster.get(call(cluster, 1, 2, "connected", LONG));
       cluster.asked(2).answers(request -> new CompletableFuture<>());
 
@@ -140,7 +140,7 @@ class CallTest {
 
   @Test
   void callToStoppedOrUnknownMemberFailsAsNotSent() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       Cluster.get(call(cluster, 1, 3, "there", LONG));
       cluster.close(3);
 
@@ -170,9 +170,9 @@ class CallTest {
     RaftConfig.Timing slow =
         new RaftConfig.Timing(
             Duration.ofSeconds(10), Duration.ofSeconds(60), Duration.ofSeconds(60));
-    try (Cluster cluster = new Cluster(folder).timing(slow)) {
-      cluster.name(1, Ports.freeAddress());
-      cluster.name(2, Ports.freeAddress());
+    try (Cluster cluster = new Cluster(directory).timing(slow)) {
+      cluster.register(1, Ports.freeAddress());
+      cluster.register(2, Ports.freeAddress());
       cluster.open(1, RaftConfig.Start.NEW);
       await()
           .atMost(Cluster.PATIENCE)
@@ -190,14 +190,14 @@ class CallTest {
   /** A socket is listening at the peer's address, but never identifies itself as that peer. */
   @Test
   void callIsNotSentUntilPeerConfirmsItsIdentity() throws Exception {
-    try (ServerSocket mute = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-        Cluster cluster = new Cluster(folder)) {
+    try (ServerSocket silentServer = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+        Cluster cluster = new Cluster(directory)) {
       for (long id = 1; id <= 2; id++) {
-        cluster.name(id, Ports.freeAddress());
+        cluster.register(id, Ports.freeAddress());
       }
       InetSocketAddress at =
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), mute.getLocalPort());
-      cluster.name(3, Ports.freeAddress(), at);
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), silentServer.getLocalPort());
+      cluster.register(3, Ports.freeAddress(), at);
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.open(2, RaftConfig.Start.NEW);
       cluster.awaitLeader();
@@ -212,12 +212,12 @@ class CallTest {
   void callOutcomeIsUnknownOnlyIfSentBeforePartition() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress first = Ports.freeAddress();
-    try (TcpProxy way = new TcpProxy(listen);
+    try (TcpProxy proxy = new TcpProxy(listen);
         TcpProxy back = new TcpProxy(first);
-        Cluster cluster = new Cluster(folder)) {
-      cluster.name(1, first, back.address());
-      cluster.name(2, listen, way.address());
-      cluster.name(3, Ports.freeAddress());
+        Cluster cluster = new Cluster(directory)) {
+      cluster.register(1, first, back.address());
+      cluster.register(2, listen, proxy.address());
+      cluster.register(3, Ports.freeAddress());
       for (long id = 1; id <= 3; id++) {
         cluster.open(id, RaftConfig.Start.NEW);
       }
@@ -235,7 +235,7 @@ class CallTest {
         sent.add(call(cluster, 1, 2, "sent" + i, LONG));
       }
       await().atMost(Cluster.PATIENCE).until(() -> late.size() == sent.size());
-      way.cut(1);
+      proxy.cut(1);
 
       for (CompletableFuture<ByteString> one : sent) {
         assertThatThrownBy(() -> Cluster.get(one))
@@ -249,7 +249,7 @@ class CallTest {
       }
       late.forEach(answer -> answer.complete(ByteString.EMPTY));
       cluster.asked(2).answers(CompletableFuture::completedFuture);
-      way.join();
+      proxy.heal();
       await()
           .atMost(Cluster.PATIENCE)
           .ignoreExceptions()
@@ -264,7 +264,7 @@ class CallTest {
     RaftConfig.Limits few =
         new RaftConfig.Limits(
             1_000, 10, 2_000, d.snapshotEntries(), d.catchUpEntries(), d.segmentBytes());
-    try (Cluster cluster = new Cluster(folder, few, null).begin(2)) {
+    try (Cluster cluster = new Cluster(directory, few, null).begin(2)) {
       ConcurrentLinkedQueue<CompletableFuture<ByteString>> held = new ConcurrentLinkedQueue<>();
       cluster
           .asked(2)
@@ -305,7 +305,7 @@ class CallTest {
     RaftConfig.Limits one =
         new RaftConfig.Limits(
             1_000, 10, 1_000, d.snapshotEntries(), d.catchUpEntries(), d.segmentBytes());
-    try (Cluster cluster = new Cluster(folder, one, null).begin(2)) {
+    try (Cluster cluster = new Cluster(directory, one, null).begin(2)) {
       CompletableFuture<ByteString> answer = new CompletableFuture<>();
       cluster.asked(2).answers(request -> answer);
       CompletableFuture<ByteString> next =
@@ -320,7 +320,7 @@ class CallTest {
   /** One member is stopped, so committing an entry requires both of the remaining members. */
   @Test
   void blockedCallHandlersDoNotDelayReplication() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       cluster.close(cluster.aFollower());
       long leader = cluster.awaitLeader();
       long follower = cluster.aFollower();
@@ -360,7 +360,7 @@ class CallTest {
 
   @Test
   void closingMemberFailsPendingAndNewCalls() throws Exception {
-    try (Cluster cluster = Cluster.of(2, folder)) {
+    try (Cluster cluster = Cluster.of(2, directory)) {
       cluster.asked(2).answers(request -> new CompletableFuture<>());
       RaftMember member = cluster.member(1);
       CompletableFuture<ByteString> open = call(cluster, 1, 2, "open", LONG);

@@ -48,39 +48,39 @@ public final class Cluster implements AutoCloseable {
       new RaftConfig.Timing(Duration.ofMillis(100), Duration.ofSeconds(10), PATIENCE);
 
   /** A timeout longer than that of any proposal, read or membership change. */
-  private static final Duration ANSWER_MAX = PATIENCE.multipliedBy(2);
+  private static final Duration RESPONSE_TIMEOUT = PATIENCE.multipliedBy(2);
 
-  private final Path folder;
+  private final Path dir;
   private RaftConfig.Limits limits;
   private RaftConfig.Timing timing = QUICK;
   private Duration patience = PATIENCE;
   private final @Nullable PeerTls tls;
-  private final List<Peer> first = new ArrayList<>();
+  private final List<Peer> initialPeers = new ArrayList<>();
   private final Map<Long, InetSocketAddress> listens = new TreeMap<>();
   private final Map<Long, List<RaftConfig.Listener>> listeners = new TreeMap<>();
   private final PeerDirectory directory = new PeerDirectory(List.of());
   private final Map<Long, RaftMember> members = new TreeMap<>();
   private final Map<Long, Ledger> ledgers = new TreeMap<>();
-  private final Map<Long, Asked> asked = new ConcurrentHashMap<>();
+  private final Map<Long, EchoHandler> asked = new ConcurrentHashMap<>();
 
-  public Cluster(Path folder) {
-    this(folder, RaftConfig.Limits.DEFAULT, null);
+  public Cluster(Path dir) {
+    this(dir, RaftConfig.Limits.DEFAULT, null);
   }
 
-  public Cluster(Path folder, RaftConfig.Limits limits, @Nullable PeerTls tls) {
-    this.folder = folder;
+  public Cluster(Path dir, RaftConfig.Limits limits, @Nullable PeerTls tls) {
+    this.dir = dir;
     this.limits = limits;
     this.tls = tls;
   }
 
   /** Starts a cluster with the given number of initial members. */
-  public static Cluster of(int members, Path folder) throws Exception {
-    return new Cluster(folder).begin(members);
+  public static Cluster of(int members, Path dir) throws Exception {
+    return new Cluster(dir).begin(members);
   }
 
   public Cluster begin(int count) throws Exception {
     for (long id = 1; id <= count; id++) {
-      name(id, Ports.freeAddress());
+      register(id, Ports.freeAddress());
     }
     for (long id = 1; id <= count; id++) {
       open(id, RaftConfig.Start.NEW);
@@ -117,25 +117,25 @@ public final class Cluster implements AutoCloseable {
    * Registers an initial member, using the given address as both its listen address and its
    * advertised address.
    */
-  public void name(long id, InetSocketAddress address) {
-    name(id, address, address);
+  public void register(long id, InetSocketAddress address) {
+    register(id, address, address);
   }
 
-  public void name(long id, InetSocketAddress listen, InetSocketAddress reached) {
+  public void register(long id, InetSocketAddress listen, InetSocketAddress reached) {
     listens.put(id, listen);
-    first.add(new Peer(id, text(reached), Peer.Role.VOTER));
+    initialPeers.add(new Peer(id, text(reached), Peer.Role.VOTER));
   }
 
-  public void name(long id, String place) {
-    first.add(new Peer(id, place, Peer.Role.VOTER));
+  public void register(long id, String place) {
+    initialPeers.add(new Peer(id, place, Peer.Role.VOTER));
   }
 
   public static String text(InetSocketAddress address) {
     return address.getAddress().getHostAddress() + ":" + address.getPort();
   }
 
-  public Path folder(long id) {
-    return folder.resolve("m" + id);
+  public Path dir(long id) {
+    return dir.resolve("m" + id);
   }
 
   public InetSocketAddress listen(long id) {
@@ -155,20 +155,21 @@ public final class Cluster implements AutoCloseable {
   public RaftConfig config(long id, RaftConfig.Start start) {
     List<RaftConfig.Listener> own =
         listeners.getOrDefault(id, List.of(new RaftConfig.Listener(listen(id), tls != null)));
-    List<Peer> peers = start == RaftConfig.Start.JOIN ? List.of() : first;
-    return new RaftConfig(ID, id, folder(id), own, peers, start, timing, limits, tls, directory);
+    List<Peer> peers = start == RaftConfig.Start.JOIN ? List.of() : initialPeers;
+    return new RaftConfig(ID, id, dir(id), own, peers, start, timing, limits, tls, directory);
   }
 
   public RaftMember open(long id, RaftConfig.Start start) throws Exception {
     return open(id, start, ledger -> {});
   }
 
-  /** Opens a member, first letting {@code told} configure its ledger. */
-  public RaftMember open(long id, RaftConfig.Start start, Consumer<Ledger> told) throws Exception {
+  /** Opens a member, first letting {@code configureLedger} configure its ledger. */
+  public RaftMember open(long id, RaftConfig.Start start, Consumer<Ledger> configureLedger)
+      throws Exception {
     RaftConfig config = config(id, start);
-    java.nio.file.Files.createDirectories(folder(id));
-    Ledger ledger = new Ledger(folder(id).resolve("ledger"));
-    told.accept(ledger);
+    java.nio.file.Files.createDirectories(dir(id));
+    Ledger ledger = new Ledger(dir(id).resolve("ledger"));
+    configureLedger.accept(ledger);
     RaftMember member = RaftMembers.open(config, ledger, (term, leader) -> {}, asked(id));
     members.put(id, member);
     ledgers.put(id, ledger);
@@ -194,8 +195,8 @@ public final class Cluster implements AutoCloseable {
    * Returns the member's handler for calls from other members. The handler is retained across
    * restarts.
    */
-  public Asked asked(long id) {
-    return asked.computeIfAbsent(id, Asked::new);
+  public EchoHandler asked(long id) {
+    return asked.computeIfAbsent(id, EchoHandler::new);
   }
 
   public String address(long id) {
@@ -255,7 +256,7 @@ public final class Cluster implements AutoCloseable {
       try {
         return get(propose(awaitLeader(), text));
       } catch (ExecutionException e) {
-        if (!RaftException.NotDone.causes(e) || System.nanoTime() - end > 0) {
+        if (!RaftException.NotDone.isCauseOf(e) || System.nanoTime() - end > 0) {
           throw e;
         }
       }
@@ -263,7 +264,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   public static <T> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(ANSWER_MAX.toSeconds(), TimeUnit.SECONDS);
+    return future.get(RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
   }
 
   /** Waits until a member has applied an entry from a term later than {@code term}. */
@@ -272,7 +273,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** Waits until all open members have applied the same entries, including {@code text}. */
-  public void awaitSame(String text) {
+  public void awaitReplicated(String text) {
     await()
         .atMost(PATIENCE)
         .pollInterval(Duration.ofMillis(5))

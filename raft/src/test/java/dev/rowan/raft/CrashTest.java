@@ -26,7 +26,7 @@ class CrashTest {
   private static final int ROUNDS = 3;
   private static final int ACKNOWLEDGED_MIN = 150;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** Repeatedly kills all three member processes at the same time while they are writing. */
   @Test
@@ -78,7 +78,7 @@ class CrashTest {
                 CrashingMember.class.getName(),
                 Long.toString(id),
                 prefix,
-                folder.toString()));
+                directory.toString()));
     for (int port : ports) {
       command.add(Integer.toString(port));
     }
@@ -125,14 +125,14 @@ class CrashTest {
     List<Ledger> ledgers = new ArrayList<>();
     try {
       for (long id = 1; id <= ports.length; id++) {
-        Ledger ledger = new Ledger(folder.resolve("ledger" + id));
+        Ledger ledger = new Ledger(directory.resolve("ledger" + id));
         ledgers.add(ledger);
         members.add(
             RaftMembers.open(
-                CrashingMember.config(id, folder, ports),
+                CrashingMember.config(id, directory, ports),
                 ledger,
                 (term, leader) -> {},
-                new Asked(id)));
+                new EchoHandler(id)));
       }
       long last = commitLastEntry(members);
       await()

@@ -35,7 +35,7 @@ final class CrashingMember {
     }
   }
 
-  static RaftConfig config(long id, Path folder, int[] ports) {
+  static RaftConfig config(long id, Path directory, int[] ports) {
     List<Peer> peers = new ArrayList<>();
     for (int i = 0; i < ports.length; i++) {
       peers.add(new Peer(i + 1L, "127.0.0.1:" + ports[i], Peer.Role.VOTER));
@@ -43,7 +43,7 @@ final class CrashingMember {
     return new RaftConfig(
         Cluster.ID,
         id,
-        folder.resolve("m" + id),
+        directory.resolve("m" + id),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), ports[(int) id - 1]),
         peers,
         RaftConfig.Start.NEW,
@@ -54,19 +54,19 @@ final class CrashingMember {
 
   public static void main(String[] args) throws Exception {
     long id = Long.parseLong(args[0]);
-    Path folder = Path.of(args[2]);
+    Path directory = Path.of(args[2]);
     int[] ports = new int[args.length - 3];
     for (int i = 0; i < ports.length; i++) {
       ports[i] = Integer.parseInt(args[3 + i]);
     }
-    Ledger ledger = new Ledger(folder.resolve("ledger" + id));
+    Ledger ledger = new Ledger(directory.resolve("ledger" + id));
     Turn turn = new Turn();
     RaftMember member =
         RaftMembers.open(
-            config(id, folder, ports),
+            config(id, directory, ports),
             ledger,
             (term, leader) -> turn.leads(leader == id),
-            new Asked(id));
+            new EchoHandler(id));
     Semaphore room = new Semaphore(PENDING_MAX);
     for (int n = 0; ; n++) {
       turn.await();

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Suite.Quorum
 class EarlyElectionTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Cluster cluster;
 
   @BeforeEach
   void open() throws Exception {
-    cluster = new Cluster(folder).longElections().begin(3);
+    cluster = new Cluster(directory).longElections().begin(3);
   }
 
   @AfterEach
@@ -42,7 +42,7 @@ class EarlyElectionTest {
     assertThat(next).isNotEqualTo(old);
     awaitEarlyElection(old, before);
     cluster.write("after");
-    cluster.awaitSame("after");
+    cluster.awaitReplicated("after");
   }
 
   @Test
@@ -54,7 +54,7 @@ class EarlyElectionTest {
       awaitEarlyElection(old, before);
       cluster.open(old, RaftConfig.Start.NEW);
       cluster.write("round" + round);
-      cluster.awaitSame("round" + round);
+      cluster.awaitReplicated("round" + round);
     }
   }
 
@@ -79,16 +79,16 @@ class EarlyElectionTest {
    * Waits for the early election counter to increase, because a member may become the leader before
    * it updates the counter.
    */
-  private void awaitEarlyElection(long without, long before) {
+  private void awaitEarlyElection(long excludedId, long before) {
     await()
         .atMost(Cluster.PATIENCE)
-        .untilAsserted(() -> assertThat(earlyElections(without)).isGreaterThan(before));
+        .untilAsserted(() -> assertThat(earlyElections(excludedId)).isGreaterThan(before));
   }
 
-  /** Returns the total number of early elections on all open members except {@code without}. */
-  private long earlyElections(long without) {
+  /** Returns the total number of early elections on all open members except {@code excludedId}. */
+  private long earlyElections(long excludedId) {
     return cluster.open().stream()
-        .filter(id -> id != without)
+        .filter(id -> id != excludedId)
         .mapToLong(id -> cluster.member(id).measures().earlyElections())
         .sum();
   }

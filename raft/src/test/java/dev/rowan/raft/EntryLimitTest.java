@@ -14,13 +14,13 @@ final class EntryLimitTest {
 
   private static final String LARGE = "x".repeat(2 << 20);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void laggingMemberCatchesUpAfterEntryLimitIsLowered() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       cluster.write("small");
-      cluster.awaitSame("small");
+      cluster.awaitReplicated("small");
       cluster.close(3);
       cluster.write(LARGE);
       cluster.close(1);
@@ -32,21 +32,21 @@ final class EntryLimitTest {
       }
 
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
       assertThat(cluster.ledger(3).texts()).hasSize(3);
     }
   }
 
   @Test
   void memberWithLowerEntryLimitJoinsFromSnapshot() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.write(LARGE);
 
       cluster.limits(LOW).open(2, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(1).addLearner(2, cluster.address(2)));
 
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
       assertThat(cluster.ledger(2).installs()).isOne();
     }
   }

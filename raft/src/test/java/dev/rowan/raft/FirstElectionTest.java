@@ -15,20 +15,20 @@ class FirstElectionTest {
   private static final RaftConfig.Timing LONG_ELECTIONS =
       new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(30), Duration.ofSeconds(60));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** The second member cannot reach the first one, so only the first can be elected. */
   @Test
   void firstElectionStartsAsSoonAsMajorityIsRunning() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     InetSocketAddress second = Ports.freeAddress();
-    try (TcpProxy way = new TcpProxy(listen);
+    try (TcpProxy proxy = new TcpProxy(listen);
         TcpProxy back = new TcpProxy(second);
-        Cluster cluster = new Cluster(folder).timing(LONG_ELECTIONS)) {
-      way.cut(2);
-      cluster.name(1, listen, way.address());
-      cluster.name(2, second, back.address());
-      cluster.name(3, Ports.freeAddress());
+        Cluster cluster = new Cluster(directory).timing(LONG_ELECTIONS)) {
+      proxy.cut(2);
+      cluster.register(1, listen, proxy.address());
+      cluster.register(2, second, back.address());
+      cluster.register(3, Ports.freeAddress());
 
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.open(2, RaftConfig.Start.NEW);

@@ -6,7 +6,7 @@ import java.util.concurrent.CountDownLatch;
  * Simulates a stalled disk by blocking the log's thread after an fsync, before the waiting
  * operations are notified.
  */
-final class HeldDisk implements RaftMeasures.Observer {
+final class HeldDisk implements RaftMetrics.Observer {
   private final CountDownLatch released = new CountDownLatch(1);
 
   void release() {
@@ -23,7 +23,7 @@ final class HeldDisk implements RaftMeasures.Observer {
   }
 
   @Override
-  public void answered(long peerId, long nanos) {}
+  public void pingCompleted(long peerId, long nanos) {}
 
   @Override
   public void received(long nanos, long syncNanos) {}

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Suite;
-import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.files.RaftDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -21,7 +21,7 @@ class LateCopyTest {
   private static final RaftConfig.Limits LONG_LOG = log(1_000);
   private static final RaftConfig.Limits SHORT_LOG = log(5);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static RaftConfig.Limits log(int catchUpEntries) {
     return new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, catchUpEntries, 4 << 10);
@@ -35,7 +35,7 @@ class LateCopyTest {
   }
 
   /** Blocks the installation of a received snapshot until it is released. */
-  private static final class SlowCopy implements RaftMeasures.Observer {
+  private static final class SlowSnapshot implements RaftMetrics.Observer {
     final CountDownLatch arrived = new CountDownLatch(1);
     final CountDownLatch released = new CountDownLatch(1);
 
@@ -43,7 +43,7 @@ class LateCopyTest {
     public void synced(long nanos) {}
 
     @Override
-    public void answered(long peerId, long nanos) {}
+    public void pingCompleted(long peerId, long nanos) {}
 
     @Override
     public void received(long nanos, long syncNanos) {
@@ -63,15 +63,15 @@ class LateCopyTest {
   @Test
   void configurationNewerThanSnapshotSurvivesRestart() throws Exception {
     CountDownLatch ready = new CountDownLatch(1);
-    SlowCopy slow = new SlowCopy();
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
+    SlowSnapshot slow = new SlowSnapshot();
+    try (Cluster cluster = new Cluster(directory, SHORT_LOG, null).begin(3)) {
       long leader = cluster.awaitLeader();
       List<Long> followers = cluster.open().stream().filter(id -> id != leader).toList();
       long next = followers.getFirst();
       long behind = followers.getLast();
       cluster.close(next);
       cluster.limits(LONG_LOG).open(next, RaftConfig.Start.NEW);
-      cluster.awaitSame(filled(cluster));
+      cluster.awaitReplicated(writeMarker(cluster));
       cluster.close(behind);
       fill(cluster);
       cluster.ledger(leader).holdSnapshots(ready);
@@ -83,13 +83,13 @@ class LateCopyTest {
       cluster.open(4, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(next).addLearner(4, cluster.address(4)));
       fill(cluster);
-      cluster.awaitSame(filled(cluster));
+      cluster.awaitReplicated(writeMarker(cluster));
       slow.released.countDown();
-      Path copies = new RaftFolder(cluster.config(behind, RaftConfig.Start.NEW)).snapshots();
+      Path copies = new RaftDirectory(cluster.config(behind, RaftConfig.Start.NEW)).snapshots();
       await()
           .atMost(Cluster.PATIENCE)
           .untilAsserted(() -> {
-            assertThat(cluster.member(behind).measures().of(leader).statesReceived()).isOne();
+            assertThat(cluster.member(behind).measures().of(leader).snapshotsReceived()).isOne();
             assertThat(copies).isEmptyDirectory();
           });
       assertThat(cluster.ledger(behind).installs()).isZero();
@@ -110,8 +110,9 @@ class LateCopyTest {
    */
   @Test
   void snapshotDiscardsUncommittedConfiguration() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).timing(Cluster.PATIENT).begin(3)) {
-      cluster.awaitSame(filled(cluster));
+    try (Cluster cluster =
+        new Cluster(directory, SHORT_LOG, null).timing(Cluster.PATIENT).begin(3)) {
+      cluster.awaitReplicated(writeMarker(cluster));
       long alone = cluster.awaitLeader();
       RaftMember leader = cluster.member(alone);
       await()
@@ -133,9 +134,9 @@ class LateCopyTest {
       }
       fill(cluster);
       RaftMember failing = cluster.open(alone, RaftConfig.Start.NEW, Ledger::failInstall);
-      assertThat(Cluster.get(failing.stopped())).isInstanceOf(RaftStop.Failed.class);
+      assertThat(Cluster.get(failing.stopped())).isInstanceOf(StopReason.Failed.class);
       List.copyOf(cluster.open()).forEach(cluster::close);
-      forgetMembers(cluster.folder(alone));
+      forgetMembers(cluster.dir(alone));
 
       RaftMember restarted = cluster.open(alone, RaftConfig.Start.NEW);
 
@@ -147,13 +148,13 @@ class LateCopyTest {
    * Simulates a process that exited before it wrote the snapshot's configuration to the log
    * directory.
    */
-  private static void forgetMembers(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static void forgetMembers(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
       Files.delete(files.filter(file -> file.endsWith("raft-meta.conf")).findFirst().orElseThrow());
     }
   }
 
-  private static String filled(Cluster cluster) throws Exception {
+  private static String writeMarker(Cluster cluster) throws Exception {
     cluster.write("together");
     return "together";
   }
@@ -162,15 +163,15 @@ class LateCopyTest {
   @Test
   void entriesThatConflictWithSnapshotAreRemovedFromLog() throws Exception {
     RaftConfig.Limits oneFile = new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 1 << 20);
-    try (Cluster cluster = new Cluster(folder, oneFile, null).timing(Cluster.PATIENT).begin(3)) {
-      cluster.awaitSame(filled(cluster));
+    try (Cluster cluster = new Cluster(directory, oneFile, null).timing(Cluster.PATIENT).begin(3)) {
+      cluster.awaitReplicated(writeMarker(cluster));
       long alone = cluster.awaitLeader();
       List<Long> others = cluster.open().stream().filter(id -> id != alone).toList();
       others.forEach(cluster::close);
       for (int i = 0; i < 300; i++) {
         var _ = cluster.propose(alone, "lost" + i);
       }
-      await().until(() -> logText(cluster.folder(alone)).contains("lost299"));
+      await().until(() -> logText(cluster.dir(alone)).contains("lost299"));
       cluster.close(alone);
       cluster.timing(Cluster.QUICK).limits(SHORT_LOG);
       for (long other : others) {
@@ -180,19 +181,19 @@ class LateCopyTest {
 
       cluster.limits(oneFile).open(alone, RaftConfig.Start.NEW);
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
 
       assertThat(cluster.ledger(alone).installs()).isOne();
       // Ratis deletes the old file in the background.
       await()
           .ignoreExceptions()
-          .untilAsserted(() -> assertThat(logText(cluster.folder(alone))).doesNotContain("lost"));
+          .untilAsserted(() -> assertThat(logText(cluster.dir(alone))).doesNotContain("lost"));
     }
   }
 
-  private static String logText(Path folder) throws IOException {
+  private static String logText(Path directory) throws IOException {
     StringBuilder text = new StringBuilder();
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.filter(each -> each.toString().contains("/log_")).toList()) {
         text.append(Files.readString(file, StandardCharsets.ISO_8859_1));
       }

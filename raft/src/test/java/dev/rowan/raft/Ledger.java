@@ -99,7 +99,7 @@ public final class Ledger implements RaftStateMachine {
   }
 
   @Override
-  public synchronized void passed(LogPosition next) {
+  public synchronized void skipped(LogPosition next) {
     advance(next);
   }
 
@@ -123,17 +123,17 @@ public final class Ledger implements RaftStateMachine {
 
   @Override
   public LogPosition snapshot(Path to) throws IOException {
-    LogPosition written = written(to);
+    LogPosition writeSnapshot = writeSnapshot(to);
     try {
       held.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException(e);
     }
-    return written;
+    return writeSnapshot;
   }
 
-  private synchronized LogPosition written(Path to) throws IOException {
+  private synchronized LogPosition writeSnapshot(Path to) throws IOException {
     snapshots++;
     write(to);
     return position;
@@ -154,8 +154,8 @@ public final class Ledger implements RaftStateMachine {
 
   /** Writes the file atomically, in case the process is killed. */
   private void write(Path to) throws IOException {
-    Path made = to.resolveSibling(to.getFileName() + ".new");
-    try (DataOutputStream out = new DataOutputStream(Files.newOutputStream(made))) {
+    Path temporary = to.resolveSibling(to.getFileName() + ".new");
+    try (DataOutputStream out = new DataOutputStream(Files.newOutputStream(temporary))) {
       out.writeLong(position.term());
       out.writeLong(position.index());
       out.writeInt(texts.size());
@@ -171,7 +171,7 @@ public final class Ledger implements RaftStateMachine {
         out.writeUTF(peer.role().name());
       }
     }
-    Files.move(made, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(temporary, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   private void read(Path from) throws IOException {

@@ -18,7 +18,7 @@ class LogSizeTest {
   private static final RaftConfig.Limits SMALL_FILES =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 10_000, 5_000, 1 << 10);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static long bytes(Path log) {
     try (Stream<Path> files = Files.walk(log)) {
@@ -30,7 +30,7 @@ class LogSizeTest {
 
   @Test
   void logIsTruncatedBySizeEvenWithFewEntries() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SMALL_FILES, null).begin(1)) {
+    try (Cluster cluster = new Cluster(directory, SMALL_FILES, null).begin(1)) {
       for (int i = 0; i < 40; i++) {
         cluster.write(i + "-".repeat(30_000));
       }
@@ -38,7 +38,7 @@ class LogSizeTest {
       await()
           .atMost(Cluster.PATIENCE)
           .ignoreExceptions()
-          .until(() -> bytes(cluster.folder(1).resolve("log")) < 400 << 10);
+          .until(() -> bytes(cluster.dir(1).resolve("log")) < 400 << 10);
     }
   }
 }

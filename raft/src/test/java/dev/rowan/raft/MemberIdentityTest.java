@@ -10,28 +10,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MemberIdentityTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void identityIsReadFromMemberDirectory() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
-      assertThat(RaftMembers.identity(cluster.folder(1)))
-          .isEqualTo(new MemberIdentity(Cluster.ID, 1));
+    try (Cluster cluster = Cluster.of(1, directory)) {
+      assertThat(RaftMembers.identity(cluster.dir(1))).isEqualTo(new MemberIdentity(Cluster.ID, 1));
     }
   }
 
   @Test
   void emptyOrMissingDirectoryHasNoIdentity() throws Exception {
-    assertThat(RaftMembers.identity(folder)).isNull();
-    assertThat(RaftMembers.identity(folder.resolve("missing"))).isNull();
+    assertThat(RaftMembers.identity(directory)).isNull();
+    assertThat(RaftMembers.identity(directory.resolve("missing"))).isNull();
   }
 
   @Test
   void malformedIdentityFileIsReportedWithItsPath() throws Exception {
-    Path file = Files.writeString(folder.resolve("member"), "member=7\n");
+    Path file = Files.writeString(directory.resolve("member"), "member=7\n");
 
-    assertThatThrownBy(() -> RaftMembers.identity(folder))
-        .isInstanceOf(RaftException.WrongFolder.class)
+    assertThatThrownBy(() -> RaftMembers.identity(directory))
+        .isInstanceOf(RaftException.WrongDirectory.class)
         .hasMessageStartingWith(file + ": ");
   }
 }

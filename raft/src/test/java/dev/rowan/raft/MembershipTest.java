@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.Suite;
 import dev.rowan.harness.TcpProxy;
-import dev.rowan.raft.files.RaftFolder;
-import dev.rowan.raft.files.ReceivedState;
+import dev.rowan.raft.files.RaftDirectory;
+import dev.rowan.raft.files.ReceivedSnapshot;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -33,18 +33,18 @@ class MembershipTest {
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 5, 4 << 10);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void clusterGrowsFromOneMemberToThree() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.write("alone");
       for (long id = 2; id <= 3; id++) {
         cluster.open(id, RaftConfig.Start.JOIN);
         cluster.addVoter(id);
       }
       cluster.write("three");
-      cluster.awaitSame("three");
+      cluster.awaitReplicated("three");
 
       assertThat(cluster.member(3).peers()).extracting(Peer::id).containsExactly(1L, 2L, 3L);
       await()
@@ -56,13 +56,13 @@ class MembershipTest {
       cluster.close(1);
       cluster.write("without the first");
       cluster.open(1, RaftConfig.Start.NEW);
-      cluster.awaitSame("without the first");
+      cluster.awaitReplicated("without the first");
     }
   }
 
   @Test
   void invalidMembershipChangesAreRejected() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       assertThatThrownBy(
               () -> Cluster.get(cluster.member(1).addLearner(2, Cluster.text(Ports.freeAddress()))))
           .cause()
@@ -83,31 +83,31 @@ class MembershipTest {
   /** Nothing responds at the new member's address for longer than an election timeout. */
   @Test
   void slowlyRespondingMemberIsStillAdded() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder);
+    try (Cluster cluster = Cluster.of(1, directory);
         ServerSocket slow = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       cluster.open(2, RaftConfig.Start.JOIN);
       String address = Cluster.text((InetSocketAddress) slow.getLocalSocketAddress());
       CompletableFuture<Void> added = cluster.member(1).addLearner(2, address);
       assertThatThrownBy(() -> added.get(1, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
 
-      try (TcpProxy way = new TcpProxy(slow, cluster.member(2).address())) {
+      try (TcpProxy proxy = new TcpProxy(slow, cluster.member(2).address())) {
         Cluster.get(added);
 
         assertThat(cluster.member(1).peers())
             .last()
             .extracting(Peer::address)
-            .isEqualTo(Cluster.text(way.address()));
+            .isEqualTo(Cluster.text(proxy.address()));
       }
     }
   }
 
   @Test
   void learnerCatchesUpAndIsPromoted() throws Exception {
-    try (Cluster cluster = new Cluster(folder).longElections().begin(1)) {
+    try (Cluster cluster = new Cluster(directory).longElections().begin(1)) {
       cluster.write("before");
       cluster.open(2, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(1).addLearner(2, cluster.address(2)));
-      cluster.awaitSame("before");
+      cluster.awaitReplicated("before");
 
       assertThat(cluster.member(2).status().learner()).isTrue();
       assertThat(cluster.member(1).peers())
@@ -115,7 +115,7 @@ class MembershipTest {
           .extracting(Peer::role)
           .isEqualTo(Peer.Role.LEARNER);
       cluster.write("from the learner");
-      cluster.awaitSame("from the learner");
+      cluster.awaitReplicated("from the learner");
       assertThat(Cluster.get(cluster.member(2).readIndex())).isPositive();
       await()
           .atMost(Cluster.PATIENCE)
@@ -131,25 +131,25 @@ class MembershipTest {
       assertThat(cluster.member(1).peers()).allMatch(peer -> peer.role() == Peer.Role.VOTER);
       Cluster.get(cluster.member(1).transferLeadership(2));
       cluster.write("led by the promoted");
-      cluster.awaitSame("led by the promoted");
+      cluster.awaitReplicated("led by the promoted");
     }
   }
 
   @Test
   void removedVoterDetectsRemovalAndStops() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       long follower = cluster.aFollower();
       assertThatThrownBy(() -> Cluster.get(cluster.member(follower).remove(follower)))
           .hasCauseInstanceOf(RaftException.NoLeader.class);
       Cluster.get(cluster.member(cluster.awaitLeader()).remove(follower));
 
       assertThat(Cluster.get(cluster.member(follower).stopped()))
-          .isInstanceOf(RaftStop.Removed.class);
+          .isInstanceOf(StopReason.Removed.class);
       cluster.close(follower);
       long leader = cluster.awaitLeader();
       Cluster.get(cluster.member(leader).remove(leader));
       assertThat(Cluster.get(cluster.member(leader).stopped()))
-          .isInstanceOf(RaftStop.Removed.class);
+          .isInstanceOf(StopReason.Removed.class);
       cluster.close(leader);
       long last = cluster.awaitLeader();
       cluster.write("alone");
@@ -159,7 +159,7 @@ class MembershipTest {
 
   @Test
   void removedLearnerDetectsRemovalAndStops() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.open(2, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(1).addLearner(2, cluster.address(2)));
       cluster.close(1);
@@ -168,17 +168,17 @@ class MembershipTest {
       cluster.write("the learner outlives its leader");
       Cluster.get(cluster.member(1).remove(2));
 
-      assertThat(Cluster.get(cluster.member(2).stopped())).isInstanceOf(RaftStop.Removed.class);
+      assertThat(Cluster.get(cluster.member(2).stopped())).isInstanceOf(StopReason.Removed.class);
     }
   }
 
   @Test
   void replicationUsesNewAddressAfterAddressChange() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       long follower = cluster.aFollower();
       long leader = cluster.awaitLeader();
-      try (TcpProxy way = new TcpProxy(cluster.member(follower).address())) {
-        InetSocketAddress moved = way.address();
+      try (TcpProxy proxy = new TcpProxy(cluster.member(follower).address())) {
+        InetSocketAddress moved = proxy.address();
         Cluster.get(cluster.member(leader).changeAddress(follower, Cluster.text(moved)));
 
         assertThat(cluster.member(leader).peers())
@@ -186,56 +186,56 @@ class MembershipTest {
             .extracting(Peer::address)
             .containsExactly(Cluster.text(moved));
         Cluster.get(cluster.propose(leader, "over the new way"));
-        cluster.awaitSame("over the new way");
-        way.cut(1, 2, 3);
+        cluster.awaitReplicated("over the new way");
+        proxy.cut(1, 2, 3);
         Cluster.get(cluster.propose(leader, "not there yet"));
         assertThat(cluster.ledger(follower).texts()).doesNotContain("not there yet");
-        way.join();
-        cluster.awaitSame("not there yet");
+        proxy.heal();
+        cluster.awaitReplicated("not there yet");
       }
     }
   }
 
   @Test
   void restartedMemberCatchesUpFromLogWithoutSnapshot() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
-      long away = cluster.aFollower();
-      cluster.close(away);
+    try (Cluster cluster = Cluster.of(3, directory)) {
+      long laggingId = cluster.aFollower();
+      cluster.close(laggingId);
       for (int i = 0; i < 50; i++) {
         cluster.write("m" + i);
       }
-      cluster.open(away, RaftConfig.Start.NEW);
-      cluster.awaitSame("m49");
+      cluster.open(laggingId, RaftConfig.Start.NEW);
+      cluster.awaitReplicated("m49");
 
-      assertThat(cluster.ledger(away).installs()).isZero();
+      assertThat(cluster.ledger(laggingId).installs()).isZero();
     }
   }
 
   @Test
   void laggingMemberReceivesSnapshotWhileWritesContinue() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
-      long away = cluster.aFollower();
+    try (Cluster cluster = new Cluster(directory, SHORT_LOG, null).begin(3)) {
+      long laggingId = cluster.aFollower();
       cluster.write("together");
-      cluster.close(away);
+      cluster.close(laggingId);
       String filler = "-".repeat(200);
       for (int i = 0; i < 80; i++) {
         cluster.write(i + filler);
       }
-      cluster.open(away, RaftConfig.Start.NEW);
+      cluster.open(laggingId, RaftConfig.Start.NEW);
       int more = 0;
       do {
         cluster.write("more" + more++);
-      } while (cluster.ledger(away).installs() == 0 && more < 5_000);
-      cluster.awaitSame("more" + (more - 1));
+      } while (cluster.ledger(laggingId).installs() == 0 && more < 5_000);
+      cluster.awaitReplicated("more" + (more - 1));
       cluster.write("back");
-      cluster.awaitSame("back");
+      cluster.awaitReplicated("back");
 
-      assertThat(cluster.ledger(away).installs()).isPositive();
+      assertThat(cluster.ledger(laggingId).installs()).isPositive();
       assertThat(List.of(1L, 2L, 3L)).anyMatch(id -> cluster.ledger(id).snapshots() > 0);
-      cluster.close(away);
-      cluster.open(away, RaftConfig.Start.NEW);
+      cluster.close(laggingId);
+      cluster.open(laggingId, RaftConfig.Start.NEW);
       cluster.write("again");
-      cluster.awaitSame("again");
+      cluster.awaitReplicated("again");
     }
   }
 
@@ -245,36 +245,36 @@ class MembershipTest {
    */
   @Test
   void interruptedSnapshotInstallIsCompletedAtNextStartup() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
-      long away = cluster.aFollower();
+    try (Cluster cluster = new Cluster(directory, SHORT_LOG, null).begin(3)) {
+      long laggingId = cluster.aFollower();
       cluster.write("together");
-      cluster.close(away);
+      cluster.close(laggingId);
       String filler = "-".repeat(200);
       for (int i = 0; i < 80; i++) {
         cluster.write(i + filler);
       }
-      RaftMember member = cluster.open(away, RaftConfig.Start.NEW, Ledger::failInstall);
-      assertThat(Cluster.get(member.stopped())).isInstanceOf(RaftStop.Failed.class);
-      LogPosition before = cluster.ledger(away).position();
-      cluster.close(away);
-      Path received = ReceivedState.latest(snapshots(cluster, away)).orElseThrow().file();
+      RaftMember member = cluster.open(laggingId, RaftConfig.Start.NEW, Ledger::failInstall);
+      assertThat(Cluster.get(member.stopped())).isInstanceOf(StopReason.Failed.class);
+      LogPosition before = cluster.ledger(laggingId).position();
+      cluster.close(laggingId);
+      Path received = ReceivedSnapshot.latest(snapshots(cluster, laggingId)).orElseThrow().file();
 
-      cluster.open(away, RaftConfig.Start.NEW);
-      assertThat(cluster.ledger(away).installs()).isEqualTo(1);
-      assertThat(cluster.ledger(away).position().index()).isGreaterThan(before.index());
+      cluster.open(laggingId, RaftConfig.Start.NEW);
+      assertThat(cluster.ledger(laggingId).installs()).isEqualTo(1);
+      assertThat(cluster.ledger(laggingId).position().index()).isGreaterThan(before.index());
       assertThat(received).doesNotExist();
       cluster.write("back");
-      cluster.awaitSame("back");
+      cluster.awaitReplicated("back");
     }
   }
 
   private static Path snapshots(Cluster cluster, long id) {
-    return new RaftFolder(cluster.config(id, RaftConfig.Start.NEW)).snapshots();
+    return new RaftDirectory(cluster.config(id, RaftConfig.Start.NEW)).snapshots();
   }
 
   @Test
   void newMemberReceivesSnapshotIfLogWasTruncated() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(1)) {
+    try (Cluster cluster = new Cluster(directory, SHORT_LOG, null).begin(1)) {
       String filler = "-".repeat(200);
       for (int i = 0; i < 100; i++) {
         cluster.write(i + filler);
@@ -282,7 +282,7 @@ class MembershipTest {
       cluster.open(2, RaftConfig.Start.JOIN);
       Cluster.get(cluster.member(1).addLearner(2, cluster.address(2)));
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
 
       assertThat(cluster.ledger(2).installs()).isPositive();
       assertThat(cluster.ledger(2).peers()).hasSize(2);
@@ -292,7 +292,7 @@ class MembershipTest {
   /** The member is a voter in the new configuration, and a learner in the old one. */
   @Test
   void newLeaderCompletesPendingPromotion() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       RaftMember first = cluster.member(cluster.awaitLeader());
       cluster.open(2, RaftConfig.Start.JOIN);
       Cluster.get(first.addLearner(2, cluster.address(2)));
@@ -307,7 +307,7 @@ class MembershipTest {
       cluster.open(2, RaftConfig.Start.JOIN);
 
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
     }
   }
 
@@ -317,18 +317,18 @@ class MembershipTest {
    */
   @Test
   void memberOfPreviousClusterRejectsReadsAndStops() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       for (int i = 0; i < 30; i++) {
         cluster.write("old" + i);
       }
-      cluster.awaitSame("old29");
+      cluster.awaitReplicated("old29");
       cluster.ledger(3).persist();
       RaftMember third = cluster.member(3);
       cluster.close(3);
       long term = third.status().term();
       for (long id = 1; id <= 2; id++) {
         cluster.close(id);
-        Folders.delete(cluster.folder(id));
+        Directories.delete(cluster.dir(id));
       }
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.open(2, RaftConfig.Start.NEW);
@@ -341,7 +341,7 @@ class MembershipTest {
 
       await().until(() -> old.status().leaderId() != 0 || old.stopped().isDone());
       assertThatThrownBy(() -> Cluster.get(old.readIndex())).isInstanceOf(Exception.class);
-      assertThat(Cluster.get(old.stopped())).isInstanceOf(RaftStop.Failed.class);
+      assertThat(Cluster.get(old.stopped())).isInstanceOf(StopReason.Failed.class);
     }
   }
 
@@ -349,7 +349,7 @@ class MembershipTest {
   void stuckLearnerDoesNotBlockOtherMembershipChanges() throws Exception {
     RaftConfig.Limits shortLog = new RaftConfig.Limits(1 << 16, 100, 1 << 20, 2, 0, 256);
     CountDownLatch never = new CountDownLatch(1);
-    try (Cluster cluster = new Cluster(folder, shortLog, null).begin(3)) {
+    try (Cluster cluster = new Cluster(directory, shortLog, null).begin(3)) {
       for (int i = 0; i < 20; i++) {
         cluster.write("x".repeat(200));
       }
@@ -369,7 +369,7 @@ class MembershipTest {
 
   @Test
   void removedMemberStopsWhenRefusedOnExistingConnection() throws Exception {
-    try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
+    try (Cluster cluster = new Cluster(directory).longElections().begin(3)) {
       long leader = cluster.awaitLeader();
       long removed = cluster.aFollower();
       RaftMember caller = cluster.member(removed);
@@ -382,20 +382,20 @@ class MembershipTest {
       assertThatThrownBy(() ->
               Cluster.get(caller.call(leader, ByteString.copyFromUtf8("a"), Cluster.PATIENCE)))
           .hasMessageContaining("the caller was removed");
-      assertThat(Cluster.get(caller.stopped())).isInstanceOf(RaftStop.Removed.class);
+      assertThat(Cluster.get(caller.stopped())).isInstanceOf(StopReason.Removed.class);
     }
   }
 
   /** The surviving member doesn't know the caller, because it was down when the caller joined. */
   @Test
   void recoveredMemberRejectsUnknownPeerFromOldCluster() throws Exception {
-    try (Cluster cluster = new Cluster(folder);
-        PlayedMember old = new PlayedMember(cluster)) {
+    try (Cluster cluster = new Cluster(directory);
+        FakePeer old = new FakePeer(cluster)) {
       cluster.close(1);
       cluster.open(1, RaftConfig.Start.FORCE_NEW);
       cluster.write("recovered");
 
-      old.restartCalled();
+      old.restartTarget();
 
       assertThatThrownBy(() -> old.append(99, -1)).hasMessageContaining("--force-new-cluster");
       assertThat(cluster.member(1).status().term()).isLessThan(99);
@@ -404,7 +404,7 @@ class MembershipTest {
 
   @Test
   void recoveredMemberFollowsUnknownLeaderOfNewCluster() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.close(1);
       cluster.open(1, RaftConfig.Start.FORCE_NEW);
       for (long id = 2; id <= 3; id++) {
@@ -412,7 +412,7 @@ class MembershipTest {
         cluster.addVoter(id);
       }
       cluster.write("three");
-      cluster.awaitSame("three");
+      cluster.awaitReplicated("three");
       cluster.close(1);
       cluster.longElections();
       long leader = cluster.awaitLeader();
@@ -420,12 +420,12 @@ class MembershipTest {
       Cluster.get(cluster.member(leader).addLearner(4, cluster.address(4)));
       Cluster.get(cluster.member(leader).promote(4));
       cluster.write("four");
-      cluster.awaitSame("four");
+      cluster.awaitReplicated("four");
       Cluster.get(cluster.member(cluster.awaitLeader()).transferLeadership(4));
 
       cluster.open(1, RaftConfig.Start.NEW);
 
-      cluster.awaitSame("four");
+      cluster.awaitReplicated("four");
     }
   }
 }

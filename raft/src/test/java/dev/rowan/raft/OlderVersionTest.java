@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests compatibility with directories written by earlier releases. */
 @Suite.Ci
 class OlderVersionTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /**
    * Each archive contains 52 entries in three log files, a learner that was added and removed, and
@@ -27,9 +27,9 @@ class OlderVersionTest {
   @ParameterizedTest
   @ValueSource(strings = {"/version-0.1.zip", "/commit-5028e516.zip"})
   void memberResumesFromDirectoryOfOlderVersion(String archive) throws Exception {
-    try (Cluster cluster = new Cluster(folder)) {
-      cluster.name(1, Ports.freeAddress());
-      unpack(archive, cluster.folder(1));
+    try (Cluster cluster = new Cluster(directory)) {
+      cluster.register(1, Ports.freeAddress());
+      unpack(archive, cluster.dir(1));
 
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.write("after");

@@ -25,18 +25,18 @@ import org.junit.jupiter.api.io.TempDir;
  * connections.
  */
 class PartitionTest {
-  @TempDir Path folder;
-  private final Map<Long, TcpProxy> ways = new TreeMap<>();
+  @TempDir Path directory;
+  private final Map<Long, TcpProxy> proxies = new TreeMap<>();
   private Cluster cluster;
 
   @BeforeEach
   void name() throws Exception {
-    cluster = new Cluster(folder);
+    cluster = new Cluster(directory);
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
-      TcpProxy way = new TcpProxy(listen);
-      ways.put(id, way);
-      cluster.name(id, listen, way.address());
+      TcpProxy proxy = new TcpProxy(listen);
+      proxies.put(id, proxy);
+      cluster.register(id, listen, proxy.address());
     }
   }
 
@@ -51,8 +51,8 @@ class PartitionTest {
   @AfterEach
   void close() throws Exception {
     cluster.close();
-    for (TcpProxy way : ways.values()) {
-      way.close();
+    for (TcpProxy proxy : proxies.values()) {
+      proxy.close();
     }
   }
 
@@ -60,25 +60,25 @@ class PartitionTest {
   private void isolate(long id) throws Exception {
     for (long other = 1; other <= 3; other++) {
       if (other != id) {
-        Objects.requireNonNull(ways.get(other)).cut(id);
+        Objects.requireNonNull(proxies.get(other)).cut(id);
       }
     }
-    Objects.requireNonNull(ways.get(id)).cut(1, 2, 3);
+    Objects.requireNonNull(proxies.get(id)).cut(1, 2, 3);
   }
 
   private void heal() {
-    ways.values().forEach(TcpProxy::join);
+    proxies.values().forEach(TcpProxy::heal);
   }
 
   private long awaitOtherLeader(long old) {
     await()
         .atMost(Cluster.PATIENCE)
         .pollInterval(Duration.ofMillis(2))
-        .until(() -> othersLeader(old) != 0);
-    return othersLeader(old);
+        .until(() -> leaderOtherThan(old) != 0);
+    return leaderOtherThan(old);
   }
 
-  private long othersLeader(long old) {
+  private long leaderOtherThan(long old) {
     for (long id = 1; id <= 3; id++) {
       if (id != old && cluster.member(id).status().leader()) {
         return id;
@@ -116,7 +116,7 @@ class PartitionTest {
       for (CompletableFuture<Long> read : reads) {
         assertThat(Cluster.get(read)).isGreaterThanOrEqualTo(index);
       }
-      cluster.awaitSame("after" + round);
+      cluster.awaitReplicated("after" + round);
     }
   }
 
@@ -140,7 +140,7 @@ class PartitionTest {
           .isInstanceOf(RaftException.NotProposed.class);
     }
     cluster.write("after");
-    cluster.awaitSame("after");
+    cluster.awaitReplicated("after");
     assertThat(cluster.ledger(next).texts()).containsExactly("before", "meanwhile", "after");
   }
 
@@ -162,7 +162,7 @@ class PartitionTest {
     heal();
     cluster.awaitTermAfter(term, old);
     cluster.write("later");
-    cluster.awaitSame("later");
+    cluster.awaitReplicated("later");
     assertThat(cluster.ledger(old).texts()).doesNotContain("doubtful");
   }
 
@@ -180,16 +180,16 @@ class PartitionTest {
         expected.add(text);
       }
       Cluster.get(proposed.get(round * 50 + 5));
-      for (TcpProxy way : ways.values()) {
-        way.cut(follower);
-        way.join();
+      for (TcpProxy proxy : proxies.values()) {
+        proxy.cut(follower);
+        proxy.heal();
       }
     }
     for (CompletableFuture<LogPosition> future : proposed) {
       Cluster.get(future);
     }
 
-    cluster.awaitSame("9-49");
+    cluster.awaitReplicated("9-49");
     assertThat(cluster.ledger(follower).texts()).isEqualTo(expected);
   }
 }

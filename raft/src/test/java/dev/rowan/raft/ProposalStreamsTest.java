@@ -32,7 +32,7 @@ class ProposalStreamsTest {
   private static final long SESSION = 5;
   private static final long STREAM_NUMBER = 77;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** A connection from simulated member 9 to another member. */
   private static final class OlderMember implements AutoCloseable {
@@ -88,7 +88,7 @@ class ProposalStreamsTest {
     }
 
     /** Returns whether everything sent so far was accepted. */
-    boolean taken() throws IOException {
+    boolean accepted() throws IOException {
       send(PING, 2, new byte[0]);
       return kindOfAnswerTo(2) == REPLY;
     }
@@ -101,7 +101,7 @@ class ProposalStreamsTest {
 
   @Test
   void olderFollowerGetsReadIndexWithoutSendingItsTerm() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       cluster.write("before");
       long leader = cluster.awaitLeader();
       try (OlderMember member = new OlderMember(cluster.member(leader).address(), leader)) {
@@ -114,27 +114,27 @@ class ProposalStreamsTest {
 
   @Test
   void streamedProposalsAreAppliedOnceAndInOrder() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       long term = cluster.write("before").term();
       InetSocketAddress leader = cluster.member(cluster.awaitLeader()).address();
       try (OlderMember member = new OlderMember(leader, cluster.awaitLeader())) {
         member.stream(term, 3);
         member.propose(3, term, "three");
         member.propose(4, term, "four");
-        assertThat(member.taken()).isTrue();
+        assertThat(member.accepted()).isTrue();
       }
       // After losing the connection, the follower resends every proposal whose outcome is unknown.
       try (OlderMember member = new OlderMember(leader, cluster.awaitLeader())) {
         member.stream(term, 4);
         member.propose(4, term, "four");
         member.propose(5, term, "five");
-        assertThat(member.taken()).isTrue();
+        assertThat(member.accepted()).isTrue();
 
         member.propose(7, term, "after a gap");
         assertThat(member.rejected()).isTrue();
       }
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
 
       assertThat(cluster.ledger(1).texts())
           .containsExactly("before", "three", "four", "five", "after");
@@ -143,7 +143,7 @@ class ProposalStreamsTest {
 
   @Test
   void proposalStreamIsRejectedUnlessSentToLeaderInCurrentTerm() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       long term = cluster.write("before").term();
       long leader = cluster.awaitLeader();
       long follower = cluster.aFollower();
@@ -158,7 +158,7 @@ class ProposalStreamsTest {
         assertThat(member.rejected()).isTrue();
       }
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
 
       assertThat(cluster.ledger(1).texts()).containsExactly("before", "after");
     }

@@ -29,9 +29,9 @@ final class RaftLoad {
   private RaftLoad() {}
 
   /** A state machine that records when it applied each entry. */
-  private static final class Clock implements RaftStateMachine {
+  private static final class TimingStateMachine implements RaftStateMachine {
     final ConcurrentMap<Long, Long> appliedNanos = new ConcurrentHashMap<>();
-    volatile boolean remembers;
+    volatile boolean recording;
     private LogPosition position = LogPosition.NONE;
 
     @Override
@@ -42,7 +42,7 @@ final class RaftLoad {
     @Override
     public void apply(LogPosition next, ByteString entry) {
       position = next;
-      if (remembers) {
+      if (recording) {
         appliedNanos.put(next.index(), System.nanoTime());
       }
     }
@@ -53,7 +53,7 @@ final class RaftLoad {
     }
 
     @Override
-    public void passed(LogPosition next) {
+    public void skipped(LogPosition next) {
       position = next;
     }
 
@@ -78,9 +78,9 @@ final class RaftLoad {
     Duration part = Duration.ofSeconds(args.length > 0 ? Long.parseLong(args[0]) : 5);
     int[] counts = args.length > 1 ? new int[] {Integer.parseInt(args[1])} : new int[] {1, 3};
     for (int count : counts) {
-      Path folder = Files.createTempDirectory("raft-load");
-      List<Clock> clocks = new ArrayList<>();
-      List<RaftMember> members = open(folder, count, clocks);
+      Path directory = Files.createTempDirectory("raft-load");
+      List<TimingStateMachine> clocks = new ArrayList<>();
+      List<RaftMember> members = open(directory, count, clocks);
       RaftMember leader = leader(members);
       String where = count + " members";
       load("warm-up", leader, 1 << 10, 64, part.multipliedBy(3));
@@ -97,8 +97,8 @@ final class RaftLoad {
         lag(leader, members.indexOf(leader), clocks, part);
       }
       members.forEach(RaftMember::close);
-      Folders.clear(folder);
-      Files.delete(folder);
+      Directories.clear(directory);
+      Files.delete(directory);
     }
     System.gc();
     var heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
@@ -109,7 +109,7 @@ final class RaftLoad {
         .forEach(System.out::println);
   }
 
-  private static List<RaftMember> open(Path folder, int count, List<Clock> clocks)
+  private static List<RaftMember> open(Path directory, int count, List<TimingStateMachine> clocks)
       throws Exception {
     List<InetSocketAddress> addresses = new ArrayList<>();
     List<Peer> peers = new ArrayList<>();
@@ -119,13 +119,13 @@ final class RaftLoad {
     }
     List<RaftMember> members = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      Clock clock = new Clock();
+      TimingStateMachine clock = new TimingStateMachine();
       clocks.add(clock);
       RaftConfig config =
           new RaftConfig(
               1,
               i + 1L,
-              folder.resolve("m" + i),
+              directory.resolve("m" + i),
               addresses.get(i),
               peers,
               RaftConfig.Start.NEW,
@@ -133,7 +133,8 @@ final class RaftLoad {
               RaftConfig.Limits.DEFAULT,
               null);
       members.add(
-          RaftMembers.open(config, clock, (term, leader) -> {}, new Asked(config.memberId())));
+          RaftMembers.open(
+              config, clock, (term, leader) -> {}, new EchoHandler(config.memberId())));
     }
     return members;
   }
@@ -180,12 +181,13 @@ final class RaftLoad {
   }
 
   /** Measures the delay between the leader and the followers applying the same entry. */
-  private static void lag(RaftMember leader, int index, List<Clock> clocks, Duration time)
+  private static void lag(
+      RaftMember leader, int index, List<TimingStateMachine> clocks, Duration time)
       throws Exception {
-    clocks.forEach(clock -> clock.remembers = true);
+    clocks.forEach(clock -> clock.recording = true);
     load("leader, while the others' lag is measured", leader, 1 << 10, 1, time);
     ConcurrentLinkedQueue<Long> nanos = new ConcurrentLinkedQueue<>();
-    for (Clock clock : clocks) {
+    for (TimingStateMachine clock : clocks) {
       if (clock != clocks.get(index)) {
         clock.appliedNanos.forEach((at, when) -> {
           Long first = clocks.get(index).appliedNanos.get(at);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RaftMemberTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static List<String> numbered(String prefix, int count) {
     return IntStream.range(0, count).mapToObj(i -> prefix + i).toList();
@@ -35,7 +35,7 @@ class RaftMemberTest {
 
   @Test
   void singleMemberAppliesEntriesInOrderAndResumesAfterRestart() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       proposeAll(cluster, 1, numbered("a", 100));
       long read = Cluster.get(cluster.member(1).readIndex());
 
@@ -53,7 +53,7 @@ class RaftMemberTest {
 
   @Test
   void concurrentProposalsAreAppliedInSameOrderOnAllMembers() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3);
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3);
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       long leader = cluster.awaitLeader();
       List<String> prefixes = List.of("a", "b", "c");
@@ -68,7 +68,7 @@ class RaftMemberTest {
       for (Future<?> each : all) {
         each.get();
       }
-      cluster.awaitSame("c199");
+      cluster.awaitReplicated("c199");
 
       assertThat(cluster.ledger(1).texts()).hasSize(600);
       for (String prefix : prefixes) {
@@ -81,20 +81,20 @@ class RaftMemberTest {
 
   @Test
   void proposalOnFollowerFailsAsNotProposed() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       long follower = cluster.aFollower();
 
       assertThat(cluster.propose(follower, "never").exceptionNow())
           .isInstanceOf(RaftException.NotProposed.class);
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
       assertThat(cluster.ledger(follower).texts()).containsExactly("after");
     }
   }
 
   @Test
   void retriesDuringLeadershipTransferAreAppliedExactlyOnce() throws Exception {
-    try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
+    try (Cluster cluster = new Cluster(directory).longElections().begin(3)) {
       cluster.write("x0");
       for (int i = 1; i < 100; i++) {
         if (i % 20 == 10) {
@@ -103,7 +103,7 @@ class RaftMemberTest {
         }
         cluster.write("x" + i);
       }
-      cluster.awaitSame("x99");
+      cluster.awaitReplicated("x99");
 
       assertThat(cluster.ledger(1).texts()).isEqualTo(numbered("x", 100));
     }
@@ -111,7 +111,7 @@ class RaftMemberTest {
 
   @Test
   void pendingProposalsOfStoppedLeaderAreAppliedAtMostOnce() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(3)) {
       long leader = cluster.awaitLeader();
       List<String> texts = numbered("x", 100);
       List<CompletableFuture<LogPosition>> proposed = new ArrayList<>();
@@ -121,7 +121,7 @@ class RaftMemberTest {
       Cluster.get(proposed.get(20));
       cluster.close(leader);
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
 
       List<String> applied = cluster.ledger(cluster.awaitLeader()).texts();
       assertThat(applied).doesNotHaveDuplicates();
@@ -141,7 +141,7 @@ class RaftMemberTest {
 
   @Test
   void readIndexCoversAllAcknowledgedEntries() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       for (int i = 0; i < 30; i++) {
         long reader = 1L + i % 3;
         long written = cluster.write("w" + i).index();
@@ -153,7 +153,7 @@ class RaftMemberTest {
 
   @Test
   void leadershipTransferMakesTargetTheLeader() throws Exception {
-    try (Cluster cluster = new Cluster(folder).longElections().begin(3)) {
+    try (Cluster cluster = new Cluster(directory).longElections().begin(3)) {
       long leader = cluster.awaitLeader();
       long next = cluster.aFollower();
       Cluster.get(cluster.propose(leader, "before"));
@@ -165,13 +165,13 @@ class RaftMemberTest {
           .cause()
           .isInstanceOf(RaftException.ChangeRejected.class);
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
     }
   }
 
   @Test
   void proposalsAndReadsFailWithoutMajority() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(Cluster.IMPATIENT).begin(3)) {
+    try (Cluster cluster = new Cluster(directory).timing(Cluster.IMPATIENT).begin(3)) {
       long leader = cluster.awaitLeader();
       for (long id = 1; id <= 3; id++) {
         if (id != leader) {
@@ -195,7 +195,7 @@ class RaftMemberTest {
   void proposalsBeyondCountOrSizeLimitAreRejected() throws Exception {
     RaftConfig.Limits limits = new RaftConfig.Limits(1000, 10, 5000, 10_000, 5_000, 1 << 20);
     HeldDisk disk = new HeldDisk();
-    try (Cluster cluster = new Cluster(folder, limits, null).begin(1)) {
+    try (Cluster cluster = new Cluster(directory, limits, null).begin(1)) {
       cluster.write("before");
       cluster.member(1).measures().setObserver(disk);
       List<CompletableFuture<LogPosition>> taken =
@@ -219,7 +219,7 @@ class RaftMemberTest {
   void entryOfMaximumSizeIsAccepted() throws Exception {
     int bytes = 65 << 20;
     RaftConfig.Limits limits = new RaftConfig.Limits(bytes, 10, bytes, 10_000, 5_000, 4 << 20);
-    try (Cluster cluster = new Cluster(folder, limits, null).begin(1)) {
+    try (Cluster cluster = new Cluster(directory, limits, null).begin(1)) {
       Cluster.get(cluster.propose(1, "x".repeat(bytes)));
 
       assertThat(cluster.ledger(1).texts()).singleElement().asString().hasSize(bytes);
@@ -228,12 +228,12 @@ class RaftMemberTest {
 
   @Test
   void stateMachineFailureStopsMember() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       var _ = cluster.propose(1, "fail");
 
-      RaftStop stop = Cluster.get(cluster.member(1).stopped());
-      assertThat(stop).isInstanceOf(RaftStop.Failed.class);
-      assertThat(((RaftStop.Failed) stop).cause()).hasMessage("as told");
+      StopReason stop = Cluster.get(cluster.member(1).stopped());
+      assertThat(stop).isInstanceOf(StopReason.Failed.class);
+      assertThat(((StopReason.Failed) stop).cause()).hasMessage("as told");
       await()
           .atMost(Cluster.PATIENCE)
           .until(() -> cluster.propose(1, "more").isCompletedExceptionally());

@@ -20,13 +20,13 @@ class RestoredMemberTest {
   private static final RaftConfig.Timing SLOW_HEARTBEATS =
       new RaftConfig.Timing(Duration.ofMillis(400), Duration.ofSeconds(2), Cluster.PATIENCE);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void emptyMembersWaitUntilMajorityHasRestoredData() throws Exception {
-    try (Cluster cluster = new Cluster(folder).timing(SLOW_HEARTBEATS)) {
+    try (Cluster cluster = new Cluster(directory).timing(SLOW_HEARTBEATS)) {
       for (long id = 1; id <= 3; id++) {
-        cluster.name(id, Ports.freeAddress());
+        cluster.register(id, Ports.freeAddress());
       }
       restore(cluster, 1);
       cluster.open(1, RaftConfig.Start.NEW);
@@ -43,14 +43,14 @@ class RestoredMemberTest {
       cluster.open(2, RaftConfig.Start.NEW);
 
       cluster.write("after");
-      cluster.awaitSame("after");
+      cluster.awaitReplicated("after");
       assertThat(cluster.ledger(3).texts()).containsExactly("restored", "after");
     }
   }
 
   private static void restore(Cluster cluster, long id) throws Exception {
-    Files.createDirectories(cluster.folder(id));
-    Ledger.seed(cluster.folder(id).resolve("ledger"), "restored");
+    Files.createDirectories(cluster.dir(id));
+    Ledger.seed(cluster.dir(id).resolve("ledger"), "restored");
   }
 
   /** Waits until a member has learned the term of the restored member's election. */

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests three members, some of whose disks block in fsync until the test releases them. */
 class SlowDiskTest {
-  @TempDir Path folder;
-  private final Map<Long, TcpProxy> ways = new TreeMap<>();
+  @TempDir Path directory;
+  private final Map<Long, TcpProxy> proxies = new TreeMap<>();
   private final HeldDisk disk = new HeldDisk();
   private Cluster cluster;
   private long leader;
@@ -32,12 +32,12 @@ class SlowDiskTest {
   void open() throws Exception {
     // The timeouts are long, so that a call to a member with a blocked disk doesn't time out during
     // the test.
-    cluster = new Cluster(folder).timing(Cluster.PATIENT);
+    cluster = new Cluster(directory).timing(Cluster.PATIENT);
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
-      TcpProxy way = new TcpProxy(listen);
-      ways.put(id, way);
-      cluster.name(id, listen, way.address());
+      TcpProxy proxy = new TcpProxy(listen);
+      proxies.put(id, proxy);
+      cluster.register(id, listen, proxy.address());
     }
     for (long id = 1; id <= 3; id++) {
       cluster.open(id, RaftConfig.Start.NEW);
@@ -45,15 +45,15 @@ class SlowDiskTest {
     leader = cluster.awaitLeader();
     followers = LongStream.rangeClosed(1, 3).filter(id -> id != leader).boxed().toList();
     Cluster.get(cluster.propose(leader, "before"));
-    cluster.awaitSame("before");
+    cluster.awaitReplicated("before");
   }
 
   @AfterEach
   void close() throws Exception {
     disk.release();
     cluster.close();
-    for (TcpProxy way : ways.values()) {
-      way.close();
+    for (TcpProxy proxy : proxies.values()) {
+      proxy.close();
     }
   }
 
@@ -80,14 +80,14 @@ class SlowDiskTest {
       }
       assertThat(written).as("sent %s times, on the leader's disk alone", sent).isNotDone();
       for (long id : followers) {
-        Objects.requireNonNull(ways.get(id)).cut(leader);
-        Objects.requireNonNull(ways.get(id)).join();
+        Objects.requireNonNull(proxies.get(id)).cut(leader);
+        Objects.requireNonNull(proxies.get(id)).heal();
       }
     }
     disk.release();
 
     Cluster.get(written);
-    cluster.awaitSame(large);
+    cluster.awaitReplicated(large);
   }
 
   /** A new leader's first heartbeat refers to an entry that the follower has only in memory. */

@@ -20,23 +20,23 @@ import org.junit.jupiter.api.io.TempDir;
 class SlowNetworkTest {
   private static final long BYTES_PER_SECOND = 2_000_000;
 
-  @TempDir Path folder;
-  private final List<TcpProxy> ways = new ArrayList<>();
+  @TempDir Path directory;
+  private final List<TcpProxy> proxies = new ArrayList<>();
   private Cluster cluster;
 
   @BeforeEach
   void open() throws Exception {
     cluster =
-        new Cluster(folder)
+        new Cluster(directory)
             .timing(
                 new RaftConfig.Timing(
                     Duration.ofMillis(50), Duration.ofSeconds(1), Cluster.PATIENCE));
     for (long id = 1; id <= 3; id++) {
       InetSocketAddress listen = Ports.freeAddress();
-      TcpProxy way = new TcpProxy(listen);
-      way.slow(BYTES_PER_SECOND);
-      ways.add(way);
-      cluster.name(id, listen, way.address());
+      TcpProxy proxy = new TcpProxy(listen);
+      proxy.limitBandwidth(BYTES_PER_SECOND);
+      proxies.add(proxy);
+      cluster.register(id, listen, proxy.address());
     }
     for (long id = 1; id <= 3; id++) {
       cluster.open(id, RaftConfig.Start.NEW);
@@ -46,8 +46,8 @@ class SlowNetworkTest {
   @AfterEach
   void close() throws Exception {
     cluster.close();
-    for (TcpProxy way : ways) {
-      way.close();
+    for (TcpProxy proxy : proxies) {
+      proxy.close();
     }
   }
 
@@ -64,7 +64,7 @@ class SlowNetworkTest {
     LogPosition written = Cluster.get(cluster.propose(leader, large));
 
     assertThat(written.term()).isEqualTo(term);
-    cluster.awaitSame(large);
+    cluster.awaitReplicated(large);
     for (long id : cluster.open()) {
       assertThat(cluster.member(id).status().term()).isEqualTo(term);
     }

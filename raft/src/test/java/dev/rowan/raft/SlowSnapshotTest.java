@@ -21,7 +21,7 @@ class SlowSnapshotTest {
 
   private static final int ENTRIES = 100;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static void write(Cluster cluster, String prefix) throws Exception {
     for (int i = 0; i < ENTRIES; i++) {
@@ -36,20 +36,21 @@ class SlowSnapshotTest {
   @Test
   void memberCatchesUpFromSingleSnapshotWhileLogAdvances() throws Exception {
     CountDownLatch copied = new CountDownLatch(1);
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).timing(Cluster.PATIENT).begin(3)) {
-      long away = cluster.aFollower();
-      cluster.close(away);
+    try (Cluster cluster =
+        new Cluster(directory, SHORT_LOG, null).timing(Cluster.PATIENT).begin(3)) {
+      long laggingId = cluster.aFollower();
+      cluster.close(laggingId);
       write(cluster, "before");
       cluster.open().forEach(id -> cluster.ledger(id).holdSnapshots(copied));
 
-      cluster.open(away, RaftConfig.Start.NEW);
+      cluster.open(laggingId, RaftConfig.Start.NEW);
       await().atMost(Cluster.PATIENCE).until(() -> snapshots(cluster) == 1);
       write(cluster, "meanwhile");
       copied.countDown();
       cluster.write("after");
 
-      cluster.awaitSame("after");
-      assertThat(cluster.ledger(away).installs()).isEqualTo(1);
+      cluster.awaitReplicated("after");
+      assertThat(cluster.ledger(laggingId).installs()).isEqualTo(1);
     }
   }
 }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.harness.Suite;
-import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.files.RaftDirectory;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,7 +20,7 @@ class SnapshotRoomTest {
   /** Limits that reserve so much space for the log that no disk has room for a snapshot. */
   private static final RaftConfig.Limits NO_ROOM = shortLog(Long.MAX_VALUE / 2);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static RaftConfig.Limits shortLog(long waitingBytesMax) {
     return new RaftConfig.Limits(1 << 16, 1_000, waitingBytesMax, 20, 5, 4 << 10);
@@ -46,29 +46,29 @@ class SnapshotRoomTest {
         .atMost(Cluster.PATIENCE)
         .until(() ->
             cluster.member(id).measures().peers().values().stream()
-                .anyMatch(peer -> peer.statesNotReceived() > 0));
+                .anyMatch(peer -> peer.snapshotReceiveFailures() > 0));
   }
 
   @Test
   void followerLowOnSpaceRejectsSnapshotAndKeepsRunning() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, null).begin(3)) {
+    try (Cluster cluster = new Cluster(directory, SHORT_LOG, null).begin(3)) {
       long away = away(cluster);
       cluster.limits(NO_ROOM).open(away, RaftConfig.Start.NEW);
       awaitRejection(cluster, away);
       cluster.write("meanwhile");
 
       assertThat(cluster.member(away).stopped()).isNotDone();
-      assertThat(new RaftFolder(cluster.config(away, RaftConfig.Start.NEW)).snapshots())
+      assertThat(new RaftDirectory(cluster.config(away, RaftConfig.Start.NEW)).snapshots())
           .isEmptyDirectory();
       cluster.close(away);
       cluster.limits(SHORT_LOG).open(away, RaftConfig.Start.NEW);
-      cluster.awaitSame("meanwhile");
+      cluster.awaitReplicated("meanwhile");
     }
   }
 
   @Test
   void leaderLowOnSpaceWritesNoSnapshotAndKeepsRunning() throws Exception {
-    try (Cluster cluster = new Cluster(folder, NO_ROOM, null).begin(3)) {
+    try (Cluster cluster = new Cluster(directory, NO_ROOM, null).begin(3)) {
       long away = away(cluster);
       cluster.open(away, RaftConfig.Start.NEW);
       awaitRejection(cluster, away);

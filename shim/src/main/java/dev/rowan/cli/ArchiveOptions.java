@@ -50,11 +50,12 @@ final class ArchiveOptions {
     if (!action.equals("list") && !action.equals("verify")) {
       throw new UsageException("backup needs list or verify, such as: rowan backup list URL");
     }
-    Subcommand.BACKUP.rejectMore(given, given.flags().containsKey(Flag.BACKUP_URL.key()) ? 1 : 2);
+    Subcommand.BACKUP.rejectExtraArguments(
+        given, given.flags().containsKey(Flag.BACKUP_URL.key()) ? 1 : 2);
     FlagValue url =
         given.others().size() == 2
             ? url(given.others().getLast())
-            : Flags.each(named, given, env).given(Flag.BACKUP_URL);
+            : Flags.readSubsetPerFlag(named, given, env).given(Flag.BACKUP_URL);
     if (url == null) {
       throw new UsageException("backup " + action + " needs the URL of an archive");
     }
@@ -72,10 +73,10 @@ final class ArchiveOptions {
       throws UsageException {
     // S3 environment variables are ignored for a local directory. They may be set for the server's
     // backups, and must not make this command fail.
-    boolean folder = url.text().startsWith("file:");
+    boolean directory = url.text().startsWith("file:");
     Map<String, String> variables = new HashMap<>(env);
-    variables.keySet().removeIf(name -> folder && name.contains("_BACKUP_S3_"));
-    return BackupOptions.archive(url, Flags.each(ACCESS, given, variables));
+    variables.keySet().removeIf(name -> directory && name.contains("_BACKUP_S3_"));
+    return BackupOptions.archive(url, Flags.readSubsetPerFlag(ACCESS, given, variables));
   }
 
   /** Rejects the archive access flags when the source is not an archive. */

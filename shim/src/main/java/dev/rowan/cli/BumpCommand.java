@@ -45,8 +45,8 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
       Set.of(Flag.ENDPOINT, Flag.DATA_DIR, Flag.NAME, Flag.STATE_DIR);
 
   static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
-    Subcommand.BUMP.rejectMore(given, 0);
-    Flags target = Flags.some(TARGET, given, env);
+    Subcommand.BUMP.rejectExtraArguments(given, 0);
+    Flags target = Flags.readSubset(TARGET, given, env);
     Endpoint endpoint = Options.endpoint(target);
     FlagValue by = CommandFlag.BY.value(given);
     long amount =

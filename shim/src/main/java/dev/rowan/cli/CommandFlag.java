@@ -40,7 +40,7 @@ enum CommandFlag {
       DELETED,
       UNDELETE),
   UNTIL("until <time>", "Only deletions or changes up to this point in time.", HISTORY, DELETED),
-  OUTPUT("output <format>, -o", "One of the formats above.", Of.READERS),
+  OUTPUT("output <format>, -o", "One of the formats above.", Groups.READERS),
   IS_PREFIX("prefix", "Treat KEY as a prefix, even if it doesn't end with a slash.", UNDELETE),
   OVERWRITE("overwrite", "Also overwrite keys that currently have a different value.", UNDELETE),
   WITHOUT_LEASE(
@@ -50,15 +50,15 @@ enum CommandFlag {
   SHOW_SECRETS(
       "show-secrets",
       "Show the values of Secrets. The server logs who requested them.",
-      Of.READERS),
+      Groups.READERS),
   NAMESPACE(
       "namespace <text>, -n",
       "Only objects of this Kubernetes namespace, and the namespace itself.",
-      Of.NAMED_KEYS),
+      Groups.NAMED_KEYS),
   ETCD_PREFIX(
       "etcd-prefix <text>",
       "The value of kube-apiserver's --etcd-prefix. Default: /registry.",
-      Of.NAMED_KEYS),
+      Groups.NAMED_KEYS),
   PORT("port <number>", "The local port, for example for ssh -L. Default: any free port.", CONSOLE),
   PREFIX(
       "prefix <text>",
@@ -95,25 +95,30 @@ enum CommandFlag {
       "endpoints <URL,...>",
       "URLs of the store's servers. At least one must respond. Default: "
           + "http://127.0.0.1:2379.",
-      Of.CLIENTS),
+      Groups.CLIENTS),
   CACERT(
       "cacert <path>",
       "CA certificates for verifying the running etcd or Rowan. Default: Java's trust " + "store.",
-      Of.CONNECTIONS),
+      Groups.CONNECTIONS),
   CERT(
       "cert <path>",
       "Client certificate for connecting to the running etcd or Rowan.",
-      Of.CONNECTIONS),
-  KEY("key <path>", "Private key of the client certificate.", Of.CONNECTIONS),
-  USER("user <name:password>", "User for logging in to the running etcd or Rowan.", Of.CONNECTIONS),
-  PASSWORD("password <text>", "Password, if --user doesn't include one.", Of.CLIENTS),
+      Groups.CONNECTIONS),
+  KEY("key <path>", "Private key of the client certificate.", Groups.CONNECTIONS),
+  USER(
+      "user <name:password>",
+      "User for logging in to the running etcd or Rowan.",
+      Groups.CONNECTIONS),
+  PASSWORD("password <text>", "Password, if --user doesn't include one.", Groups.CLIENTS),
   ENDPOINT(
-      Flag.ENDPOINT, "URL of the database, as for the server. Replaces --data-dir.", Of.DATABASES),
+      Flag.ENDPOINT,
+      "URL of the database, as for the server. Replaces --data-dir.",
+      Groups.DATABASES),
   DATA_DIR(
       Flag.DATA_DIR,
       "Directory of the SQLite database. Stop any server that uses it first.",
-      Of.DATABASES),
-  NAME(Flag.NAME, "Name of the member. Default: default.", Of.TRANSFERS),
+      Groups.DATABASES),
+  NAME(Flag.NAME, "Name of the member. Default: default.", Groups.TRANSFERS),
   INITIAL_CLUSTER(
       Flag.INITIAL_CLUSTER, "All members of the new quorum, as for the server.", RESTORE),
   INITIAL_CLUSTER_TOKEN(
@@ -145,15 +150,16 @@ enum CommandFlag {
       "The archive to read: s3://bucket/prefix or file:///directory.",
       BACKUP,
       EXPORT),
-  BACKUP_KEY_FILE(Flag.BACKUP_KEY_FILE, "File with the keys of an encrypted archive.", Of.ARCHIVES),
-  BACKUP_S3_ENDPOINT(Flag.BACKUP_S3_ENDPOINT, "The archive's S3 server.", Of.ARCHIVES),
-  BACKUP_S3_CA_FILE(Flag.BACKUP_S3_CA_FILE, "CA certificates of that server.", Of.ARCHIVES),
+  BACKUP_KEY_FILE(
+      Flag.BACKUP_KEY_FILE, "File with the keys of an encrypted archive.", Groups.ARCHIVES),
+  BACKUP_S3_ENDPOINT(Flag.BACKUP_S3_ENDPOINT, "The archive's S3 server.", Groups.ARCHIVES),
+  BACKUP_S3_CA_FILE(Flag.BACKUP_S3_CA_FILE, "CA certificates of that server.", Groups.ARCHIVES),
   BACKUP_S3_PATH_STYLE(
-      Flag.BACKUP_S3_PATH_STYLE, "Put the bucket name in the URL's path.", Of.ARCHIVES),
+      Flag.BACKUP_S3_PATH_STYLE, "Put the bucket name in the URL's path.", Groups.ARCHIVES),
   HELP("help", "Print this help and exit.", Subcommand.values());
 
   /** Groups of commands that share flags. */
-  private static final class Of {
+  private static final class Groups {
     private static final Subcommand[] READERS = {HISTORY, SHOW, DELETED};
     private static final Subcommand[] NAMED_KEYS = {HISTORY, SHOW, DELETED, UNDELETE};
     private static final Subcommand[] CLIENTS = {HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, SWITCH};
@@ -226,7 +232,7 @@ enum CommandFlag {
 
   @Nullable Moment moment(Arguments given) throws UsageException {
     FlagValue value = value(given);
-    return value == null ? null : MomentArgument.parse(value);
+    return value == null ? null : PointInTimeArgument.parse(value);
   }
 
   @Override

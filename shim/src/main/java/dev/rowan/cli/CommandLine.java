@@ -20,7 +20,7 @@ public final class CommandLine {
    * The maximum edit distance at which a command is suggested. Swapping two letters counts as two
    * edits.
    */
-  private static final int MISTAKES_MAX = 2;
+  private static final int EDIT_DISTANCE_MAX = 2;
 
   private CommandLine() {}
 
@@ -72,7 +72,7 @@ public final class CommandLine {
   private static UsageException unknownCommand(String word) {
     List<String> known = new ArrayList<>(List.of(HELP, "--version"));
     Stream.of(Subcommand.values()).forEach(command -> known.add(command.toString()));
-    String meant = Spelling.closest(word, known, MISTAKES_MAX);
+    String meant = Spelling.closest(word, known, EDIT_DISTANCE_MAX);
     return new UsageException(
         "unknown command "
             + UsageException.quoted(word)

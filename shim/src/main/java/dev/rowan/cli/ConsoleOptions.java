@@ -20,7 +20,7 @@ final class ConsoleOptions {
 
   static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
 
-    Subcommand.CONSOLE.rejectMore(given, 0);
+    Subcommand.CONSOLE.rejectExtraArguments(given, 0);
     FlagValue port = CommandFlag.PORT.value(given);
     if (port != null
         && !(port.text().matches("[0-9]{1,5}") && Integer.parseInt(port.text()) <= PORT_MAX)) {

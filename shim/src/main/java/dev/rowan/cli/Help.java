@@ -44,7 +44,7 @@ final class Help {
     for (Flag.Group group : Flag.Group.values()) {
       text.append('\n').append(group.title).append(":\n");
       for (Flag flag : Flag.values()) {
-        if (flag.group == group && flag.isServed()) {
+        if (flag.group == group && flag.isSupported()) {
           append(text, flag);
         }
       }
@@ -54,8 +54,8 @@ final class Help {
 
   private static void append(StringBuilder text, Flag flag) {
     text.append("  --").append(usage(flag)).append("\n      ").append(flag.help);
-    if (!flag.fallback.isEmpty() && flag != Flag.HELP && flag != Flag.VERSION) {
-      text.append(" Default: ").append(flag.fallback).append('.');
+    if (!flag.defaultValue.isEmpty() && flag != Flag.HELP && flag != Flag.VERSION) {
+      text.append(" Default: ").append(flag.defaultValue).append('.');
     }
     text.append('\n');
   }

@@ -2,7 +2,7 @@ package dev.rowan.cli;
 
 import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.cli.inspect.Inspection.Output;
-import dev.rowan.cli.inspect.Inspection.Question;
+import dev.rowan.cli.inspect.Inspection.Query;
 import dev.rowan.cli.inspect.Inspection.Store;
 import dev.rowan.cli.inspect.KeyNames;
 import dev.rowan.proto.rowanpb.Moment;
@@ -76,8 +76,8 @@ final class InspectOptions {
     if (given.others().isEmpty()) {
       throw new UsageException("history needs a key, such as deployments/default/web");
     }
-    Question question =
-        new Question.History(moment(given, CommandFlag.SINCE), moment(given, CommandFlag.UNTIL));
+    Query question =
+        new Query.History(moment(given, CommandFlag.SINCE), moment(given, CommandFlag.UNTIL));
     Output output = output(given, Output.TEXT, Set.of(Output.TEXT, Output.YAML, Output.JSON));
     return inspection(Subcommand.HISTORY, given, env, question, output);
   }
@@ -89,13 +89,13 @@ final class InspectOptions {
     }
     Output output = output(given, Output.YAML, Set.of(Output.YAML, Output.JSON, Output.MANIFEST));
     return inspection(
-        Subcommand.SHOW, given, env, new Question.State(moment(given, CommandFlag.AT)), output);
+        Subcommand.SHOW, given, env, new Query.State(moment(given, CommandFlag.AT)), output);
   }
 
   static Invocation deleted(Arguments given, Map<String, String> env) throws UsageException {
     checkName(Subcommand.DELETED, given);
-    Question question =
-        new Question.Deleted(moment(given, CommandFlag.SINCE), moment(given, CommandFlag.UNTIL));
+    Query question =
+        new Query.Deleted(moment(given, CommandFlag.SINCE), moment(given, CommandFlag.UNTIL));
     return inspection(
         Subcommand.DELETED,
         given,
@@ -111,7 +111,7 @@ final class InspectOptions {
     boolean two =
         given.others().size() > 1
             && given.others().stream().limit(2).noneMatch(word -> word.contains("/"));
-    command.rejectMore(given, two ? 2 : 1);
+    command.rejectExtraArguments(given, two ? 2 : 1);
   }
 
   static KeyNames names(Arguments given) {
@@ -124,11 +124,7 @@ final class InspectOptions {
   }
 
   private static Invocation inspection(
-      Subcommand command,
-      Arguments given,
-      Map<String, String> env,
-      Question question,
-      Output output)
+      Subcommand command, Arguments given, Map<String, String> env, Query question, Output output)
       throws UsageException {
     return new Invocation.Inspect(
         new Inspection(
@@ -156,7 +152,7 @@ final class InspectOptions {
       throw new UsageException(
           command + ": --endpoint specifies a database. For a running server, use --endpoints");
     }
-    return new Store.InDatabase(Options.endpoint(Flags.some(DATABASE, given, env)));
+    return new Store.InDatabase(Options.endpoint(Flags.readSubset(DATABASE, given, env)));
   }
 
   private static Output output(Arguments given, Output fallback, Set<Output> allowed)

@@ -83,7 +83,7 @@ public sealed interface Invocation {
           KineImport.stillWrites(from, report)
               ? "WARNING: a kine server is still writing, and those writes were not "
                   + "imported. Stop it on every server, delete the new store, and import again"
-              : KineImport.BACKUPS;
+              : KineImport.BACKUP_WARNING;
       return report.text("imported") + note + "\n";
     }
   }
@@ -106,7 +106,7 @@ public sealed interface Invocation {
   record Inspect(Inspection inspection) implements Invocation {}
 
   /** Restores deleted keys and exits. */
-  record PutBack(Undelete.Request request) implements Invocation {}
+  record UndeleteJob(Undelete.Request request) implements Invocation {}
 
   /** Serves the console of a remote store on a local port. Port 0 selects a free port. */
   record ServeConsole(List<LiveSource> servers, int port) implements Invocation {}

@@ -30,7 +30,7 @@ final class KineOptions {
   private static final Set<String> NO_ENDPOINT = Set.of("", "sqlite", "sqlite://");
 
   /** The server's environment variables that specify the location of the store. */
-  private static final List<String> PLACES =
+  private static final List<String> LOCATION_VARIABLES =
       List.of("ROWAN_ENDPOINT", "ETCD_ENDPOINT", "ETCD_DATA_DIR");
 
   /** The flags that kine doesn't read from environment variables. */
@@ -129,7 +129,7 @@ final class KineOptions {
     if (KineFlags.SWITCHES.contains(name) || name.equals("v")) {
       return FlagType.BOOL;
     }
-    if (KineFlags.VALUED.contains(name) || KineFlags.WITHOUT_MEANING.contains(name)) {
+    if (KineFlags.VALUED.contains(name) || KineFlags.IGNORED.contains(name)) {
       return FlagType.ANY;
     }
     throw unsupported(name);
@@ -182,8 +182,8 @@ final class KineOptions {
           value("endpoint", FlagType.ANY, ""));
     }
     for (String name : given.flags().keySet()) {
-      if (KineFlags.WITHOUT_MEANING.contains(name)) {
-        flags.hasNoEffect(value(name, FlagType.ANY, ""));
+      if (KineFlags.IGNORED.contains(name)) {
+        flags.recordIgnored(value(name, FlagType.ANY, ""));
       }
     }
     FlagValue endpoint = flags.get(Flag.ENDPOINT);
@@ -192,7 +192,7 @@ final class KineOptions {
     boolean remote = own && !endpoint.text().startsWith("sqlite:");
     FlagValue connections = value(KineFlags.CONNECTIONS, FlagType.ANY, "");
     if (!remote && given.flags().containsKey(KineFlags.CONNECTIONS)) {
-      flags.hasNoEffect(connections);
+      flags.recordIgnored(connections);
     } else if (connectionsMax() == 1) {
       flags.note("Rowan needs two connections to the database, and may open both", connections);
     }
@@ -206,7 +206,7 @@ final class KineOptions {
         flags.given(Flag.ENDPOINT) == null
             ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
             : KineEndpoint.of(endpoint.text(), config.endpoint());
-    return new Invocation.Serve(config.inPlaceOf(kine), notes);
+    return new Invocation.Serve(config.replacingKine(kine), notes);
   }
 
   /** Returns the value of a kine flag, or the given default if the flag isn't set. */
@@ -253,15 +253,15 @@ final class KineOptions {
   private static String url(FlagValue flag, boolean tls) throws UsageException {
     String address = flag.text();
     int scheme = address.indexOf("://");
-    String place = scheme < 0 ? address : address.substring(scheme + "://".length());
+    String location = scheme < 0 ? address : address.substring(scheme + "://".length());
     if (address.startsWith("unix://")) {
-      return (tls ? "unixs://" : "unix://") + place;
+      return (tls ? "unixs://" : "unix://") + location;
     }
-    int colon = place.lastIndexOf(':');
-    if (colon < 0 || !place.substring(colon + 1).matches("[0-9]{1,5}")) {
+    int colon = location.lastIndexOf(':');
+    if (colon < 0 || !location.substring(colon + 1).matches("[0-9]{1,5}")) {
       throw flag.error(": \"" + address + "\" is not host:port");
     }
-    return (tls ? "https://" : "http://") + (colon == 0 ? "0.0.0.0" : "") + place;
+    return (tls ? "https://" : "http://") + (colon == 0 ? "0.0.0.0" : "") + location;
   }
 
   private void log() throws UsageException {
@@ -298,7 +298,8 @@ final class KineOptions {
             KineEndpoint.complete(text("endpoint")), ignoredOptions::add);
     if (!NO_ENDPOINT.contains(endpoint)) {
       put(Flag.ENDPOINT, "endpoint", endpoint);
-    } else if (PLACES.stream().noneMatch(place -> isPlace(place, env.getOrDefault(place, "")))) {
+    } else if (LOCATION_VARIABLES.stream()
+        .noneMatch(location -> specifiesLocation(location, env.getOrDefault(location, "")))) {
       put(Flag.ENDPOINT, "endpoint", "sqlite://" + KineFlags.DEFAULT_FILE);
     }
     // Instances that share a database need distinct names, and each pod has its own host name.
@@ -317,9 +318,9 @@ final class KineOptions {
     }
   }
 
-  private static boolean isPlace(String variable, String value) {
-    boolean ofClients = variable.equals("ETCD_ENDPOINT") && Flags.isOfClients(value);
-    return !value.isEmpty() && !ofClients;
+  private static boolean specifiesLocation(String variable, String value) {
+    boolean meantForClients = variable.equals("ETCD_ENDPOINT") && Flags.isClientAddress(value);
+    return !value.isEmpty() && !meantForClients;
   }
 
   private long connectionsMax() throws UsageException {

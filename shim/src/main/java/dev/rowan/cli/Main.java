@@ -32,7 +32,7 @@ public final class Main {
    * The property that controls how long Java caches DNS lookups. The default of 30 s is lowered
    * because a database failover may change the addresses.
    */
-  private static final String ADDRESS_SECONDS = "sun.net.inetaddr.ttl";
+  private static final String DNS_CACHE_TTL = "sun.net.inetaddr.ttl";
 
   /**
    * The system property that the launchers set to the directory of SQLite's unpacked native
@@ -55,7 +55,7 @@ public final class Main {
   public static void main(String[] args) {
     InitialLogging.claim();
     LenientCertificates.install();
-    System.getProperties().putIfAbsent(ADDRESS_SECONDS, "5");
+    System.getProperties().putIfAbsent(DNS_CACHE_TTL, "5");
     String sqlite = System.getProperty(SQLITE_LIBRARY);
     if (sqlite != null) {
       System.getProperties().putIfAbsent(SQLITE_TEMPORARY, sqlite);
@@ -77,7 +77,7 @@ public final class Main {
     try {
       switch (request) {
         case Invocation.Serve serve -> {
-          return Serving.serve(serve, env.getOrDefault(Systemd.SOCKET, ""), err);
+          return ServeCommand.serve(serve, env.getOrDefault(Systemd.SOCKET, ""), err);
         }
         case Invocation.Inspect(Inspection inspection) ->
             Inspector.run(
@@ -85,7 +85,7 @@ public final class Main {
                 text -> print(text, out),
                 StandardOutput.isRedirected(),
                 note -> err.println("rowan: " + note));
-        case Invocation.PutBack(Undelete.Request keys) ->
+        case Invocation.UndeleteJob(Undelete.Request keys) ->
             Undelete.run(keys, text -> print(text, out), note -> err.println("rowan: " + note));
         case Invocation.ServeConsole console ->
             RemoteConsole.serve(

@@ -57,8 +57,8 @@ final class RestoreOptions {
     if (given.others().isEmpty()) {
       throw new UsageException("restore needs the path of a snapshot, or the URL of an archive");
     }
-    Subcommand.RESTORE.rejectMore(given, 1);
-    Flags target = Flags.some(TARGET, given, env);
+    Subcommand.RESTORE.rejectExtraArguments(given, 1);
+    Flags target = Flags.readSubset(TARGET, given, env);
     Endpoint endpoint = Options.endpoint(target);
     if (BackupOptions.isUrl(given.others().getFirst())) {
       return archive(

@@ -109,7 +109,7 @@ enum Subcommand {
   }
 
   private Arguments read(List<String> args) throws UsageException {
-    Arguments given = Arguments.read(MomentArgument.joined(args), this::type);
+    Arguments given = Arguments.read(PointInTimeArgument.joined(args), this::type);
     for (String name : List.copyOf(given.flags().keySet())) {
       if (flag(name).hasShortForm(name)) {
         given.flags().put(flag(name).key, given.flags().remove(name));
@@ -138,7 +138,7 @@ enum Subcommand {
   }
 
   /** Rejects the command line if it has more than {@code most} positional arguments. */
-  void rejectMore(Arguments given, int most) throws UsageException {
+  void rejectExtraArguments(Arguments given, int most) throws UsageException {
     if (given.others().size() > most) {
       String first = UsageException.quoted(given.others().get(most));
       throw new UsageException(this + ": unexpected argument " + first);

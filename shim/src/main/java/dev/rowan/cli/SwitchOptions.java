@@ -1,12 +1,12 @@
 package dev.rowan.cli;
 
-import dev.rowan.follow.takeover.TakeoverService;
+import dev.rowan.mirror.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.SwitchRequest;
 import dev.rowan.proto.rowanpb.SwitchRequest.Action;
 import dev.rowan.server.config.Arguments;
 import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.FlagValue;
-import dev.rowan.server.config.FollowOptions;
+import dev.rowan.server.config.MirrorOptions;
 import dev.rowan.server.config.UsageException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +43,7 @@ final class SwitchOptions {
   private SwitchOptions() {}
 
   static Invocation parse(Arguments given, Map<String, String> env) throws UsageException {
-    Subcommand.SWITCH.rejectMore(given, 0);
+    Subcommand.SWITCH.rejectExtraArguments(given, 0);
     SwitchRequest.Builder request = SwitchRequest.newBuilder();
     List<Action> actions = new ArrayList<>();
     for (Map.Entry<CommandFlag, Action> flag : SWITCHES.entrySet()) {
@@ -54,7 +54,7 @@ final class SwitchOptions {
     FlagValue follow = CommandFlag.FOLLOW.value(given);
     if (follow != null) {
       actions.add(Action.FOLLOW);
-      FollowOptions.urls(follow).forEach(url -> request.addUrls(url.toString()));
+      MirrorOptions.urls(follow).forEach(url -> request.addUrls(url.toString()));
     }
     if (actions.size() > 1) {
       throw new UsageException(

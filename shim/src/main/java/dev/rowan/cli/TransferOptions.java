@@ -98,12 +98,12 @@ final class TransferOptions {
   private TransferOptions() {}
 
   static Invocation copy(Arguments given, Map<String, String> env) throws UsageException {
-    List<String> ends = given.others();
-    if (ends.size() != 2) {
+    List<String> databases = given.others();
+    if (databases.size() != 2) {
       throw new UsageException("copy needs two databases: rowan copy FROM TO");
     }
-    Endpoint from = endpoint("copy: FROM", ends.getFirst(), env);
-    Endpoint to = endpoint("copy: TO", ends.getLast(), env);
+    Endpoint from = endpoint("copy: FROM", databases.getFirst(), env);
+    Endpoint to = endpoint("copy: TO", databases.getLast(), env);
     if (from.equals(to)) {
       throw new UsageException("copy: FROM and TO are the same");
     }
@@ -111,7 +111,7 @@ final class TransferOptions {
   }
 
   static Invocation importing(Arguments given, Map<String, String> env) throws UsageException {
-    Subcommand.IMPORT.rejectMore(given, 0);
+    Subcommand.IMPORT.rejectExtraArguments(given, 0);
     String from = CommandFlag.FROM.text(given);
     if (from == null) {
       throw new UsageException(
@@ -120,7 +120,7 @@ final class TransferOptions {
     }
     boolean live = from.startsWith("http://") || from.startsWith("https://");
     checkFlags(given, live, from.startsWith(KINE));
-    Flags store = Flags.some(STORE, given, env);
+    Flags store = Flags.readSubset(STORE, given, env);
     Endpoint to = Options.endpoint(store);
     if (live) {
       return new Invocation.LiveImportJob(source(from, given, env), to);
@@ -171,7 +171,7 @@ final class TransferOptions {
       throw new UsageException(
           "export writes a file. For an archive: rowan export FILE --backup-url URL");
     }
-    Subcommand.EXPORT.rejectMore(given, 1);
+    Subcommand.EXPORT.rejectExtraArguments(given, 1);
     Path file = FlagValue.path("export", given.others().getFirst());
     Moment at = CommandFlag.AT.moment(given);
     // Only the flag selects an archive. ETCD_BACKUP_URL is ignored because it is also set whenever
@@ -179,7 +179,8 @@ final class TransferOptions {
     FlagValue url = given.flags().get(Flag.BACKUP_URL.key());
     if (url == null) {
       ArchiveOptions.rejectAccess(given, "--backup-url");
-      return new Invocation.ExportJob(Options.endpoint(Flags.some(STORE, given, env)), file, at);
+      return new Invocation.ExportJob(
+          Options.endpoint(Flags.readSubset(STORE, given, env)), file, at);
     }
     for (Flag flag : STORE) {
       if (given.flags().containsKey(flag.key())) {

@@ -51,7 +51,7 @@ final class UndeleteOptions {
         consents.add(flag.getValue());
       }
     }
-    return new Invocation.PutBack(
+    return new Invocation.UndeleteJob(
         new Undelete.Request(
             RemoteOptions.servers(given, env),
             names,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * its classes by name. Thread-safe.
  */
 final class Libraries {
-  private static final String FOLDER = "/META-INF/rowan/";
+  private static final String DIRECTORY = "/META-INF/rowan/";
 
   private static @Nullable ClassLoader loader;
 
@@ -31,7 +31,7 @@ final class Libraries {
    */
   static synchronized ClassLoader loader() throws IOException {
     if (loader == null) {
-      try (InputStream list = Libraries.class.getResourceAsStream(FOLDER + "libraries.txt")) {
+      try (InputStream list = Libraries.class.getResourceAsStream(DIRECTORY + "libraries.txt")) {
         loader =
             list == null
                 ? Libraries.class.getClassLoader()
@@ -49,13 +49,13 @@ final class Libraries {
    * another jar.
    */
   private static URL[] unpack(String list) throws IOException {
-    Path folder = Files.createTempDirectory("rowan-libraries");
-    folder.toFile().deleteOnExit();
+    Path directory = Files.createTempDirectory("rowan-libraries");
+    directory.toFile().deleteOnExit();
     List<URL> jars = new ArrayList<>();
     for (String name : list.strip().split(",", -1)) {
-      Path jar = folder.resolve(name.substring(name.indexOf('/') + 1));
+      Path jar = directory.resolve(name.substring(name.indexOf('/') + 1));
       jar.toFile().deleteOnExit();
-      try (InputStream content = Libraries.class.getResourceAsStream(FOLDER + name)) {
+      try (InputStream content = Libraries.class.getResourceAsStream(DIRECTORY + name)) {
         Files.copy(Objects.requireNonNull(content, name), jar);
       }
       jars.add(jar.toUri().toURL());

@@ -37,10 +37,10 @@ public final class RowanExtension
   /**
    * A running server, and the test class or test that it was started for.
    *
-   * @param folder a temporary directory, which contains the store unless the flags specify another
-   *     location
+   * @param directory a temporary directory, which contains the store unless the flags specify
+   *     another location
    */
-  private record Running(EmbeddedRowan rowan, Path folder, String scope) {}
+  private record Running(EmbeddedRowan rowan, Path directory, String scope) {}
 
   /** Whether a test has stopped the server. */
   @GuardedBy("this")
@@ -78,14 +78,15 @@ public final class RowanExtension
   public synchronized void start() {
     Running before = running();
     if (stopped) {
-      List<String> all = flags(before.folder);
+      List<String> all = flags(before.directory);
       all.add(
           "--listen-client-urls="
               + before.rowan.clientUrls().stream()
                   .map(URI::toString)
                   .collect(Collectors.joining(",")));
       running =
-          new Running(EmbeddedRowan.start(all.toArray(String[]::new)), before.folder, before.scope);
+          new Running(
+              EmbeddedRowan.start(all.toArray(String[]::new)), before.directory, before.scope);
       stopped = false;
     }
   }
@@ -119,12 +120,12 @@ public final class RowanExtension
     end(context);
   }
 
-  private List<String> flags(Path folder) {
+  private List<String> flags(Path directory) {
     List<String> all = new ArrayList<>(List.of("--listen-client-urls=http://127.0.0.1:0"));
     if (flags.stream().noneMatch(LOCATION.asMatchPredicate())) {
-      all.addAll(List.of("--data-dir=" + folder, "--unsafe-no-fsync"));
+      all.addAll(List.of("--data-dir=" + directory, "--unsafe-no-fsync"));
     } else {
-      all.add("--state-dir=" + folder);
+      all.add("--state-dir=" + directory);
     }
     // The user's flags come last because the last value of a flag takes precedence.
     all.addAll(flags);
@@ -136,14 +137,14 @@ public final class RowanExtension
       start();
       return;
     }
-    Path folder = Files.createTempDirectory("rowan");
-    List<String> all = flags(folder);
+    Path directory = Files.createTempDirectory("rowan");
+    List<String> all = flags(directory);
     try {
       running =
           new Running(
-              EmbeddedRowan.start(all.toArray(String[]::new)), folder, context.getUniqueId());
+              EmbeddedRowan.start(all.toArray(String[]::new)), directory, context.getUniqueId());
     } catch (RuntimeException e) {
-      delete(folder);
+      delete(directory);
       throw e;
     }
   }
@@ -156,13 +157,13 @@ public final class RowanExtension
       try {
         now.rowan.close();
       } finally {
-        delete(now.folder);
+        delete(now.directory);
       }
     }
   }
 
-  private static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static void delete(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }

@@ -65,9 +65,9 @@ final class BatchOutcomes {
    * Checks that this member's store hasn't diverged from the proposer's. Both have applied the same
    * earlier entries, so this member must already have reached the head that the entry expects.
    */
-  void checkSame(LogPosition at, long position, long token) throws IOException {
+  void checkNotDiverged(LogPosition at, long position, long token) throws IOException {
     if (position > head.position() || (position == head.position() && token != head.token())) {
-      boolean restored = position == Head.FILLED_POSITION && position == head.position();
+      boolean restored = position == Head.BULK_LOADED_POSITION && position == head.position();
       throw new OtherStoreException(
           restored
               ? "it was restored from a different file than the leader's, or with different"

@@ -53,7 +53,7 @@ final class BatchParts {
    * Returns the position from which replay must resume after a restart. While a batch is
    * incomplete, that is the position before its first entry.
    */
-  LogPosition settled(LogPosition applied) {
+  LogPosition resumePosition(LogPosition applied) {
     return parts.isEmpty() ? applied : before;
   }
 }

@@ -25,30 +25,30 @@ import org.jspecify.annotations.Nullable;
 public final class Bootstrap {
   private final QuorumConfig config;
   private final @Nullable PeerTls tls;
-  private final Asking asking;
+  private final MemberListQuery memberQuery;
 
-  private Bootstrap(QuorumConfig config, @Nullable PeerTls tls, Asking asking) {
+  private Bootstrap(QuorumConfig config, @Nullable PeerTls tls, MemberListQuery memberQuery) {
     this.config = config;
     this.tls = tls;
-    this.asking = asking;
+    this.memberQuery = memberQuery;
   }
 
   /** Queries the member at an address for the member list. */
   @FunctionalInterface
-  public interface Asking {
+  public interface MemberListQuery {
     /**
      * Queries the member once.
      *
      * @return null if the member doesn't respond
      * @throws StartException if the process must stop
      */
-    @Nullable Answer ask(PeerAddress address) throws StartException, InterruptedException;
+    @Nullable ClusterInfo ask(PeerAddress address) throws StartException, InterruptedException;
 
     /** Queries the addresses in order, and returns the first response. */
-    default @Nullable Answer askAny(List<PeerAddress> addresses)
+    default @Nullable ClusterInfo askAny(List<PeerAddress> addresses)
         throws StartException, InterruptedException {
       for (PeerAddress address : addresses) {
-        Answer answer = ask(address);
+        ClusterInfo answer = ask(address);
         if (answer != null) {
           return answer;
         }
@@ -62,13 +62,13 @@ public final class Bootstrap {
      * @return false, without pausing, if the members have had enough time to respond
      * @throws StartException if the process must stop
      */
-    default boolean again() throws StartException, InterruptedException {
+    default boolean awaitRetry() throws StartException, InterruptedException {
       return false;
     }
   }
 
   /** A member's response, which describes its cluster. */
-  public record Answer(long clusterId, Members members) {}
+  public record ClusterInfo(long clusterId, Members members) {}
 
   /**
    * Returns the Raft configuration with which to open the member.
@@ -76,21 +76,22 @@ public final class Bootstrap {
    * @param tls the result of {@link QuorumConfig#openTls}
    * @throws StartException if the member can't join; the message explains the remedy
    */
-  public static RaftConfig raft(QuorumConfig config, @Nullable PeerTls tls, Asking asking)
+  public static RaftConfig raft(
+      QuorumConfig config, @Nullable PeerTls tls, MemberListQuery memberQuery)
       throws StartException, InterruptedException {
-    MemberFolder folder = MemberFolder.read(config.folder());
-    MemberIdentity known = folder.identity();
+    MemberDirectory directory = MemberDirectory.read(config.directory());
+    MemberIdentity known = directory.identity();
     if (known != null) {
-      return config.resuming(known, folder, tls);
+      return config.forExistingData(known, directory, tls);
     }
-    Bootstrap bootstrap = new Bootstrap(config, tls, asking);
+    Bootstrap bootstrap = new Bootstrap(config, tls, memberQuery);
     return switch (config.start()) {
-      case NEW -> bootstrap.begin();
+      case NEW -> bootstrap.createCluster();
       case JOIN -> bootstrap.join();
       case FORCE_NEW ->
           throw new StartException(
               "--force-new-cluster: "
-                  + config.folder()
+                  + config.directory()
                   + " contains no member log to continue from");
     };
   }
@@ -102,7 +103,7 @@ public final class Bootstrap {
    * @param stored this member's stored copy of the member list
    * @throws StartException if the flag is rejected; the message names the member concerned
    */
-  static void checkLast(RaftConfig raft, Members stored, Asking asking)
+  static void checkSoleSurvivor(RaftConfig raft, Members stored, MemberListQuery memberQuery)
       throws StartException, InterruptedException {
     if (stored.getRemovedList().contains(raft.memberId())) {
       throw new StartException(
@@ -112,7 +113,7 @@ public final class Bootstrap {
     }
     boolean listed =
         stored.getMembersCount() == 0
-            ? MemberFolder.read(raft.folder()).first(raft.memberId()) != null
+            ? MemberDirectory.read(raft.dir()).first(raft.memberId()) != null
             : stored.getMembersList().stream().anyMatch(one -> one.getId() == raft.memberId());
     if (!listed) {
       throw new StartException(
@@ -120,8 +121,9 @@ public final class Bootstrap {
               .formatted(raft.memberId()));
     }
     for (dev.rowan.proto.rowanpb.Member member : stored.getMembersList()) {
-      for (PeerUrl url : PeerUrl.listed(member.getPeerUrlsList())) {
-        Answer answer = member.getId() != raft.memberId() ? asking.ask(url.dialled()) : null;
+      for (PeerUrl url : PeerUrl.parseListed(member.getPeerUrlsList())) {
+        ClusterInfo answer =
+            member.getId() != raft.memberId() ? memberQuery.ask(url.dialAddress()) : null;
         if (answer != null && answer.clusterId() == raft.clusterId()) {
           throw new StartException(
               ("--force-new-cluster: member %s (%x) of the cluster is still running at %s;"
@@ -134,8 +136,8 @@ public final class Bootstrap {
     }
   }
 
-  private RaftConfig begin() throws StartException, InterruptedException {
-    Answer answer = ask();
+  private RaftConfig createCluster() throws StartException, InterruptedException {
+    ClusterInfo answer = ask();
     if (answer != null && answer.clusterId() != config.newClusterId()) {
       throw new StartException(
           ("--initial-cluster-state=new: members of --initial-cluster are already running "
@@ -146,9 +148,9 @@ public final class Bootstrap {
                   .formatted(config.newClusterId()));
     }
     if (answer != null) {
-      checkNotStarted(answer, config.self().id(), config.folder());
+      checkNotStarted(answer, config.self().id(), config.directory());
     }
-    return config.beginning(tls);
+    return config.forNewCluster(tls);
   }
 
   private RaftConfig join() throws StartException, InterruptedException {
@@ -158,25 +160,25 @@ public final class Bootstrap {
               + " "
               + config.name());
     }
-    Answer answer = agreeing();
+    ClusterInfo answer = firstMatchingResponse();
     dev.rowan.proto.rowanpb.Member self = find(answer, config.self());
     if (self == null) {
       throw new IllegalStateException(
           "the response matches --initial-cluster, but doesn't list this member");
     }
-    checkNotStarted(answer, self.getId(), config.folder());
-    return config.joining(answer.clusterId(), self.getId(), tls);
+    checkNotStarted(answer, self.getId(), config.directory());
+    return config.forJoin(answer.clusterId(), self.getId(), tls);
   }
 
   /**
    * Returns the first response that matches --initial-cluster. Other responses are skipped, because
    * a lagging follower may not know yet that this member was added.
    */
-  private Answer agreeing() throws StartException, InterruptedException {
+  private ClusterInfo firstMatchingResponse() throws StartException, InterruptedException {
     StartException rejection = null;
     do {
       for (Member other : config.others()) {
-        Answer answer = asking.askAny(other.addresses());
+        ClusterInfo answer = memberQuery.askAny(other.addresses());
         if (answer != null) {
           rejection = disagreement(answer);
           if (rejection == null) {
@@ -184,7 +186,7 @@ public final class Bootstrap {
           }
         }
       }
-    } while (rejection == null && asking.again());
+    } while (rejection == null && memberQuery.awaitRetry());
     throw rejection != null
         ? rejection
         : new StartException(
@@ -192,7 +194,7 @@ public final class Bootstrap {
                 + " responds");
   }
 
-  private @Nullable StartException disagreement(Answer answer) {
+  private @Nullable StartException disagreement(ClusterInfo answer) {
     // Compare the URLs before the member count, because --initial-cluster merges members that are
     // unnamed or share a name.
     Set<PeerUrl> given = new HashSet<>();
@@ -201,7 +203,7 @@ public final class Bootstrap {
     answer
         .members()
         .getMembersList()
-        .forEach(member -> known.addAll(PeerUrl.listed(member.getPeerUrlsList())));
+        .forEach(member -> known.addAll(PeerUrl.parseListed(member.getPeerUrlsList())));
     if (given.equals(known) && find(answer, config.self()) != null) {
       return null;
     }
@@ -220,9 +222,9 @@ public final class Bootstrap {
    * Returns the first response from another member. One response is enough, because all running
    * members eventually have the same list.
    */
-  private @Nullable Answer ask() throws StartException, InterruptedException {
+  private @Nullable ClusterInfo ask() throws StartException, InterruptedException {
     for (Member other : config.others()) {
-      Answer answer = asking.askAny(other.addresses());
+      ClusterInfo answer = memberQuery.askAny(other.addresses());
       if (answer != null) {
         return answer;
       }
@@ -230,10 +232,10 @@ public final class Bootstrap {
     return null;
   }
 
-  private static dev.rowan.proto.rowanpb.@Nullable Member find(Answer answer, Member listed) {
+  private static dev.rowan.proto.rowanpb.@Nullable Member find(ClusterInfo answer, Member listed) {
     Set<PeerUrl> urls = Set.copyOf(listed.peerUrls());
     for (dev.rowan.proto.rowanpb.Member member : answer.members().getMembersList()) {
-      if (Set.copyOf(PeerUrl.listed(member.getPeerUrlsList())).equals(urls)) {
+      if (Set.copyOf(PeerUrl.parseListed(member.getPeerUrlsList())).equals(urls)) {
         return member;
       }
     }
@@ -245,12 +247,12 @@ public final class Bootstrap {
    * contains its client URLs. Its name proves nothing, because the name may be listed before the
    * member first starts.
    */
-  static void checkNotStarted(Answer answer, long id, Path folder) throws StartException {
+  static void checkNotStarted(ClusterInfo answer, long id, Path directory) throws StartException {
     for (dev.rowan.proto.rowanpb.Member member : answer.members().getMembersList()) {
       if (member.getId() == id && member.getClientUrlsCount() > 0) {
         throw new StartException(
             "member %x has already been bootstrapped, and %s does not hold its data; "
-                    .formatted(id, folder.getParent())
+                    .formatted(id, directory.getParent())
                 + "remove the member and add it again");
       }
     }
@@ -262,7 +264,7 @@ public final class Bootstrap {
     }
   }
 
-  private StartException invalid(Answer answer, String why) {
+  private StartException invalid(ClusterInfo answer, String why) {
     List<String> urls =
         answer.members().getMembersList().stream()
             .map(member ->

@@ -18,11 +18,12 @@ import org.slf4j.LoggerFactory;
  * then uses. There are three cases:
  *
  * <ul>
- * <li>The data was restored for a member. The directory already contains the identity and the list.
- * <li>The data was restored for a member, but the directory is missing. The identity and the list
- *     come from the flags, which must yield the data file's cluster id.
- * <li>The data belongs to a single server. The server becomes a one-member cluster and keeps its
- *     cluster id.
+ *   <li>The data was restored for a member. The directory already contains the identity and the
+ *       list.
+ *   <li>The data was restored for a member, but the directory is missing. The identity and the list
+ *       come from the flags, which must yield the data file's cluster id.
+ *   <li>The data belongs to a single server. The server becomes a one-member cluster and keeps its
+ *       cluster id.
  * </ul>
  *
  * <p>Converting a single server into a member takes only one file write, so a crash can't leave the
@@ -33,20 +34,20 @@ final class FirstStart {
 
   private final QuorumConfig config;
   private final Path file;
-  private final Bootstrap.Asking asking;
+  private final Bootstrap.MemberListQuery memberQuery;
 
   /** Whether this startup has converted a single server into a member. */
-  private boolean grown;
+  private boolean converted;
 
   /**
    * Creates an instance for one startup.
    *
    * @param file the member's data file, which need not exist
    */
-  FirstStart(QuorumConfig config, Path file, Bootstrap.Asking asking) {
+  FirstStart(QuorumConfig config, Path file, Bootstrap.MemberListQuery memberQuery) {
     this.config = config;
     this.file = file;
-    this.asking = asking;
+    this.memberQuery = memberQuery;
   }
 
   /**
@@ -56,26 +57,26 @@ final class FirstStart {
    * @throws StartException if the data must not be used with these flags
    */
   void prepare() throws StartException, LogException, IOException, InterruptedException {
-    MemberFolder folder = MemberFolder.read(config.folder());
-    if (folder.identity() == null) {
-      folder = identify(folder);
+    MemberDirectory directory = MemberDirectory.read(config.directory());
+    if (directory.identity() == null) {
+      directory = identify(directory);
     }
-    MemberIdentity identity = folder.identity();
-    if (identity == null || folder.begun() || folder.first().isEmpty()) {
+    MemberIdentity identity = directory.identity();
+    if (identity == null || directory.hasLog() || directory.first().isEmpty()) {
       return;
     }
     // The same restored directory may have been copied to every member, so the flags determine the
     // identity.
     if (identity.memberId() != config.self().id()
         && identity.clusterId() == config.newClusterId()
-        && folder.first(config.self().id()) != null) {
-      identity = config.beginner();
-      folder = folder.give(identity, folder.first());
+        && directory.first(config.self().id()) != null) {
+      identity = config.initialIdentity();
+      directory = directory.assignIdentity(identity, directory.first());
     }
-    checkOthers(identity, folder.first());
-    Member self = folder.first(identity.memberId());
+    checkOthers(identity, directory.first());
+    Member self = directory.first(identity.memberId());
     if (config.start() == Start.FORCE_NEW && self != null) {
-      var _ = folder.give(identity, List.of(self));
+      var _ = directory.assignIdentity(identity, List.of(self));
     }
   }
 
@@ -84,19 +85,19 @@ final class FirstStart {
    */
   void undo() {
     try {
-      if (grown) {
-        MemberFolder.read(config.folder()).release();
+      if (converted) {
+        MemberDirectory.read(config.directory()).release();
       }
     } catch (IOException | StartException e) {
       LOG.warn("cannot convert the member's data directory back to that of a single server", e);
     }
   }
 
-  private MemberFolder identify(MemberFolder folder)
+  private MemberDirectory identify(MemberDirectory directory)
       throws StartException, LogException, IOException, InterruptedException {
     SeededMember.Found found = SeededMember.find(file);
     if (found == null) {
-      return folder;
+      return directory;
     }
     if (found.follower()) {
       throw new StartException(
@@ -106,7 +107,7 @@ final class FirstStart {
               + " into a quorum afterwards");
     }
     if (!found.seeded()) {
-      return grow(folder, found.head());
+      return convertToMember(directory, found.head());
     }
     if (found.head().clusterId() != config.newClusterId()) {
       throw new StartException(
@@ -116,10 +117,10 @@ final class FirstStart {
                   + "restore again")
               .formatted(file, found.head().clusterId(), config.newClusterId()));
     }
-    return folder.give(config.beginner(), config.members());
+    return directory.assignIdentity(config.initialIdentity(), config.members());
   }
 
-  private MemberFolder grow(MemberFolder folder, Head head)
+  private MemberDirectory convertToMember(MemberDirectory directory, Head head)
       throws StartException, IOException, InterruptedException {
     if (!config.others().isEmpty()) {
       checkMayIgnoreOthers(head);
@@ -133,8 +134,8 @@ final class FirstStart {
     LOG.atInfo()
         .addKeyValue("revision", head.revision())
         .log("converting a single server's store into the first member of a quorum");
-    grown = true;
-    return folder.give(
+    converted = true;
+    return directory.assignIdentity(
         new MemberIdentity(head.clusterId(), config.self().id()), List.of(config.self()));
   }
 
@@ -158,7 +159,7 @@ final class FirstStart {
               + advice);
     }
     for (Member other : config.others()) {
-      if (asking.askAny(other.addresses()) != null) {
+      if (memberQuery.askAny(other.addresses()) != null) {
         throw new StartException(
             ("%s contains a single server's store, but member %s is already running with a"
                     + " different store%s")
@@ -174,8 +175,8 @@ final class FirstStart {
   private void checkOthers(MemberIdentity identity, List<Member> first)
       throws StartException, InterruptedException {
     for (Member other : first) {
-      Bootstrap.Answer answer =
-          other.id() == identity.memberId() ? null : asking.askAny(other.addresses());
+      Bootstrap.ClusterInfo answer =
+          other.id() == identity.memberId() ? null : memberQuery.askAny(other.addresses());
       if (answer == null) {
         continue;
       }
@@ -194,7 +195,7 @@ final class FirstStart {
                     + "omit the flag")
                 .formatted(other.name()));
       }
-      Bootstrap.checkNotStarted(answer, identity.memberId(), config.folder());
+      Bootstrap.checkNotStarted(answer, identity.memberId(), config.directory());
       return;
     }
   }

@@ -5,7 +5,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.StopReason;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,23 +23,23 @@ final class JoinWait {
 
   private final QuorumLog log;
   private final RaftConfig raft;
-  private final Bootstrap.Asking asking;
+  private final Bootstrap.MemberListQuery memberQuery;
 
   /**
    * Creates the startup wait for one member.
    *
-   * @param asking queries another member for the member list
+   * @param memberQuery queries another member for the member list
    */
-  JoinWait(QuorumLog log, RaftConfig raft, Bootstrap.Asking asking) {
+  JoinWait(QuorumLog log, RaftConfig raft, Bootstrap.MemberListQuery memberQuery) {
     this.log = log;
     this.raft = raft;
-    this.asking = asking;
+    this.memberQuery = memberQuery;
   }
 
   /** Returns the error message for a removed member. Its first half matches etcd's message. */
-  static String removed(Path folder) {
+  static String removedMessage(Path directory) {
     return "the member has been permanently removed from the cluster; its data directory "
-        + folder.toAbsolutePath().getParent()
+        + directory.toAbsolutePath().getParent()
         + " is no longer usable and must be deleted before a replacement member is added";
   }
 
@@ -56,11 +56,11 @@ final class JoinWait {
         CompletableFuture.anyOf(settled, stopAsked, log.member().stopped())
             .handle((first, thrown) -> first)
             .get();
-        checkNotEnded(stopAsked);
+        checkNotStopped(stopAsked);
         Head _ = log.head();
         return;
       } catch (LogException e) {
-        checkNotEnded(stopAsked);
+        checkNotStopped(stopAsked);
         checkNotRemoved();
         LOG.atInfo().addKeyValue("reason", e.getMessage()).log("waiting for the other members");
       } catch (ExecutionException e) {
@@ -69,17 +69,17 @@ final class JoinWait {
     }
   }
 
-  private void checkNotEnded(CompletableFuture<Void> stopAsked) throws StartException {
+  private void checkNotStopped(CompletableFuture<Void> stopAsked) throws StartException {
     if (stopAsked.isDone()) {
       throw new StartException("asked to stop while waiting for the other members");
     }
     switch (log.member().stopped().getNow(null)) {
       case null -> {}
-      case RaftStop.Removed _ -> throw new StartException(removed(raft.folder()));
-      case RaftStop.Failed(Throwable cause) ->
+      case StopReason.Removed _ -> throw new StartException(removedMessage(raft.dir()));
+      case StopReason.Failed(Throwable cause) ->
           throw new StartException(
-              String.valueOf(new MemberFailure(raft.folder(), cause).getMessage()), cause);
-      case RaftStop.Closed _ -> throw new IllegalStateException("the member was closed");
+              String.valueOf(new MemberFailure(raft.dir(), cause).getMessage()), cause);
+      case StopReason.Closed _ -> throw new IllegalStateException("the member was closed");
     }
   }
 
@@ -95,13 +95,13 @@ final class JoinWait {
       return;
     }
     for (Peer peer : peers) {
-      Bootstrap.Answer answer =
-          asking.askAny(
+      Bootstrap.ClusterInfo answer =
+          memberQuery.askAny(
               raft.directory().addresses(peer.id(), peer.address(), raft.listensSecurely()));
       if (answer != null
           && answer.clusterId() == raft.clusterId()
           && answer.members().getRemovedList().contains(self)) {
-        throw new StartException(removed(raft.folder()));
+        throw new StartException(removedMessage(raft.dir()));
       }
     }
   }

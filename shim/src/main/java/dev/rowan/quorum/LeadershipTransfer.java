@@ -30,41 +30,41 @@ final class LeadershipTransfer {
 
   private final RaftMember raft;
   private final Duration election;
-  private final Duration atMost;
-  private final Supplier<CompletableFuture<Void>> settled;
+  private final Duration waitMax;
+  private final Supplier<CompletableFuture<Void>> drained;
 
   /**
    * Prepares a leadership transfer.
    *
    * @param election the election timeout. Only members that have responded within this time are
    *     candidates
-   * @param settled supplies a future that completes once this member has responded to all requests
+   * @param drained supplies a future that completes once this member has responded to all requests
    *     forwarded to it
    */
   LeadershipTransfer(
-      RaftMember raft, Duration election, Supplier<CompletableFuture<Void>> settled) {
+      RaftMember raft, Duration election, Supplier<CompletableFuture<Void>> drained) {
     this.raft = raft;
-    this.settled = settled;
+    this.drained = drained;
     this.election = election;
-    atMost = election.multipliedBy(ELECTIONS_MAX);
+    waitMax = election.multipliedBy(ELECTIONS_MAX);
   }
 
   /**
    * Transfers leadership. Does nothing if this member isn't the leader, or if no other voter is
    * connected.
    */
-  void make() throws InterruptedException {
+  void run() throws InterruptedException {
     List<Long> targets = raft.status().leader() ? targets() : List.of();
     if (!targets.isEmpty()) {
       transfer(targets);
-      awaitSettled();
+      awaitDrained();
     }
   }
 
   private void transfer(List<Long> targets) throws InterruptedException {
     Stopwatch stopwatch = Stopwatch.createStarted();
     for (long target : targets) {
-      long left = atMost.minus(stopwatch.elapsed()).toNanos();
+      long left = waitMax.minus(stopwatch.elapsed()).toNanos();
       if (left <= 0 || !raft.status().leader()) {
         return;
       }
@@ -91,9 +91,9 @@ final class LeadershipTransfer {
   /**
    * Waits until the pending requests have completed. This member forwards them to the new leader.
    */
-  private void awaitSettled() throws InterruptedException {
+  private void awaitDrained() throws InterruptedException {
     try {
-      settled.get().get(atMost.toNanos(), TimeUnit.NANOSECONDS);
+      drained.get().get(waitMax.toNanos(), TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("error", e.toString())

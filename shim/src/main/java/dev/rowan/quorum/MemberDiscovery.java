@@ -4,7 +4,7 @@ import com.google.common.base.Stopwatch;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
-import dev.rowan.raft.Discovered;
+import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftException;
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Fetches the member list from a cluster's members over the network. Gives up when the process is
  * asked to stop. Used by one thread, and blocks that thread.
  */
-final class MemberDiscovery implements Bootstrap.Asking {
+final class MemberDiscovery implements Bootstrap.MemberListQuery {
   private static final Logger LOG = LoggerFactory.getLogger(MemberDiscovery.class);
 
   /**
@@ -34,14 +34,14 @@ final class MemberDiscovery implements Bootstrap.Asking {
    * long, because each one either refuses the connection or immediately replies that it is
    * starting.
    */
-  static final Duration ANSWER_MAX = Duration.ofSeconds(10);
+  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   /** The delay before all members are queried again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(200);
 
   private final @Nullable PeerTls tls;
   private final CompletableFuture<Void> stopAsked;
-  private final Set<PeerAddress> unasked = new HashSet<>();
+  private final Set<PeerAddress> warnedAddresses = new HashSet<>();
   private final Stopwatch stopwatch = Stopwatch.createStarted();
 
   /**
@@ -56,12 +56,12 @@ final class MemberDiscovery implements Bootstrap.Asking {
   }
 
   @Override
-  public Bootstrap.@Nullable Answer ask(PeerAddress address)
+  public Bootstrap.@Nullable ClusterInfo ask(PeerAddress address)
       throws StartException, InterruptedException {
     if (address.secure() && tls == null) {
-      if (unasked.add(address)) {
+      if (warnedAddresses.add(address)) {
         LOG.atWarn()
-            .addKeyValue("address", address.place())
+            .addKeyValue("address", address.endpoint())
             .log(
                 "another member requires TLS; set --peer-cert-file and --peer-key-file to "
                     + "reach it");
@@ -69,16 +69,16 @@ final class MemberDiscovery implements Bootstrap.Asking {
       return null;
     }
     try {
-      Discovered found =
+      DiscoveredMember found =
           RaftMembers.discover(
-              address.place(), address.secure() ? tls : null, ANSWER_MAX, stopAsked);
-      return new Bootstrap.Answer(found.clusterId(), Members.parseFrom(found.description()));
+              address.endpoint(), address.secure() ? tls : null, RESPONSE_TIMEOUT, stopAsked);
+      return new Bootstrap.ClusterInfo(found.clusterId(), Members.parseFrom(found.description()));
     } catch (RaftException.NotDiscovered | InvalidProtocolBufferException e) {
       if (stopAsked.isDone()) {
         throw stopped();
       }
       LOG.atDebug()
-          .addKeyValue("address", address.place())
+          .addKeyValue("address", address.endpoint())
           .addKeyValue("reason", e.getMessage())
           .log("no member responded at this address");
       return null;
@@ -86,8 +86,8 @@ final class MemberDiscovery implements Bootstrap.Asking {
   }
 
   @Override
-  public boolean again() throws StartException, InterruptedException {
-    if (stopwatch.elapsed().compareTo(ANSWER_MAX) >= 0) {
+  public boolean awaitRetry() throws StartException, InterruptedException {
+    if (stopwatch.elapsed().compareTo(RESPONSE_TIMEOUT) >= 0) {
       return false;
     }
     try {

@@ -11,18 +11,18 @@ public final class MemberFailure extends Exception {
   /**
    * Creates a failure with advice for the operator.
    *
-   * @param folder the directory of the member's log
+   * @param directory the directory of the member's log
    */
-  MemberFailure(Path folder, Throwable cause) {
-    super(message(folder, cause), cause);
+  MemberFailure(Path directory, Throwable cause) {
+    super(message(directory, cause), cause);
   }
 
-  private static String message(Path folder, Throwable cause) {
+  private static String message(Path directory, Throwable cause) {
     Throwable root = cause;
     while (root.getCause() != null) {
       root = root.getCause();
     }
-    Path data = folder.toAbsolutePath().getParent();
+    Path data = directory.toAbsolutePath().getParent();
     if (root instanceof OtherStoreException) {
       return root.getMessage()
           + (". A restart will not help. Keep the data directory %s, and save its store with"
@@ -33,7 +33,7 @@ public final class MemberFailure extends Exception {
     }
     String reason = root.getMessage();
     return "the member cannot go on with its data directory %s, where %d bytes are free: %s. Once the"
-            .formatted(data, folder.toFile().getUsableSpace(), reason == null ? root : reason)
+            .formatted(data, directory.toFile().getUsableSpace(), reason == null ? root : reason)
         + " cause is fixed, restart the member: it will fetch the missing data from the "
         + "other members";
   }

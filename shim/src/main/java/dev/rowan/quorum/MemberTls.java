@@ -64,7 +64,7 @@ final class MemberTls implements PeerTls {
   @Override
   public void expect(String address) {
     if (listens) {
-      opened().expect(PeerAddress.host(address));
+      opened().addMemberHost(PeerAddress.host(address));
     }
   }
 }

@@ -68,7 +68,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
    *
    * @return null if the URL can't be dialled
    */
-  public static @Nullable PeerUrl listed(String text) {
+  public static @Nullable PeerUrl parseListed(String text) {
     String stripped = text.strip();
     String address = PeerUrls.address(stripped);
     if (address == null || address.startsWith(PeerAddress.UNIX)) {
@@ -80,10 +80,10 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
   }
 
   /** Parses a member's URLs from the member list, skipping those that can't be dialled. */
-  static List<PeerUrl> listed(List<String> texts) {
+  static List<PeerUrl> parseListed(List<String> texts) {
     return texts.stream()
         .<PeerUrl>mapMulti((text, urls) -> {
-          PeerUrl url = listed(text);
+          PeerUrl url = parseListed(text);
           if (url != null) {
             urls.accept(url);
           }
@@ -96,7 +96,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
     return port < 0 ? String.valueOf(PeerUrls.address(text)) : host + ":" + port;
   }
 
-  PeerAddress dialled() {
+  PeerAddress dialAddress() {
     return new PeerAddress(address(), secure);
   }
 
@@ -113,7 +113,7 @@ public record PeerUrl(boolean secure, String host, int port, String text) {
    * Returns whether another URL refers to the same endpoint. As in etcd, hosts that are spelled
    * differently are resolved and compared by address.
    */
-  public boolean isSamePlace(PeerUrl other) {
+  public boolean isSameEndpoint(PeerUrl other) {
     if (secure != other.secure || port != other.port) {
       return false;
     }

@@ -8,8 +8,8 @@ import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.proto.rowanpb.Note;
-import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.quorum.forward.CommandRelay;
+import dev.rowan.quorum.forward.PeerClient;
 import dev.rowan.quorum.forward.PeerExchange;
 import dev.rowan.quorum.members.LeaderTracker;
 import dev.rowan.quorum.members.Membership;
@@ -20,7 +20,7 @@ import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.StopReason;
 import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.CommandQueue;
@@ -57,13 +57,14 @@ public final class Quorum {
   private final CommandRelay relay;
   private final QuorumLog log;
 
-  private Quorum(QuorumConfig config, RaftConfig raft, Path file, MemberFolder folder, Clock clock)
+  private Quorum(
+      QuorumConfig config, RaftConfig raft, Path file, MemberDirectory directory, Clock clock)
       throws LogException, RaftException {
     this.config = config;
     this.raft = raft;
     leaders = new LeaderTracker(clock);
-    membership = new Membership(first(config, raft, folder));
-    followAddresses(membership, raft);
+    membership = new Membership(initialMembers(config, raft, directory));
+    trackAddresses(membership, raft);
     exchange = new PeerExchange(membership::toBytes);
     relay = new CommandRelay(raft.memberId(), ByteString::empty);
     exchange.handle(PeerExchange.Kind.COMMANDS, call -> relay.call(0, call));
@@ -93,15 +94,16 @@ public final class Quorum {
       QuorumConfig config, Path file, Clock clock, CompletableFuture<Void> stopAsked)
       throws StartException, LogException {
     PeerTls tls = config.openTls();
-    Bootstrap.Asking asking = new MemberDiscovery(tls, stopAsked);
+    Bootstrap.MemberListQuery asking = new MemberDiscovery(tls, stopAsked);
     FirstStart firstStart = new FirstStart(config, file, asking);
     try {
       firstStart.prepare();
       RaftConfig raft = Bootstrap.raft(config, tls, asking);
       if (raft.start() == RaftConfig.Start.FORCE_NEW) {
-        Bootstrap.checkLast(raft, lastMembers(file, raft), asking);
+        Bootstrap.checkSoleSurvivor(raft, lastMembers(file, raft), asking);
       }
-      Quorum quorum = new Quorum(config, raft, file, MemberFolder.read(config.folder()), clock);
+      Quorum quorum =
+          new Quorum(config, raft, file, MemberDirectory.read(config.directory()), clock);
       boolean joined = false;
       try {
         storeFirstMembers(config, raft);
@@ -119,7 +121,7 @@ public final class Quorum {
       throw new StartException(
           e.getMessage()
               + ". The file and the directory "
-              + config.folder()
+              + config.directory()
               + " must belong to the same member. To start without their data, use another "
               + "data directory",
           e);
@@ -129,7 +131,7 @@ public final class Quorum {
     } catch (RaftException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
-      throw new StartException("writing to " + config.folder() + ": " + e, e);
+      throw new StartException("writing to " + config.directory() + ": " + e, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException("interrupted while waiting for the other members", e);
@@ -142,9 +144,9 @@ public final class Quorum {
    */
   private static void storeFirstMembers(QuorumConfig config, RaftConfig raft)
       throws StartException, IOException {
-    MemberFolder folder = MemberFolder.read(config.folder());
-    if (raft.start() == RaftConfig.Start.NEW && folder.first().isEmpty()) {
-      var _ = folder.give(config.beginner(), config.members());
+    MemberDirectory directory = MemberDirectory.read(config.directory());
+    if (raft.start() == RaftConfig.Start.NEW && directory.first().isEmpty()) {
+      var _ = directory.assignIdentity(config.initialIdentity(), config.members());
     }
   }
 
@@ -152,15 +154,15 @@ public final class Quorum {
   public static StartException damaged(QuorumConfig config, Exception cause) {
     // If there is no member directory, the file and the data directory may belong to another
     // program, so don't advise deleting them.
-    String advice = Files.exists(config.folder()) ? replacement(config) : "";
+    String advice = Files.exists(config.directory()) ? replacementAdvice(config) : "";
     return new StartException(cause.getMessage() + advice, cause);
   }
 
   /** Returns the advice on how to replace a member whose data is damaged. */
-  private static String replacement(QuorumConfig config) {
+  private static String replacementAdvice(QuorumConfig config) {
     return (". If the other members are healthy, remove this one from the cluster, delete its "
             + "data directory %s, and add it again: it will fetch all data from them")
-        .formatted(config.folder().toAbsolutePath().getParent());
+        .formatted(config.directory().toAbsolutePath().getParent());
   }
 
   /**
@@ -168,13 +170,14 @@ public final class Quorum {
    * this member is the only one. Otherwise they come from the directory, or from --initial-cluster
    * if that flag includes this member.
    */
-  private static List<Member> first(QuorumConfig config, RaftConfig raft, MemberFolder folder) {
-    QuorumConfig.Member stored = folder.first(raft.memberId());
+  private static List<Member> initialMembers(
+      QuorumConfig config, RaftConfig raft, MemberDirectory directory) {
+    QuorumConfig.Member stored = directory.first(raft.memberId());
     if (raft.start() == RaftConfig.Start.FORCE_NEW) {
       return List.of(listed(stored == null ? config.self() : stored, raft.memberId()));
     }
     if (stored != null) {
-      return folder.first().stream().map(member -> listed(member, member.id())).toList();
+      return directory.first().stream().map(member -> listed(member, member.id())).toList();
     }
     boolean among = config.members().stream().anyMatch(member -> member.id() == raft.memberId());
     return among && raft.clusterId() == config.newClusterId()
@@ -202,21 +205,21 @@ public final class Quorum {
    * @param removed runs if this member was removed from the cluster. The server must then stop
    * @param failed receives a {@link MemberFailure} if this member can't continue
    */
-  public void whenEnded(Runnable removed, Consumer<Throwable> failed) {
+  public void whenStopped(Runnable removed, Consumer<Throwable> failed) {
     var _ =
         log.member()
             .stopped()
             .thenAccept(stop -> {
               switch (stop) {
-                case RaftStop.Closed _ -> {}
-                case RaftStop.Removed _ -> {
+                case StopReason.Closed _ -> {}
+                case StopReason.Removed _ -> {
                   LOG.atWarn()
                       .addKeyValue("memberId", Long.toHexString(raft.memberId()))
-                      .log(JoinWait.removed(raft.folder()));
+                      .log(JoinWait.removedMessage(raft.dir()));
                   removed.run();
                 }
-                case RaftStop.Failed(Throwable cause) ->
-                    failed.accept(new MemberFailure(raft.folder(), cause));
+                case StopReason.Failed(Throwable cause) ->
+                    failed.accept(new MemberFailure(raft.dir(), cause));
               }
             });
   }
@@ -227,7 +230,7 @@ public final class Quorum {
    * takes at most three election timeouts.
    */
   public void handOver() throws InterruptedException {
-    new LeadershipTransfer(log.member(), raft.timing().election(), relay::settled).make();
+    new LeadershipTransfer(log.member(), raft.timing().election(), relay::whenDrained).run();
   }
 
   /**
@@ -283,15 +286,15 @@ public final class Quorum {
         .bind(log.machine());
   }
 
-  private Carrier carrier(PeerExchange.Kind kind) {
-    return PeerExchange.calling(kind, log.member()::call);
+  private PeerClient carrier(PeerExchange.Kind kind) {
+    return PeerExchange.forKind(kind, log.member()::call);
   }
 
   /**
    * Passes the peer URLs and removed ids from the member list to Raft's transport, immediately and
    * after each change.
    */
-  private static void followAddresses(Membership membership, RaftConfig raft) {
+  private static void trackAddresses(Membership membership, RaftConfig raft) {
     membership.whenChanged(() -> listAddresses(membership, raft));
     listAddresses(membership, raft);
   }
@@ -302,7 +305,9 @@ public final class Quorum {
     for (Member member : membership.view().members()) {
       addresses.put(
           member.getId(),
-          PeerUrl.listed(member.getPeerUrlsList()).stream().map(PeerUrl::dialled).toList());
+          PeerUrl.parseListed(member.getPeerUrlsList()).stream()
+              .map(PeerUrl::dialAddress)
+              .toList());
     }
     // A joining member first replays member lists from before it was added. Ignore them, because
     // the addresses in its flags are more recent.
@@ -311,16 +316,16 @@ public final class Quorum {
     }
     PeerTls tls = raft.tls();
     if (tls != null) {
-      addresses.values().forEach(own -> own.forEach(address -> tls.expect(address.place())));
+      addresses.values().forEach(own -> own.forEach(address -> tls.expect(address.endpoint())));
     }
-    raft.directory().list(addresses);
+    raft.directory().setMembers(addresses);
   }
 
   /** Returns the member list that a stopped member would have after applying its entire log. */
   private static Members lastMembers(Path file, RaftConfig raft)
       throws LogException, RaftException, IOException {
     Note note = QuorumLog.noteIn(file, raft.clusterId());
-    Path received = RaftMembers.received(raft.folder()).orElse(null);
+    Path received = RaftMembers.pendingSnapshot(raft.dir()).orElse(null);
     Note later = received == null ? note : QuorumLog.noteIn(received, raft.clusterId());
     if (position(later).index() > position(note).index()) {
       note = later;
@@ -328,7 +333,7 @@ public final class Quorum {
     Membership membership = new Membership(List.of());
     membership.load(note.getMembers());
     RaftMembers.replay(
-        raft.folder(),
+        raft.dir(),
         new MemberIdentity(raft.clusterId(), raft.memberId()),
         position(note),
         (position, proposal) -> {

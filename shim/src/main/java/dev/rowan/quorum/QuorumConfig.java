@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * @param members the members of --initial-cluster, ordered by id. A member that already has data
  *     lists only itself here when that flag is missing or contradicts the other flags
  * @param listen the URLs on which this member listens for its peers
- * @param folder the directory of this member's log, next to its data file
+ * @param directory the directory of this member's log, next to its data file
  * @param timing derived from --heartbeat-interval and --election-timeout
  * @param limits the limits of the Raft log
  * @param strictReconfig whether to reject membership changes that would cause a loss of quorum
@@ -36,7 +36,7 @@ public record QuorumConfig(
     List<Member> members,
     Start start,
     List<PeerUrl> listen,
-    Path folder,
+    Path directory,
     RaftConfig.Timing timing,
     RaftConfig.Limits limits,
     boolean strictReconfig,
@@ -45,7 +45,7 @@ public record QuorumConfig(
   private static final Logger LOG = LoggerFactory.getLogger(QuorumConfig.class);
 
   /** The name of the log directory within the data directory. */
-  public static final String FOLDER = "raft";
+  public static final String DIRECTORY = "raft";
 
   /** How the member joins its quorum, if it has no data yet. */
   public enum Start {
@@ -74,7 +74,7 @@ public record QuorumConfig(
     }
 
     List<PeerAddress> addresses() {
-      return peerUrls.stream().map(PeerUrl::dialled).toList();
+      return peerUrls.stream().map(PeerUrl::dialAddress).toList();
     }
 
     Peer peer() {
@@ -122,7 +122,8 @@ public record QuorumConfig(
    *
    * @throws StartException if the flags describe a different member of its cluster
    */
-  RaftConfig resuming(MemberIdentity known, MemberFolder stored, @Nullable PeerTls peerTls)
+  RaftConfig forExistingData(
+      MemberIdentity known, MemberDirectory stored, @Nullable PeerTls peerTls)
       throws StartException {
     checkOwn(known);
     LOG.atInfo()
@@ -133,7 +134,7 @@ public record QuorumConfig(
                 + "--initial-cluster-state, --initial-cluster-token and "
                 + "--initial-advertise-peer-urls are ignored");
     Member first = stored.first(known.memberId());
-    boolean restored = !stored.begun() && first != null;
+    boolean restored = !stored.hasLog() && first != null;
     if (start == Start.FORCE_NEW && !restored) {
       LOG.atWarn()
           .addKeyValue("memberId", Long.toHexString(known.memberId()))
@@ -151,8 +152,8 @@ public record QuorumConfig(
       List<Peer> peers = stored.first().stream().map(Member::peer).toList();
       return config(known, peers, RaftConfig.Start.NEW, peerTls);
     }
-    return start == Start.NEW && known.equals(beginner())
-        ? beginning(peerTls)
+    return start == Start.NEW && known.equals(initialIdentity())
+        ? forNewCluster(peerTls)
         : config(known, List.of(), RaftConfig.Start.JOIN, peerTls);
   }
 
@@ -166,20 +167,20 @@ public record QuorumConfig(
         throw new StartException(
             ("--data-dir: %s contains the data of member %s (%016x), not of %s (--name); "
                         + "each member")
-                    .formatted(folder.getParent(), other.name(), other.id(), name)
+                    .formatted(directory.getParent(), other.name(), other.id(), name)
                 + " needs a directory of its own");
       }
     }
   }
 
   /** Returns the Raft configuration for an initial member of a new cluster. */
-  RaftConfig beginning(@Nullable PeerTls peerTls) {
+  RaftConfig forNewCluster(@Nullable PeerTls peerTls) {
     List<Peer> peers = members.stream().map(Member::peer).toList();
-    return config(beginner(), peers, RaftConfig.Start.NEW, peerTls);
+    return config(initialIdentity(), peers, RaftConfig.Start.NEW, peerTls);
   }
 
   /** Returns the ids that this member would have in a new quorum of {@code members}. */
-  MemberIdentity beginner() {
+  MemberIdentity initialIdentity() {
     return new MemberIdentity(newClusterId(), self().id());
   }
 
@@ -187,7 +188,7 @@ public record QuorumConfig(
    * Returns the Raft configuration for a member that joins a cluster, using the ids that the
    * cluster assigned.
    */
-  RaftConfig joining(long clusterId, long memberId, @Nullable PeerTls peerTls) {
+  RaftConfig forJoin(long clusterId, long memberId, @Nullable PeerTls peerTls) {
     return config(
         new MemberIdentity(clusterId, memberId), List.of(), RaftConfig.Start.JOIN, peerTls);
   }
@@ -197,7 +198,7 @@ public record QuorumConfig(
     return new RaftConfig(
         ids.clusterId(),
         ids.memberId(),
-        folder,
+        directory,
         listen.stream().map(PeerUrl::listener).toList(),
         peers,
         how,

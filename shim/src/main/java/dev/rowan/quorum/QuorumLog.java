@@ -8,9 +8,9 @@ import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
-import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.SharedLog;
@@ -59,7 +59,7 @@ public final class QuorumLog implements SharedLog {
    * The maximum number of entries of one batch that are in flight at a time. This is far below
    * Raft's limit on pending proposals.
    */
-  private static final int PARTS_AHEAD = 4;
+  private static final int PARTS_IN_FLIGHT_MAX = 4;
 
   private final MemberFile file;
   private final FileReads reads;
@@ -153,9 +153,9 @@ public final class QuorumLog implements SharedLog {
   @Override
   public Head head() throws LogException {
     checkOpen();
-    String doing = "asking the quorum for the head";
+    String operation = "asking the quorum for the head";
     try {
-      long index = await(member.readIndex(), doing);
+      long index = await(member.readIndex(), operation);
       if (!machine.awaitApplied(index, timeout)) {
         throw new LogException.Unavailable(
             "this member is behind", new TimeoutException("entry " + index + " is not applied"));
@@ -164,7 +164,7 @@ public final class QuorumLog implements SharedLog {
     } catch (LogException.UnknownOutcome e) {
       throw new LogException.Unavailable(String.valueOf(e.getMessage()), e);
     } catch (InterruptedException e) {
-      throw new LogException.Unavailable(doing, interrupted(doing, e));
+      throw new LogException.Unavailable(operation, interrupted(operation, e));
     }
   }
 
@@ -188,7 +188,7 @@ public final class QuorumLog implements SharedLog {
     machine.setOwnToken(batch.token());
     Deque<CompletableFuture<LogPosition>> entries = new ArrayDeque<>();
     for (dev.rowan.proto.rowanpb.Batch part : BatchCodec.encode(batch, partBytesMax)) {
-      if (entries.size() == PARTS_AHEAD) {
+      if (entries.size() == PARTS_IN_FLIGHT_MAX) {
         LogPosition _ = await(entries.remove(), "appending");
       }
       entries.add(member.propose(Entry.newBuilder().setBatch(part).build().toByteString()));
@@ -229,37 +229,37 @@ public final class QuorumLog implements SharedLog {
         "the outcome of a batch for position " + batch.expectedPosition() + " is no longer known");
   }
 
-  private <T> T await(CompletableFuture<T> asked, String doing) throws LogException {
+  private <T> T await(CompletableFuture<T> asked, String operation) throws LogException {
     try {
       return asked.get(2 * timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
-      throw interrupted(doing, e);
+      throw interrupted(operation, e);
     } catch (TimeoutException e) {
-      throw new LogException.UnknownOutcome(doing + ": no response", e);
+      throw new LogException.UnknownOutcome(operation + ": no response", e);
     } catch (ExecutionException e) {
-      throw translated(doing, e.getCause());
+      throw translated(operation, e.getCause());
     }
   }
 
-  private static LogException translated(String doing, @Nullable Throwable cause) {
+  private static LogException translated(String operation, @Nullable Throwable cause) {
     return switch (cause) {
       case RaftException.UnknownOutcome e ->
-          new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
-      case RaftException e -> new LogException.Unavailable(doing + ": " + e.getMessage(), e);
+          new LogException.UnknownOutcome(operation + ": " + e.getMessage(), e);
+      case RaftException e -> new LogException.Unavailable(operation + ": " + e.getMessage(), e);
       case RuntimeException e -> throw e;
-      case null, default -> throw new IllegalStateException(doing, cause);
+      case null, default -> throw new IllegalStateException(operation, cause);
     };
   }
 
   /** Returns the error for an interrupted wait. The sequencer is interrupted only at shutdown. */
-  private static LogException interrupted(String doing, InterruptedException e) {
+  private static LogException interrupted(String operation, InterruptedException e) {
     Thread.currentThread().interrupt();
-    return new LogException.UnknownOutcome(doing + ": interrupted", e);
+    return new LogException.UnknownOutcome(operation + ": interrupted", e);
   }
 
   @Override
   public long awaitAppend(Duration atMost) throws InterruptedException {
-    long position = machine.awaitOthers(notifiedPosition, atMost);
+    long position = machine.awaitForeignBatch(notifiedPosition, atMost);
     if (closed || position <= notifiedPosition) {
       return NO_NOTIFICATION;
     }

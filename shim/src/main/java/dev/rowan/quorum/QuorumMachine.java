@@ -46,7 +46,7 @@ final class QuorumMachine implements RaftStateMachine {
   private final Condition advanced = lock.newCondition();
 
   /** Signalled when another member's batch is appended. */
-  private final Condition others = lock.newCondition();
+  private final Condition foreignBatchAppended = lock.newCondition();
 
   /**
    * The token of the batch that this member is proposing. The local sequencer isn't notified of its
@@ -119,8 +119,8 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   @Override
-  public ByteString alone(long memberId) {
-    return Membership.alone(memberId);
+  public ByteString soleMemberEntry(long memberId) {
+    return Membership.removeAllExceptEntry(memberId);
   }
 
   @Override
@@ -168,7 +168,7 @@ final class QuorumMachine implements RaftStateMachine {
       parts.clear();
       appended(batch, file.head());
     } else {
-      outcomes.checkSame(position, batch.expectedPosition(), batch.expectedToken());
+      outcomes.checkNotDiverged(position, batch.expectedPosition(), batch.expectedToken());
     }
   }
 
@@ -190,9 +190,9 @@ final class QuorumMachine implements RaftStateMachine {
   private void change(LogPosition position, MemberChange change) throws IOException {
     parts.clear();
     try {
-      if (change.hasBegin() && !membership.view().begun()) {
+      if (change.hasBegin() && !membership.view().initialized()) {
         if (change.getHeadPosition() > 0) {
-          outcomes.checkSame(position, change.getHeadPosition(), change.getHeadToken());
+          outcomes.checkNotDiverged(position, change.getHeadPosition(), change.getHeadToken());
         }
         birth = change.getToken();
       }
@@ -211,7 +211,7 @@ final class QuorumMachine implements RaftStateMachine {
       recent.add(batch);
       outcomes.appended(now);
       if (now.token() != ownToken) {
-        others.signalAll();
+        foreignBatchAppended.signalAll();
       }
     } finally {
       lock.unlock();
@@ -225,7 +225,7 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   @Override
-  public void passed(LogPosition position) {
+  public void skipped(LogPosition position) {
     advanceTo(position);
   }
 
@@ -254,7 +254,7 @@ final class QuorumMachine implements RaftStateMachine {
   @Override
   public LogPosition persist() throws IOException {
     try {
-      LogPosition settled = parts.settled(applied);
+      LogPosition settled = parts.resumePosition(applied);
       if (settled.index() > stored.index()) {
         file.note(note(settled));
         stored = settled;
@@ -327,7 +327,7 @@ final class QuorumMachine implements RaftStateMachine {
       head = now;
       outcomes.replaced(now);
       recent.clear();
-      others.signalAll();
+      foreignBatchAppended.signalAll();
     } finally {
       lock.unlock();
     }
@@ -448,12 +448,12 @@ final class QuorumMachine implements RaftStateMachine {
    *
    * @return the position of the head; unchanged if no such batch arrived in time
    */
-  long awaitOthers(long position, Duration atMost) throws InterruptedException {
+  long awaitForeignBatch(long position, Duration atMost) throws InterruptedException {
     long left = atMost.toNanos();
     lock.lockInterruptibly();
     try {
       while ((head.position() <= position || head.token() == ownToken) && left > 0) {
-        left = others.awaitNanos(left);
+        left = foreignBatchAppended.awaitNanos(left);
       }
       return head.token() == ownToken ? position : head.position();
     } finally {

@@ -1,8 +1,8 @@
 package dev.rowan.quorum;
 
 import dev.rowan.quorum.members.Membership;
-import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.RaftMeasures.OfPeer;
+import dev.rowan.raft.RaftMetrics;
+import dev.rowan.raft.RaftMetrics.PeerTraffic;
 import dev.rowan.telemetry.metrics.Metrics;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 import io.prometheus.metrics.core.metrics.CounterWithCallback;
@@ -17,7 +17,7 @@ import java.util.function.ToLongFunction;
  * The metrics of a quorum member, under the names that etcd uses (H-7, H-8). An etcd counter whose
  * name doesn't end in "_total" is exported as a gauge.
  */
-final class QuorumMetrics implements RaftMeasures.Observer {
+final class QuorumMetrics implements RaftMetrics.Observer {
   private static final String TO = "To";
   private static final String FROM = "From";
   private static final double NANOS_PER_SECOND = 1e9;
@@ -26,12 +26,12 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   private final PrometheusRegistry registry;
   private final long self;
   private final Membership membership;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final Histogram roundTripSeconds;
-  private final DistributionDataPoint stateSeconds;
-  private final DistributionDataPoint stateSyncSeconds;
+  private final DistributionDataPoint snapshotSaveSeconds;
+  private final DistributionDataPoint snapshotSyncSeconds;
 
-  QuorumMetrics(Metrics metrics, long self, Membership membership, RaftMeasures measures) {
+  QuorumMetrics(Metrics metrics, long self, Membership membership, RaftMetrics measures) {
     this.metrics = metrics;
     registry = metrics.registry();
     this.self = self;
@@ -46,14 +46,14 @@ final class QuorumMetrics implements RaftMeasures.Observer {
                 16)
             .labelNames(TO)
             .register(registry);
-    stateSeconds =
+    snapshotSaveSeconds =
         histogram(
                 "etcd_snap_db_save_total_duration_seconds",
                 "Time taken to receive and save a snapshot from another member.",
                 0.1,
                 10)
             .register(registry);
-    stateSyncSeconds =
+    snapshotSyncSeconds =
         histogram(
                 "etcd_snap_db_fsync_duration_seconds",
                 "Time taken to fsync a snapshot received from another member.",
@@ -75,7 +75,7 @@ final class QuorumMetrics implements RaftMeasures.Observer {
     reads();
     elections();
     peers();
-    states();
+    snapshots();
     gauge(
         "etcd_server_snapshot_apply_in_progress_total",
         "1 while a snapshot from another member is being installed, else 0.",
@@ -105,26 +105,26 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   }
 
   private void peers() {
-    ofPeers(
+    peerCounter(
         "etcd_network_peer_sent_bytes_total",
         "Bytes sent to other members.",
         TO,
-        OfPeer::bytesSent);
-    ofPeers(
+        PeerTraffic::bytesSent);
+    peerCounter(
         "etcd_network_peer_received_bytes_total",
         "Bytes received from other members.",
         FROM,
-        OfPeer::bytesReceived);
-    ofPeers(
+        PeerTraffic::bytesReceived);
+    peerCounter(
         "etcd_network_peer_sent_failures_total",
         "Messages to members that could not be sent, or got no reply in time.",
         TO,
-        OfPeer::sendFailures);
-    ofPeers(
+        PeerTraffic::sendFailures);
+    peerCounter(
         "etcd_network_peer_received_failures_total",
         "Messages from members that could not be read.",
         FROM,
-        OfPeer::receiveFailures);
+        PeerTraffic::receiveFailures);
     GaugeWithCallback.builder()
         .name("etcd_network_known_peers")
         .help("1 for each known member.")
@@ -146,44 +146,57 @@ final class QuorumMetrics implements RaftMeasures.Observer {
         .register(registry);
   }
 
-  private void states() {
-    stateOfPeers("send_success", "Snapshots sent successfully.", TO, OfPeer::statesSent);
-    stateOfPeers(
-        "send_failures", "Snapshots that could not be sent completely.", TO, OfPeer::statesNotSent);
-    stateOfPeers(
-        "send_inflights_total", "Snapshots currently being sent.", TO, OfPeer::statesUnderWay);
-    stateOfPeers(
-        "receive_success", "Snapshots received successfully.", FROM, OfPeer::statesReceived);
-    stateOfPeers(
+  private void snapshots() {
+    peerSnapshotGauge(
+        "send_success", "Snapshots sent successfully.", TO, PeerTraffic::snapshotsSent);
+    peerSnapshotGauge(
+        "send_failures",
+        "Snapshots that could not be sent completely.",
+        TO,
+        PeerTraffic::snapshotSendFailures);
+    peerSnapshotGauge(
+        "send_inflights_total",
+        "Snapshots currently being sent.",
+        TO,
+        PeerTraffic::snapshotsInFlight);
+    peerSnapshotGauge(
+        "receive_success",
+        "Snapshots received successfully.",
+        FROM,
+        PeerTraffic::snapshotsReceived);
+    peerSnapshotGauge(
         "receive_failures",
         "Snapshots that could not be received.",
         FROM,
-        OfPeer::statesNotReceived);
+        PeerTraffic::snapshotReceiveFailures);
   }
 
   private static String hex(long id) {
     return Long.toHexString(id);
   }
 
-  private void ofPeers(String name, String help, String label, ToLongFunction<OfPeer> value) {
+  private void peerCounter(
+      String name, String help, String label, ToLongFunction<PeerTraffic> value) {
     CounterWithCallback.builder()
         .name(name)
         .help(help)
         .labelNames(label)
-        .callback(counter -> ofEach(value, counter::call))
+        .callback(counter -> reportEachPeer(value, counter::call))
         .register(registry);
   }
 
-  private void stateOfPeers(String name, String help, String label, ToLongFunction<OfPeer> value) {
+  private void peerSnapshotGauge(
+      String name, String help, String label, ToLongFunction<PeerTraffic> value) {
     GaugeWithCallback.builder()
         .name("etcd_network_snapshot_" + name)
         .help(help)
         .labelNames(label)
-        .callback(gauge -> ofEach(value, gauge::call))
+        .callback(gauge -> reportEachPeer(value, gauge::call))
         .register(registry);
   }
 
-  private void ofEach(ToLongFunction<OfPeer> value, BiConsumer<Double, String> report) {
+  private void reportEachPeer(
+      ToLongFunction<PeerTraffic> value, BiConsumer<Double, String> report) {
     measures
         .peers()
         .forEach((id, peer) -> report.accept((double) value.applyAsLong(peer), hex(id)));
@@ -207,13 +220,13 @@ final class QuorumMetrics implements RaftMeasures.Observer {
   }
 
   @Override
-  public void answered(long peerId, long nanos) {
+  public void pingCompleted(long peerId, long nanos) {
     roundTripSeconds.labelValues(hex(peerId)).observe(nanos / NANOS_PER_SECOND);
   }
 
   @Override
   public void received(long nanos, long syncNanos) {
-    stateSeconds.observe(nanos / NANOS_PER_SECOND);
-    stateSyncSeconds.observe(syncNanos / NANOS_PER_SECOND);
+    snapshotSaveSeconds.observe(nanos / NANOS_PER_SECOND);
+    snapshotSyncSeconds.observe(syncNanos / NANOS_PER_SECOND);
   }
 }

@@ -1,7 +1,7 @@
 package dev.rowan.quorum;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * snapshot of the store.
  *
  * @param file the member's data file
- * @param folder the directory of the member's log, where the member's identity and the initial
+ * @param directory the directory of the member's log, where the member's identity and the initial
  *     members are stored
  * @param members the members of the new quorum
  */
-public record SeededMember(Path file, Path folder, long memberId, List<Member> members) {
+public record SeededMember(Path file, Path directory, long memberId, List<Member> members) {
   private static final ByteString SEEDED =
       Note.newBuilder()
           .setApplied(Note.Applied.newBuilder().setTerm(0).setIndex(0))
@@ -65,14 +65,14 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
       ByteString note = opened.note();
       boolean unused = note.isEmpty() || note.equals(SEEDED);
       return unused && !opened.head().isFresh()
-          ? new Found(opened.head(), !note.isEmpty(), opened.isFollower())
+          ? new Found(opened.head(), !note.isEmpty(), opened.isMirror())
           : null;
     }
   }
 
   /** Returns whether a store contains exactly one batch, as it does right after a restore. */
   public static boolean isJustFilled(Head head) {
-    return head.position() == Head.FILLED_POSITION;
+    return head.position() == Head.BULK_LOADED_POSITION;
   }
 
   /**
@@ -92,23 +92,23 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
    * @param token identifies the state; different states must have different tokens
    * @throws LogException.Conflict if the file already contains data
    */
-  public Filling fill(long token) throws LogException {
+  public BulkLoad fill(long token) throws LogException {
     MemberFile opened = MemberFile.open(file, clusterId());
     try {
-      return new Seeding(this, opened, opened.fill(token, SEEDED));
+      return new Seeding(this, opened, opened.beginBulkLoad(token, SEEDED));
     } catch (LogException e) {
       opened.close();
       throw e;
     }
   }
 
-  private void identify() throws LogException {
+  private void storeIdentity() throws LogException {
     try {
       var _ =
-          new MemberFolder(folder, null, false, List.of())
-              .give(new MemberIdentity(clusterId(), memberId), members);
+          new MemberDirectory(directory, null, false, List.of())
+              .assignIdentity(new MemberIdentity(clusterId(), memberId), members);
     } catch (IOException e) {
-      throw new LogException.UnknownOutcome("writing to " + folder + ": " + e, e);
+      throw new LogException.UnknownOutcome("writing to " + directory + ": " + e, e);
     }
   }
 
@@ -116,25 +116,25 @@ public record SeededMember(Path file, Path folder, long memberId, List<Member> m
    * A bulk load that syncs the file when it finishes, because commits to a member's file don't wait
    * for the disk.
    */
-  private record Seeding(SeededMember member, MemberFile opened, Filling filling)
-      implements Filling {
+  private record Seeding(SeededMember member, MemberFile opened, BulkLoad bulkLoad)
+      implements BulkLoad {
     @Override
     public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
-      filling.add(rows, meta);
+      bulkLoad.add(rows, meta);
     }
 
     @Override
     public Head finish(long revision, long compactRevision, long prunedRevision)
         throws LogException {
-      Head head = filling.finish(revision, compactRevision, prunedRevision);
+      Head head = bulkLoad.finish(revision, compactRevision, prunedRevision);
       opened.sync();
-      member.identify();
+      member.storeIdentity();
       return head;
     }
 
     @Override
     public void close() {
-      filling.close();
+      bulkLoad.close();
       opened.close();
     }
   }

@@ -43,7 +43,7 @@ public final class StoppedStore implements AutoCloseable {
    * Raft log.
    */
   public static StoppedStore openPast(Endpoint endpoint) throws LogException {
-    return new StoppedStore(endpoint.openPast());
+    return new StoppedStore(endpoint.openForHistory());
   }
 
   /**
@@ -58,9 +58,9 @@ public final class StoppedStore implements AutoCloseable {
     MemberFile member = MemberFile.openExisting(file);
     StoppedStore store = new StoppedStore(member.log());
     try {
-      MemberIdentity identity = RaftMembers.identity(folder(file));
+      MemberIdentity identity = RaftMembers.identity(directory(file));
       if (identity != null && identity.clusterId() == member.head().clusterId()) {
-        store.catchUp(member, folder(file), identity, spool);
+        store.catchUp(member, directory(file), identity, spool);
         return store;
       }
     } catch (LogException | RaftException | IOException | RuntimeException e) {
@@ -75,17 +75,18 @@ public final class StoppedStore implements AutoCloseable {
 
   /** Returns whether an endpoint is a file in the data directory of a quorum member. */
   public static boolean isMember(Endpoint endpoint) {
-    return endpoint instanceof Endpoint.Sqlite(Path file) && MemberFolder.hasMember(folder(file));
+    return endpoint instanceof Endpoint.Sqlite(Path file)
+        && MemberDirectory.hasMember(directory(file));
   }
 
-  private static Path folder(Path file) {
-    return file.toAbsolutePath().resolveSibling(QuorumConfig.FOLDER);
+  private static Path directory(Path file) {
+    return file.toAbsolutePath().resolveSibling(QuorumConfig.DIRECTORY);
   }
 
-  private void catchUp(MemberFile member, Path folder, MemberIdentity identity, Path spool)
+  private void catchUp(MemberFile member, Path directory, MemberIdentity identity, Path spool)
       throws LogException, RaftException, IOException {
     LogPosition applied = position(member.note());
-    Path received = RaftMembers.received(folder).orElse(null);
+    Path received = RaftMembers.pendingSnapshot(directory).orElse(null);
     if (received != null) {
       Path to = Files.copy(received, scratch(spool).resolve("received.db"));
       LogPosition later = position(MemberFile.noteOf(to));
@@ -95,7 +96,7 @@ public final class StoppedStore implements AutoCloseable {
       }
     }
     RaftMembers.replay(
-        folder,
+        directory,
         identity,
         applied,
         (position, proposal) -> {

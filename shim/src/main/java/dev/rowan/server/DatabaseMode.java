@@ -10,7 +10,7 @@ import dev.rowan.server.start.Startup;
 import dev.rowan.store.InstanceCluster;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Readers;
-import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.MirrorRows;
 import io.grpc.BindableService;
 import java.net.URI;
 import java.util.List;
@@ -36,7 +36,7 @@ final class DatabaseMode implements Mode {
   }
 
   @Override
-  public Store open(Opening opening) throws StartException {
+  public Store open(StartContext opening) throws StartException {
     return open(opening, null);
   }
 
@@ -45,18 +45,18 @@ final class DatabaseMode implements Mode {
    *
    * @param copier makes the initial copy of a mirror's source; null if the store isn't a mirror
    */
-  Store open(Opening opening, Startup.@Nullable Copier copier) throws StartException {
+  Store open(StartContext opening, Startup.@Nullable Copier copier) throws StartException {
     return opening
         .startup(null)
         .run(location -> load(opening, location.open(config.isOn(Flag.UNSAFE_NO_FSYNC))), copier);
   }
 
-  private Store load(Opening opening, DatabaseLog log) throws LogException {
-    Store store = opening.read(log, cluster);
+  private Store load(StartContext opening, DatabaseLog log) throws LogException {
+    Store store = opening.loadStore(log, cluster);
     try {
-      if (config.follow() == null && FollowRows.owns(store.ownership())) {
+      if (config.follow() == null && MirrorRows.owns(store.ownership())) {
         // An interrupted initial copy or switch may have left the log marked as a mirror.
-        log.markFollower(false);
+        log.markMirror(false);
       }
       return store;
     } catch (LogException | RuntimeException e) {

@@ -1,12 +1,12 @@
 package dev.rowan.server;
 
-import dev.rowan.api.access.SurvivorGate;
+import dev.rowan.api.access.LeaderlessGate;
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.follow.takeover.TakeoverService;
+import dev.rowan.mirror.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.FollowState;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
-import dev.rowan.support.Parts;
+import dev.rowan.support.CloseStack;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.concurrent.CompletableFuture;
@@ -21,13 +21,13 @@ interface Mode {
    * Opens the store without starting it. May block while waiting for the database or for other
    * members.
    */
-  Store open(Opening opening) throws StartException;
+  Store open(StartContext opening) throws StartException;
 
   /**
    * Starts the mode's background work after the store has started. Anything added to {@code parts}
    * is closed before the store.
    */
-  default void start(Parts parts) {}
+  default void start(CloseStack parts) {}
 
   /**
    * Returns whether this server was started with --force-new-cluster, which discards any writes
@@ -59,7 +59,7 @@ interface Mode {
    * Returns the gate for calls that may use the local copy of the store when the other members are
    * down. Returns null if this process has no such copy.
    */
-  default @Nullable SurvivorGate survivorGate(Store store, Host host) {
+  default @Nullable LeaderlessGate survivorGate(Store store, Host host) {
     return null;
   }
 

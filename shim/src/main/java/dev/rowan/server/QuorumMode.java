@@ -1,6 +1,6 @@
 package dev.rowan.server;
 
-import dev.rowan.api.access.SurvivorGate;
+import dev.rowan.api.access.LeaderlessGate;
 import dev.rowan.api.http.StartPages;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
@@ -43,7 +43,7 @@ final class QuorumMode implements Mode {
   }
 
   @Override
-  public Store open(Opening opening) throws StartException {
+  public Store open(StartContext opening) throws StartException {
     // The cast is safe because option validation allows a quorum only with a SQLite file.
     return opening.startup(member).run(store -> join(opening, (Endpoint.Sqlite) store), null);
   }
@@ -53,17 +53,18 @@ final class QuorumMode implements Mode {
     return member.start() == QuorumConfig.Start.FORCE_NEW;
   }
 
-  private Store join(Opening opening, Endpoint.Sqlite store) throws LogException, StartException {
+  private Store join(StartContext opening, Endpoint.Sqlite store)
+      throws LogException, StartException {
     opening.pages().reached(StartPages.Stage.MEMBERS);
     Quorum quorum;
     try {
-      quorum = Quorum.open(member, store.file(), opening.host().clock(), opening.stopAsked());
+      quorum = Quorum.open(member, store.file(), opening.host().clock(), opening.stopRequested());
     } catch (LogException.Corrupt e) {
       throw Quorum.damaged(member, e);
     }
-    quorum.whenEnded(removed, opening.host().failed());
+    quorum.whenStopped(removed, opening.host().failed());
     cluster = new QuorumCluster(quorum, clientUrls, config.timing().requestTimeout());
-    return opening.read(quorum.log(), cluster);
+    return opening.loadStore(quorum.log(), cluster);
   }
 
   private QuorumMembers members() {
@@ -81,8 +82,8 @@ final class QuorumMode implements Mode {
   }
 
   @Override
-  public SurvivorGate survivorGate(Store store, Host host) {
-    return new SurvivorGate(
+  public LeaderlessGate survivorGate(Store store, Host host) {
+    return new LeaderlessGate(
         store::whenCurrent,
         members()::leaderless,
         config.timing().electionTimeout(),

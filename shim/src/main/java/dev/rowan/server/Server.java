@@ -17,7 +17,7 @@ import dev.rowan.backup.continuous.MissingBackup;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.follow.source.FollowConfig;
+import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.ClientPort;
 import dev.rowan.net.grpc.EventLoops;
@@ -34,7 +34,7 @@ import dev.rowan.store.StoreConfig;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
-import dev.rowan.support.Parts;
+import dev.rowan.support.CloseStack;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import dev.rowan.telemetry.metrics.Metrics;
 import dev.rowan.telemetry.tracing.Tracing;
@@ -71,7 +71,7 @@ public final class Server implements AutoCloseable {
   /** How long in-flight calls may continue after a shutdown signal, as in etcd. */
   private static final Duration STOP_GRACE = Duration.ofSeconds(7);
 
-  private final Parts parts = new Parts();
+  private final CloseStack parts = new CloseStack();
   private final List<ServerServiceDefinition> services = new ArrayList<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private volatile List<URI> clientUrls = List.of();
@@ -86,19 +86,19 @@ public final class Server implements AutoCloseable {
   /**
    * Starts a server. Its threads belong to the calling thread's group.
    *
-   * @param stopAsked completed when the server must stop, which aborts any wait for a database or
-   *     for the other members of a quorum
+   * @param stopRequested completed when the server must stop, which aborts any wait for a database
+   *     or for the other members of a quorum
    * @param failed receives a fatal error, after which the server cannot continue. See {@link Host}
    * @return the server, once it is serving clients
    * @throws StartException if the server can't start. Any components that had already started are
    *     stopped
    */
   public static Server start(
-      ServerConfig config, CompletableFuture<Void> stopAsked, Consumer<Throwable> failed)
+      ServerConfig config, CompletableFuture<Void> stopRequested, Consumer<Throwable> failed)
       throws StartException {
     var server = new Server();
     try {
-      server.open(config, stopAsked, failed);
+      server.open(config, stopRequested, failed);
       return server;
     } catch (StartException | RuntimeException e) {
       server.close();
@@ -107,7 +107,7 @@ public final class Server implements AutoCloseable {
   }
 
   private void open(
-      ServerConfig config, CompletableFuture<Void> stopAsked, Consumer<Throwable> failed)
+      ServerConfig config, CompletableFuture<Void> stopRequested, Consumer<Throwable> failed)
       throws StartException {
     ServerConfig.Addresses addresses = config.addresses();
     boolean reusePort = config.isOn(Flag.SOCKET_REUSE_PORT);
@@ -135,8 +135,8 @@ public final class Server implements AutoCloseable {
         new Host(
             storeThreads, Clock.SYSTEM, MemoryBudget.ofHeap(), metrics, loops::current, failed);
     Mode mode = mode(config);
-    Store store = new Opening(config, host, starting, stopAsked).start(mode, parts);
-    store.awaitServing();
+    Store store = new StartContext(config, host, starting, stopRequested).start(mode, parts);
+    store.suspendLeaseExpiry();
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), config.store(), file);
     }
@@ -152,18 +152,19 @@ public final class Server implements AutoCloseable {
     if (backup == null) {
       MissingBackup.watch(store, config.endsBackup(), metrics.register());
     }
-    var made = new Services(store, mode, config, host, backups);
-    services.addAll(made.all());
-    addLockAndElection(config, made);
+    var storeServices = new Services(store, mode, config, host, backups);
+    services.addAll(storeServices.all());
+    addLockAndElection(config, storeServices);
     Gateway gateway = gateway(config, tracers, threads);
-    Pages pages = made.pages(metrics, checks, threads);
-    made.prepareLogins();
+    Pages pages = storeServices.pages(metrics, checks, threads);
+    storeServices.warmUpLogins();
 
-    parts.add(() -> port.stop(STOP_GRACE, () -> store.endStreams(STOP_GRACE)));
+    parts.add(() -> port.stop(STOP_GRACE, () -> store.closeStreams(STOP_GRACE)));
     store.beginServing();
     port.begin(services);
     Console console = config.isOn(Flag.ENABLE_CONSOLE) ? new Console() : null;
-    clients.serve(Site.forClients(pages, gateway, console, access(config, made::authEnabled)));
+    clients.serve(
+        Site.forClients(pages, gateway, console, access(config, storeServices::authEnabled)));
     monitors.serve(Site.forMetrics(pages));
     if (reusePort) {
       listen(port, addresses, monitors);
@@ -171,7 +172,7 @@ public final class Server implements AutoCloseable {
     parts.add(mode::handOver);
     // As in etcd, a member reports readiness only once the cluster regards it as started.
     // Installers rely on this, because they add the next member as soon as this one is ready.
-    CompletableFuture.anyOf(mode.announced(), stopAsked, removed)
+    CompletableFuture.anyOf(mode.announced(), stopRequested, removed)
         .completeOnTimeout(null, config.timing().requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
         .join();
   }
@@ -201,9 +202,9 @@ public final class Server implements AutoCloseable {
     DeferredQuorum deferred = config.deferredQuorum();
     QuorumConfig quorum =
         deferred == null ? config.quorum() : deferred.read(Startup.restoredMembers(config));
-    FollowConfig source = config.follow();
+    MirrorConfig source = config.follow();
     if (source != null) {
-      return new FollowMode(config, source, () -> advertised(config));
+      return new MirrorMode(config, source, () -> advertised(config));
     }
     return quorum == null
         ? new DatabaseMode(config, () -> advertised(config))
@@ -246,10 +247,11 @@ public final class Server implements AutoCloseable {
    * Adds the Lock and Election services, which call the other services with their caller's
    * credentials.
    */
-  private void addLockAndElection(ServerConfig config, Services made) throws StartException {
+  private void addLockAndElection(ServerConfig config, Services storeServices)
+      throws StartException {
     Channel channel = localChannel(config, CallTracers.none());
-    services.add(made.guarded(new LockService(channel).bindService()));
-    services.add(made.guarded(new ElectionService(channel).bindService()));
+    services.add(storeServices.guarded(new LockService(channel).bindService()));
+    services.add(storeServices.guarded(new ElectionService(channel).bindService()));
   }
 
   private Channel localChannel(ServerConfig config, CallTracers tracers) throws StartException {
@@ -283,7 +285,7 @@ public final class Server implements AutoCloseable {
         tls,
         config.limits(),
         config.keepalive(),
-        ClientPort.BEGIN_MAX);
+        ClientPort.DETECTION_TIMEOUT);
   }
 
   /**

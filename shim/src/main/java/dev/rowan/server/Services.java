@@ -59,7 +59,7 @@ final class Services {
    * Warms up the password hashing code if authentication is enabled. Otherwise the first login
    * would take many times longer than later ones.
    */
-  void prepareLogins() {
+  void warmUpLogins() {
     if (authEnabled()) {
       passwords.warmUp();
     }
@@ -72,7 +72,7 @@ final class Services {
   /** Creates all services except Lock and Election. Each service checks its callers. */
   List<ServerServiceDefinition> all() {
     int messageBytesMax = config.limits().messageBytesMax();
-    var snapshots = new Snapshots(store, config.endpoint().spoolFolder());
+    var snapshots = new Snapshots(store, config.endpoint().spoolDirectory());
     return Stream.of(
             new KvService(store).bindService(),
             WatchService.of(call -> store.watch(Credentials.current(), messageBytesMax, call)),
@@ -110,13 +110,14 @@ final class Services {
 
   /** Returns the fields of etcd's Raft status that are meaningful in Rowan. */
   private JsonObject raftStatus() {
-    Leadership.Place place = store.leadership().place();
+    Leadership.LeaderStatus place = store.leadership().progress();
     JsonObject status = new JsonObject();
     status.addProperty("id", Long.toHexString(store.identity().memberId()));
     status.addProperty("term", place.term());
     status.addProperty("commit", place.index());
     status.addProperty("lead", Long.toHexString(place.leaderId()));
-    status.addProperty("raftState", store.leadership().leads() ? "StateLeader" : "StateFollower");
+    status.addProperty(
+        "raftState", store.leadership().isLeader() ? "StateLeader" : "StateFollower");
     status.addProperty("applied", place.appliedIndex());
     return status;
   }

@@ -63,7 +63,7 @@ public final class Authenticator {
   /** Creates the command that logs in a user whose password has the given hash. */
   public Command<AuthCommand.LoggedIn> login(String name, ByteString hash) {
     return new Command.Auth<>(
-        new AuthCommand.Login(name, hash, jwt == null ? SimpleTokens.letters() : ""));
+        new AuthCommand.Login(name, hash, jwt == null ? SimpleTokens.randomPrefix() : ""));
   }
 
   /** Throws an exception unless the caller is an authenticated user or auth is disabled. */
@@ -82,7 +82,7 @@ public final class Authenticator {
    * Returns whether auth is certainly disabled. Always false for a shared store, because another
    * instance may have just enabled auth.
    */
-  public boolean off() {
+  public boolean isCertainlyDisabled() {
     return !shared() && !store.current().enabled();
   }
 
@@ -90,7 +90,7 @@ public final class Authenticator {
    * Returns whether the permissions may be stale relative to the visible data. If so, reads must
    * wait (T-8).
    */
-  boolean behind() {
+  boolean permissionsMayBeStale() {
     return store.behind();
   }
 
@@ -117,7 +117,7 @@ public final class Authenticator {
    * certificate. Returns an empty string if the caller is unknown.
    */
   public String nameOf(Credentials credentials) {
-    if (caller(credentials) instanceof Caller.Named named) {
+    if (caller(credentials) instanceof Caller.AuthenticatedUser named) {
       return named.name();
     }
     String name = credentials.commonName();
@@ -143,7 +143,7 @@ public final class Authenticator {
     String name = credentials.commonName();
     return name == null
         ? Caller.NOBODY
-        : new Caller.Named(name, state.revision(), Caller.Proof.CERTIFICATE);
+        : new Caller.AuthenticatedUser(name, state.revision(), Caller.Proof.CERTIFICATE);
   }
 
   private @Nullable Caller holder(String token, AuthState state) {
@@ -168,14 +168,14 @@ public final class Authenticator {
                 }
               });
     }
-    return new Caller.Named(user, state.revision(), new Caller.Proof.Token(digest));
+    return new Caller.AuthenticatedUser(user, state.revision(), new Caller.Proof.Token(digest));
   }
 
   /** Returns a permit to read the range, or throws an exception if the caller has no permission. */
   public ReadPermit permitRead(Credentials credentials, ByteString key, ByteString rangeEnd) {
     AuthState state = store.current();
     if (!state.enabled()) {
-      return ReadPermit.FREE;
+      return ReadPermit.UNCONDITIONAL;
     }
     Caller caller = caller(credentials, state);
     state.requireRead(caller, KeyRange.of(key, rangeEnd));
@@ -201,7 +201,7 @@ public final class Authenticator {
   ReadPermit permitRead(Credentials credentials, TxnRequest txn) {
     AuthState state = store.current();
     if (!state.enabled()) {
-      return ReadPermit.FREE;
+      return ReadPermit.UNCONDITIONAL;
     }
     Caller caller = caller(credentials, state);
     for (Compare compare : txn.getCompareList()) {
@@ -220,16 +220,16 @@ public final class Authenticator {
   }
 
   private ReadPermit permit(Caller caller) {
-    return caller instanceof Caller.Named named
+    return caller instanceof Caller.AuthenticatedUser named
         ? ReadPermit.of(store, named.authRevision())
-        : ReadPermit.FREE;
+        : ReadPermit.UNCONDITIONAL;
   }
 
   /**
    * Returns the log position to wait for before validating these credentials, or 0 if there is no
    * need to wait. The wait is needed because another instance may have just issued the token.
    */
-  public long positionToKnow(Credentials credentials) {
+  public long requiredLogPosition(Credentials credentials) {
     String token = credentials.token();
     return token == null || jwt != null || !shared() ? 0 : SimpleTokens.position(token);
   }

@@ -8,7 +8,7 @@ import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
 import dev.rowan.store.apply.StoreState;
-import dev.rowan.store.model.Expiries;
+import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.model.PruningHold;
 import java.time.Duration;
 import java.util.List;
@@ -76,7 +76,7 @@ public final class BackupAccess {
   }
 
   /** Returns the most recent revisions that were not caused by a client. */
-  public Expiries expiries() {
+  public LeaseExpiries expiries() {
     return parts.sequencer.expiries();
   }
 }

@@ -62,9 +62,9 @@ public interface Cluster {
   /**
    * Returns how long compacted rows are retained before this process prunes them.
    *
-   * @param awaited whether a client is waiting for the rows to be pruned
+   * @param clientIsWaiting whether a client is waiting for the rows to be pruned
    */
-  Duration pruneDelay(boolean awaited);
+  Duration pruneDelay(boolean clientIsWaiting);
 
   /** Returns whether this process is responsible for deleting expired rows from the history. */
   boolean expiresHistory();

@@ -37,7 +37,7 @@ public final class InstanceCluster implements Cluster {
   private static final Duration FOLLOWER_PRUNE_DELAY = Duration.ofMinutes(1);
 
   private final String name;
-  private final String place;
+  private final String progress;
   private final Supplier<List<String>> clientUrls;
   private volatile @Nullable Instances instances;
   private @Nullable Failover failover;
@@ -51,13 +51,13 @@ public final class InstanceCluster implements Cluster {
   /**
    * Creates the cluster as seen by this instance.
    *
-   * @param place distinguishes instances that share a log and have the same name
+   * @param progress distinguishes instances that share a log and have the same name
    * @param clientUrls supplies the URLs at which clients reach this instance; called for each
    *     heartbeat
    */
-  public InstanceCluster(String name, String place, Supplier<List<String>> clientUrls) {
+  public InstanceCluster(String name, String progress, Supplier<List<String>> clientUrls) {
     this.name = name;
-    this.place = place;
+    this.progress = progress;
     this.clientUrls = clientUrls;
   }
 
@@ -66,8 +66,8 @@ public final class InstanceCluster implements Cluster {
   }
 
   /** Returns the live instances as of the last query, in the order in which they joined. */
-  public List<InstanceRow> living() {
-    return instances().living();
+  public List<InstanceRow> liveInstances() {
+    return instances().liveInstances();
   }
 
   /** Sends a heartbeat and returns the live instances. Blocks on the database. */
@@ -78,7 +78,7 @@ public final class InstanceCluster implements Cluster {
   @Override
   public void join(RevisionLog log, Clock clock) throws LogException {
     SharedLog shared = log instanceof SharedLog others ? others : null;
-    memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + place : name);
+    memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + progress : name);
     instances = Instances.join(shared, memberId, name, clientUrls, clock);
   }
 
@@ -124,12 +124,13 @@ public final class InstanceCluster implements Cluster {
       own.whenRecovered(() -> register(own.registered(), sequencer));
     }
     if (instances().shared()) {
-      threads.every(Instances.ANNOUNCE_PERIOD, threads.onReader(() -> beat(sequencer))::start);
+      threads.every(
+          Instances.ANNOUNCE_PERIOD, threads.onReader(() -> sendHeartbeat(sequencer))::start);
     }
   }
 
-  private void beat(CommandQueue sequencer) {
-    if (instances().announceAgain() && failover != null) {
+  private void sendHeartbeat(CommandQueue sequencer) {
+    if (instances().tryAnnounce() && failover != null) {
       updateRegistrations(failover.registered(), sequencer);
     }
   }
@@ -142,7 +143,7 @@ public final class InstanceCluster implements Cluster {
   private void updateRegistrations(Set<Long> registered, CommandQueue sequencer) {
     register(registered, sequencer);
     Set<Long> missing = new HashSet<>(registered);
-    living().forEach(instance -> missing.remove(instance.id()));
+    liveInstances().forEach(instance -> missing.remove(instance.id()));
     for (long instanceId : missing) {
       if (absent.contains(instanceId) && instances().leads()) {
         var _ = sequencer.submit(registration(instanceId, false));
@@ -188,11 +189,11 @@ public final class InstanceCluster implements Cluster {
    * pruning.
    */
   @Override
-  public Duration pruneDelay(boolean awaited) {
-    if (instances().alone()) {
+  public Duration pruneDelay(boolean clientIsWaiting) {
+    if (instances().isOnlyInstance()) {
       return Duration.ZERO;
     }
-    return awaited || instances().leads()
+    return clientIsWaiting || instances().leads()
         ? LogPoller.PAUSE_MAX.multipliedBy(2)
         : FOLLOWER_PRUNE_DELAY;
   }
@@ -209,7 +210,7 @@ public final class InstanceCluster implements Cluster {
    */
   private static final class InstanceLeadership implements Leadership {
     /** There is always a leader, and leader changes aren't counted. */
-    private static final Seen SEEN = new Seen(1, 0);
+    private static final Counters SEEN = new Counters(1, 0);
 
     private final Identity identity;
     private final Instances instances;
@@ -227,18 +228,18 @@ public final class InstanceCluster implements Cluster {
     }
 
     @Override
-    public Place place() {
+    public LeaderStatus progress() {
       long applied = position.getAsLong();
-      return new Place(identity.term(), instances.leaderId(), false, applied, applied);
+      return new LeaderStatus(identity.term(), instances.leaderId(), false, applied, applied);
     }
 
     @Override
-    public boolean leads() {
+    public boolean isLeader() {
       return instances.leads();
     }
 
     @Override
-    public Seen seen() {
+    public Counters eventCounts() {
       return SEEN;
     }
 

@@ -51,14 +51,14 @@ final class Instances implements Failover.Peers {
   private final Clock clock;
   private final String name;
   private final Supplier<List<String>> clientUrls;
-  private volatile List<InstanceRow> living;
+  private volatile List<InstanceRow> liveInstances;
 
   /** The sequence number of the last heartbeat that was started. Written under the lock. */
-  private volatile long begun;
+  private volatile long lastStartedHeartbeat;
 
   /** The sequence number of the last heartbeat that succeeded. */
   @GuardedBy("lock")
-  private long ended;
+  private long lastCompletedHeartbeat;
 
   /** The time at which an instance of an earlier version was last seen alive. */
   private volatile long earlierVersionNanos;
@@ -88,7 +88,7 @@ final class Instances implements Failover.Peers {
     this.memberId = memberId;
     this.name = name;
     this.clientUrls = clientUrls;
-    this.living = List.of(self());
+    this.liveInstances = List.of(self());
   }
 
   /**
@@ -122,24 +122,24 @@ final class Instances implements Failover.Peers {
    * @return the instances that were alive at some point during the call
    */
   List<InstanceRow> announce() throws LogException {
-    long before = begun;
+    long before = lastStartedHeartbeat;
     synchronized (this) {
-      if (ended <= before && !left) {
-        begun++;
-        living = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
-        ended = begun;
+      if (lastCompletedHeartbeat <= before && !left) {
+        lastStartedHeartbeat++;
+        liveInstances = revisionLog == null ? List.of(self()) : revisionLog.announce(self());
+        lastCompletedHeartbeat = lastStartedHeartbeat;
         announcedNanos = clock.nanoTime();
         stalled = false;
         if (hasEarlierVersion()) {
           earlierVersionNanos = announcedNanos;
         }
       }
-      return living;
+      return liveInstances;
     }
   }
 
   /** Sends a heartbeat, and returns false if it failed. Blocks on the database. */
-  boolean announceAgain() {
+  boolean tryAnnounce() {
     try {
       List<InstanceRow> _ = announce();
       return true;
@@ -151,7 +151,7 @@ final class Instances implements Failover.Peers {
       // instance to read and to compact.
       if (!stalled
           && !(e instanceof LogException.Full)
-          && clock.nanoTime() - announcedNanos >= SharedLog.INSTANCE_LIVES.toNanos()) {
+          && clock.nanoTime() - announcedNanos >= SharedLog.INSTANCE_TTL.toNanos()) {
         stalled = true;
         log.atWarn()
             .addKeyValue("error", e.getMessage())
@@ -173,7 +173,8 @@ final class Instances implements Failover.Peers {
 
   @Override
   public boolean hasEarlierVersion() {
-    return living.stream().anyMatch(instance -> instance.id() >>> ID_RANDOM_BITS != ID_PREFIX);
+    return liveInstances.stream()
+        .anyMatch(instance -> instance.id() >>> ID_RANDOM_BITS != ID_PREFIX);
   }
 
   @Override
@@ -185,8 +186,8 @@ final class Instances implements Failover.Peers {
    * Returns the live instances in the order in which they joined. The list always includes this
    * instance.
    */
-  List<InstanceRow> living() {
-    return living;
+  List<InstanceRow> liveInstances() {
+    return liveInstances;
   }
 
   /** Returns whether other instances can share the log. */
@@ -195,18 +196,18 @@ final class Instances implements Failover.Peers {
   }
 
   /** Returns whether this is the only live instance. */
-  boolean alone() {
-    return living.size() == 1;
+  boolean isOnlyInstance() {
+    return liveInstances.size() == 1;
   }
 
   /** Returns whether this instance is the leader. */
   boolean leads() {
-    return living.getFirst().id() == id;
+    return liveInstances.getFirst().id() == id;
   }
 
   /** Returns the member id of the leader. */
   long leaderId() {
-    return living.getFirst().memberId();
+    return liveInstances.getFirst().memberId();
   }
 
   /**

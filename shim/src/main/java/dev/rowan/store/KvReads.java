@@ -58,7 +58,7 @@ record KvReads(
    * The maximum number of rows served directly on the event loop. More rows would delay the loop's
    * other calls.
    */
-  private static final int ROWS_AT_ONCE_MAX = 1_000;
+  private static final int EVENT_LOOP_ROWS_MAX = 1_000;
 
   /**
    * The maximum number of rows in a small read. With etcd's default request size limit, such a read
@@ -80,9 +80,9 @@ record KvReads(
   private void rangeNow(
       RangeRequest request, ReadPermit permit, StreamObserver<RangeResponse> reply) {
     Found found = isShort(request) ? find(request) : null;
-    if (found != null && found.selection.ids().length <= ROWS_AT_ONCE_MAX) {
+    if (found != null && found.selection.ids().length <= EVENT_LOOP_ROWS_MAX) {
       @Nullable KeyValue[] rows = values.cached(found.selection.ids());
-      if (!hasGap(rows)) {
+      if (!hasMissingRow(rows)) {
         respond(found, rows, permit, reply);
         return;
       }
@@ -116,9 +116,9 @@ record KvReads(
     }
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
     return request.getCountOnly()
-        || RangePlan.of(request).rowsMax() <= ROWS_AT_ONCE_MAX
+        || RangePlan.of(request).rowsMax() <= EVENT_LOOP_ROWS_MAX
         || range.empty()
-        || index.view().count(range.from(), range.to()) <= ROWS_AT_ONCE_MAX;
+        || index.view().count(range.from(), range.to()) <= EVENT_LOOP_ROWS_MAX;
   }
 
   private Found find(RangeRequest request) {
@@ -144,7 +144,7 @@ record KvReads(
         @Nullable KeyValue[] rows = read.read(found.selection.ids());
         // Rows can be overwritten, compacted and pruned during a read. If any are missing, a read
         // of the latest state is retried.
-        boolean again = request.getRevision() <= 0 && hasGap(rows);
+        boolean again = request.getRevision() <= 0 && hasMissingRow(rows);
         if (!again || attempt == ATTEMPTS_MAX) {
           respond(found, rows, permit, reply);
           return;
@@ -158,13 +158,13 @@ record KvReads(
       @Nullable KeyValue[] rows,
       ReadPermit permit,
       StreamObserver<RangeResponse> reply) {
-    RangeResponse.Builder response = found.selection.answer(rows);
+    RangeResponse.Builder response = found.selection.buildResponse(rows);
     permit.confirm();
     reply.onNext(response.setHeader(identity.header(found.view.revision())).build());
     reply.onCompleted();
   }
 
-  private static boolean hasGap(@Nullable KeyValue[] rows) {
+  private static boolean hasMissingRow(@Nullable KeyValue[] rows) {
     for (@Nullable KeyValue row : rows) {
       if (row == null) {
         return true;
@@ -235,8 +235,8 @@ record KvReads(
   }
 
   private void whenCurrent(boolean serializable, Runnable read, StreamObserver<?> reply) {
-    var answered = LinearizableRead.answering(reply, read);
-    if (serializable && !authenticator.behind()) {
+    var answered = LinearizableRead.reportingErrorsTo(reply, read);
+    if (serializable && !authenticator.permissionsMayBeStale()) {
       answered.run();
     } else {
       gate.accept(answered);

@@ -7,8 +7,8 @@ import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.MetaRows;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.store.failover.Failover;
-import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.KnownState;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.model.RevisionSkip;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,10 +42,10 @@ public final class LostWrites {
    */
   public static RevisionSkip bump(RewindableLog log, long amount, @Nullable KnownState recorded)
       throws LogException {
-    MetaRow ownership = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.OWNERSHIP);
+    MetaRow ownership = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.OWNERSHIP);
     boolean follows =
         ownership != null
-            && !FollowRows.owns(FollowRows.ownership(requireNonNull(ownership.blob())));
+            && !MirrorRows.owns(MirrorRows.ownership(requireNonNull(ownership.blob())));
     boolean lostSwitch =
         recorded != null && recorded.owner() && recorded.revision() > log.head().revision();
     if (follows && !lostSwitch && !Failover.hasReportedLoss(log)) {
@@ -65,13 +65,13 @@ public final class LostWrites {
    */
   public void recover(@Nullable KnownState recorded) throws LogException {
     if (recorded != null) {
-      failover.require(recorded);
+      failover.requestRecovery(recorded);
     }
     parts.sequencer.recover();
   }
 
   /** Schedules {@link #recover} in a running store. May be called from any thread. */
-  public CompletableFuture<?> recoverSoon(KnownState recorded) {
+  public CompletableFuture<?> recoverAsync(KnownState recorded) {
     return parts.sequencer.runBetweenBatches(() -> {
       recover(recorded);
       return recorded;

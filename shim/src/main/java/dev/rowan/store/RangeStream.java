@@ -38,7 +38,7 @@ final class RangeStream {
   private long headerRevision;
   private long revision;
   private ByteString nextKey;
-  private long left;
+  private long keysRemaining;
   private long total = -1;
   private int chunkKeys = FIRST_CHUNK_KEYS;
   private boolean running;
@@ -54,7 +54,7 @@ final class RangeStream {
     this.chunkBytesWanted = chunkBytesWanted;
     this.call = call;
     this.nextKey = request.getKey();
-    this.left = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
+    this.keysRemaining = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
   }
 
   /** Starts sending. Called once the index has caught up and the permission has been checked. */
@@ -76,13 +76,13 @@ final class RangeStream {
       running = true;
     }
     try {
-      reads.largeReads().runPiece(this::sendWhileReady, this::fail);
+      reads.largeReads().runStreamPart(this::sendWhileReady, this::fail);
     } catch (EtcdException rejection) {
       fail(rejection);
     }
   }
 
-  private synchronized void end() {
+  private synchronized void markDone() {
     running = false;
     done = true;
   }
@@ -100,7 +100,7 @@ final class RangeStream {
   }
 
   private void fail(Throwable error) {
-    end();
+    markDone();
     call.onError(error);
   }
 
@@ -114,11 +114,12 @@ final class RangeStream {
       chunkKeys = Math.clamp(rows.length / 2, 1, FIRST_CHUNK_KEYS);
       return;
     }
-    RangeResponse.Builder chunk = selection.answer(rows);
+    RangeResponse.Builder chunk = selection.buildResponse(rows);
     if (total < 0) {
       total = chunk.getCount();
     }
-    boolean last = request.getCountOnly() || !chunk.getMore() || chunk.getKvsCount() >= left;
+    boolean last =
+        request.getCountOnly() || !chunk.getMore() || chunk.getKvsCount() >= keysRemaining;
     advance(chunk);
     RangeResponse.Builder message = RangeResponse.newBuilder().addAllKvs(chunk.getKvsList());
     if (last) {
@@ -132,7 +133,7 @@ final class RangeStream {
     }
     call.onNext(RangeStreamResponse.newBuilder().setRangeResponse(message).build());
     if (last) {
-      end();
+      markDone();
       call.onCompleted();
     }
   }
@@ -141,7 +142,7 @@ final class RangeStream {
     return request.toBuilder()
         .setKey(nextKey)
         .setRevision(revision)
-        .setLimit(Math.min(left, chunkKeys))
+        .setLimit(Math.min(keysRemaining, chunkKeys))
         .setSortTarget(SortTarget.KEY)
         .build();
   }
@@ -151,7 +152,7 @@ final class RangeStream {
     if (keys == 0) {
       return;
     }
-    left -= keys;
+    keysRemaining -= keys;
     nextKey = chunk.getKvs(keys - 1).getKey().concat(ZERO);
     nextKey = UnsafeByteOperations.unsafeWrap(nextKey.toByteArray());
     long bytes = 0;

@@ -13,7 +13,7 @@ public final class ReadPermit {
    * A permit that needs no confirmation, because auth is disabled or the read is made by the server
    * itself.
    */
-  static final ReadPermit FREE = new ReadPermit(null, 0);
+  static final ReadPermit UNCONDITIONAL = new ReadPermit(null, 0);
 
   private final @Nullable AuthStore store;
   private final long authRevision;

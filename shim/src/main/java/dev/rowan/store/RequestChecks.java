@@ -75,12 +75,12 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
 
   /** Validates a transaction (KV-53 to KV-55). */
   void txn(TxnRequest request) {
-    shape(request, txnOpsMax);
+    checkStructure(request, txnOpsMax);
     BranchKeys.check(request.getSuccessList());
     BranchKeys.check(request.getFailureList());
   }
 
-  private void shape(TxnRequest txn, int opsLeft) {
+  private void checkStructure(TxnRequest txn, int opsLeft) {
     int ops =
         Math.max(txn.getCompareCount(), Math.max(txn.getSuccessCount(), txn.getFailureCount()));
     if (ops > opsLeft) {
@@ -101,7 +101,7 @@ public record RequestChecks(int txnOpsMax, int requestBytesMax, long leaseTtlSec
         case REQUEST_RANGE -> range(op.getRequestRange());
         case REQUEST_PUT -> put(op.getRequestPut());
         case REQUEST_DELETE_RANGE -> deleteRange(op.getRequestDeleteRange());
-        case REQUEST_TXN -> shape(op.getRequestTxn(), opsLeft);
+        case REQUEST_TXN -> checkStructure(op.getRequestTxn(), opsLeft);
         case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
       }
     }

@@ -9,7 +9,7 @@ import dev.rowan.base.etcd.Replies;
 import dev.rowan.base.etcd.Version;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.proto.etcdserverpb.AlarmMember;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
@@ -270,7 +270,7 @@ public final class Store implements AutoCloseable {
     var access =
         new WatchRequests.Access() {
           @Override
-          public void whenKnown(LinearizableRead check) {
+          public void whenPermissionsCurrent(LinearizableRead check) {
             if (authenticator.enabled()) {
               whenCurrent(check);
             } else {
@@ -311,7 +311,7 @@ public final class Store implements AutoCloseable {
         new Command.LeaseGrant(grant.build()),
         caller,
         Replies.of(
-            response -> Replies.answer(reply, response),
+            response -> Replies.respond(reply, response),
             t -> {
               if (t instanceof EtcdException rejection
                   && rejection.error() == EtcdError.LEASE_EXISTS) {
@@ -416,7 +416,7 @@ public final class Store implements AutoCloseable {
           LinearizableRead.of(
               read::run,
               rejection -> {
-                if (UpstreamReads.isForSource(rejection)) {
+                if (UpstreamReads.mustReadFromSource(rejection)) {
                   read.run();
                 } else {
                   read.reject(rejection);
@@ -426,7 +426,7 @@ public final class Store implements AutoCloseable {
   }
 
   /** Suspends lease expiry until {@link #beginServing} is called. */
-  public void awaitServing() {
+  public void suspendLeaseExpiry() {
     parts.serving = false;
   }
 
@@ -445,9 +445,9 @@ public final class Store implements AutoCloseable {
 
   /** Returns the response to etcd's Status call (M-1). */
   public StatusResponse status() {
-    LogUpkeep.LogSize size = parts.size.measured();
+    LogMaintenance.LogSize size = parts.size.measured();
     long revision = view().revision();
-    Leadership.Place place = leadership().place();
+    Leadership.LeaderStatus place = leadership().progress();
     StatusResponse.Builder response =
         StatusResponse.newBuilder()
             .setHeader(identity().header(revision))
@@ -506,7 +506,7 @@ public final class Store implements AutoCloseable {
 
   /** Returns whether 80% of the quota is in use. */
   public boolean isNearQuota() {
-    return parts.quota.isNear();
+    return parts.quota.isNearlyFull();
   }
 
   /**
@@ -598,8 +598,8 @@ public final class Store implements AutoCloseable {
    * grace period expires, aborts long database calls and responds to any requests that are still
    * waiting for an unavailable database.
    */
-  public void endStreams(Duration grace) {
-    parts.endStreams(grace);
+  public void closeStreams(Duration grace) {
+    parts.closeStreams(grace);
   }
 
   /**

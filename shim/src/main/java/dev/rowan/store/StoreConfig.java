@@ -61,7 +61,7 @@ public record StoreConfig(
    */
   public record QuotaPolicy(boolean fair, Map<ByteString, Long> limits) {
     /** The size that a SQLite file may reach with the fair policy, as a multiple of the quota. */
-    public static final int FAIR_FILE_FACTOR = StoreSize.SPARSEST_PAGES;
+    public static final int FAIR_FILE_FACTOR = StoreSize.PAGE_OVERHEAD_FACTOR_MAX;
 
     /** As in etcd, the NOSPACE alarm rejects all puts until an operator disarms it. */
     public static final QuotaPolicy ALARM = new QuotaPolicy(false, Map.of());
@@ -99,6 +99,6 @@ public record StoreConfig(
   /** Verifies JSON web tokens. Implementations must be thread-safe. */
   public interface SignedTokens {
     /** Returns the user that a token identifies, or null if the token is invalid. */
-    Caller.@Nullable Named holder(String token);
+    Caller.@Nullable AuthenticatedUser holder(String token);
   }
 }

@@ -19,8 +19,8 @@ import dev.rowan.store.commit.LogPoller;
 import dev.rowan.store.commit.ReadGate;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.compaction.AutoCompaction;
-import dev.rowan.store.compaction.Pace;
 import dev.rowan.store.compaction.Pruner;
+import dev.rowan.store.compaction.PruningPace;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.history.HistoryExpiry;
 import dev.rowan.store.history.HistoryStore;
@@ -37,9 +37,9 @@ import dev.rowan.store.maintenance.LongTasks;
 import dev.rowan.store.maintenance.Quota;
 import dev.rowan.store.maintenance.SizeRefresh;
 import dev.rowan.store.maintenance.StoreSize;
-import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.Leadership;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.quota.EarlyCompaction;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.quota.QuotaReport;
@@ -71,7 +71,7 @@ final class StoreParts {
   private static final Logger LOG = LoggerFactory.getLogger(Store.class);
 
   /** The time allowed for responding to calls that are aborted at shutdown. */
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(1);
+  private static final Duration SHUTDOWN_RESPONSE_TIMEOUT = Duration.ofSeconds(1);
 
   /** The minimum interval between two measurements of the store's size. */
   private static final Duration SIZE_PERIOD = Duration.ofSeconds(1);
@@ -116,7 +116,7 @@ final class StoreParts {
   private final Host host;
   final Cluster cluster;
   private final CompactionHashes compactionHashes;
-  private final Pace pace;
+  private final PruningPace pace;
   private final SizeRefresh sizeRefresh;
 
   /** Null unless the quota policy is fair. */
@@ -146,8 +146,9 @@ final class StoreParts {
     this.config = config;
     this.host = host;
     this.cluster = cluster;
-    HistoryConfig kept = config.history();
-    History pruned = kept == null ? null : log.keepHistory(kept.keys().excluded());
+    HistoryConfig historyConfig = config.history();
+    History retainedHistory =
+        historyConfig == null ? null : log.keepHistory(historyConfig.keys().excluded());
     cluster.join(log, host.clock());
     failover =
         log instanceof RewindableLog rewindable && cluster instanceof InstanceCluster instances
@@ -182,8 +183,9 @@ final class StoreParts {
         fair == null
             ? null
             : new EarlyCompaction(fair, index, sequencer, this::pruneAndMeasure, host.clock());
-    if (pruned != null) {
-      sequencer.keepIn(pruned, Objects.requireNonNull(kept).keys()::keeps);
+    if (retainedHistory != null) {
+      sequencer.retainInHistory(
+          retainedHistory, Objects.requireNonNull(historyConfig).keys()::retains);
     }
     sharing =
         log instanceof SharedLog shared
@@ -209,7 +211,9 @@ final class StoreParts {
             state.alarms(),
             sequencer,
             identity.memberId());
-    pace = new Pace(config.compaction().stepPause(), quota::isNear, host.clock()::nanoTime);
+    pace =
+        new PruningPace(
+            config.compaction().stepPause(), quota::isNearlyFull, host.clock()::nanoTime);
     pruner =
         new Pruner(
             index,
@@ -219,7 +223,7 @@ final class StoreParts {
             pace,
             cluster::pruneDelay,
             compactionHashes::hashedTo,
-            kept == null ? null : kept.keys()::keeps);
+            historyConfig == null ? null : historyConfig.keys()::retains);
     hashes =
         new HashCalls(
             identity,
@@ -235,9 +239,9 @@ final class StoreParts {
         new HistoryStore(log, index, state.values(), config.history(), host.memory(), host.clock());
     history.awaitBeforeReads(sequencer.repair()::await);
     history.markGaps(
-        () -> FollowRows.gaps(state.ownership().committed().all().get(FollowRows.GAPS)));
+        () -> MirrorRows.gaps(state.ownership().committed().all().get(MirrorRows.GAPS)));
     resources = new Resources(index, host.clock());
-    state.publishTo(new Listener());
+    state.setListener(new Listener());
   }
 
   void start() {
@@ -308,7 +312,7 @@ final class StoreParts {
         () -> {
           leases.expire(serving && state.leases() > 0);
           if (owns()) {
-            quota.disarmUnwanted(this::submitInBackground);
+            quota.disarmLeftoverAlarms(this::submitInBackground);
           }
           if (ticks.incrementAndGet() % everyNth == 0) {
             expireTokens();
@@ -336,8 +340,8 @@ final class StoreParts {
    * expires.
    */
   private void expireTokens() {
-    if (!state.meta().auth().tokens().ended().isEmpty()) {
-      submitInBackground(new Command.Auth<>(new AuthCommand.EndTokens()));
+    if (!state.meta().auth().tokens().expired().isEmpty()) {
+      submitInBackground(new Command.Auth<>(new AuthCommand.ExpireTokens()));
     }
   }
 
@@ -349,14 +353,14 @@ final class StoreParts {
           Duration.ZERO,
           () -> {
             sequencer.retryPostponed();
-            return early.step(role.leadership().leads() && owns());
+            return early.step(role.leadership().isLeader() && owns());
           });
     }
     AutoCompaction.of(
             config.compaction().retention(),
             () -> state.index().view().revision(),
             host.clock()::nanoTime,
-            () -> role.leadership().leads() && owns(),
+            () -> role.leadership().isLeader() && owns(),
             (command, reply) -> sequencer.submit(command, Caller.INTERNAL, reply))
         .ifPresent(auto -> threads.every(auto.period(), auto::step));
   }
@@ -373,7 +377,7 @@ final class StoreParts {
    * instance knows.
    */
   boolean owns() {
-    return FollowRows.owns(state.ownership().committed().ownership());
+    return MirrorRows.owns(state.ownership().committed().ownership());
   }
 
   private void pruneAndMeasure(Runnable then) {
@@ -438,11 +442,13 @@ final class StoreParts {
     }
   }
 
-  void endStreams(Duration grace) {
+  void closeStreams(Duration grace) {
     hub.close();
     var _ =
         threads.timer.schedule(
-            this::abortCalls, grace.minus(ANSWER_MAX).toNanos(), TimeUnit.NANOSECONDS);
+            this::abortCalls,
+            grace.minus(SHUTDOWN_RESPONSE_TIMEOUT).toNanos(),
+            TimeUnit.NANOSECONDS);
   }
 
   private void abortCalls() {
@@ -478,7 +484,10 @@ final class StoreParts {
    */
   private void deregister() {
     try {
-      var _ = cluster.deregister(sequencer).get(ANSWER_MAX.toNanos() / 2, TimeUnit.NANOSECONDS);
+      var _ =
+          cluster
+              .deregister(sequencer)
+              .get(SHUTDOWN_RESPONSE_TIMEOUT.toNanos() / 2, TimeUnit.NANOSECONDS);
     } catch (ExecutionException | TimeoutException e) {
       LOG.debug(
           "cannot deregister this instance; the other instances will remove its registration", e);
@@ -493,7 +502,10 @@ final class StoreParts {
    */
   private void leave() {
     try {
-      threads.readers.submit(cluster::leave).get(ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
+      threads
+          .readers
+          .submit(cluster::leave)
+          .get(SHUTDOWN_RESPONSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException | ExecutionException | TimeoutException e) {
       LOG.debug(
           "cannot leave the cluster; the other instances will detect that this instance has "

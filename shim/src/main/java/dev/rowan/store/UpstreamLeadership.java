@@ -10,11 +10,12 @@ import java.util.concurrent.CompletableFuture;
  */
 record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadership {
   @Override
-  public Place place() {
-    Place place = own.place();
+  public LeaderStatus progress() {
+    LeaderStatus progress = own.progress();
     return upstream.hasLeader()
-        ? place
-        : new Place(place.term(), 0, place.learner(), place.index(), place.appliedIndex());
+        ? progress
+        : new LeaderStatus(
+            progress.term(), 0, progress.learner(), progress.index(), progress.appliedIndex());
   }
 
   /**
@@ -22,13 +23,13 @@ record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadersh
    * on the source.
    */
   @Override
-  public boolean leads() {
-    return own.leads();
+  public boolean isLeader() {
+    return own.isLeader();
   }
 
   @Override
-  public Seen seen() {
-    return own.seen();
+  public Counters eventCounts() {
+    return own.eventCounts();
   }
 
   @Override

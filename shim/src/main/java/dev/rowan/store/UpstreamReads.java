@@ -10,7 +10,7 @@ import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.rowanpb.Ownership;
-import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
 import dev.rowan.store.request.Upstream;
@@ -43,13 +43,13 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
         caller,
         Replies.of(
             range ->
-                Replies.answer(
+                Replies.respond(
                     reply, RangeStreamResponse.newBuilder().setRangeResponse(range).build()),
             reply::onError));
   }
 
   boolean isOvertaken() {
-    return FollowRows.isOvertaken(ownership.get());
+    return MirrorRows.isSourceCompactedPastMirror(ownership.get());
   }
 
   private <R> void read(
@@ -60,9 +60,9 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
     }
     locally.accept(
         Replies.of(
-            response -> Replies.answer(reply, response),
+            response -> Replies.respond(reply, response),
             failure -> {
-              if (isForSource(failure)) {
+              if (mustReadFromSource(failure)) {
                 remotely.run();
               } else {
                 reply.onError(failure);
@@ -74,7 +74,7 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
    * Returns whether a waiting read failed because the source was compacted past the mirror's
    * revision. Such a read must be forwarded to the source.
    */
-  static boolean isForSource(Throwable failure) {
+  static boolean mustReadFromSource(Throwable failure) {
     return failure instanceof EtcdException e && e.error() == EtcdError.OWNER_CHANGED;
   }
 
@@ -87,7 +87,7 @@ record UpstreamReads(KvReads local, Upstream upstream, Supplier<Ownership> owner
         Replies.<TxnResponse>of(
             response -> {
               RangeResponse.Builder range = response.getResponses(0).getResponseRange().toBuilder();
-              Replies.answer(reply, range.setHeader(response.getHeader()).build());
+              Replies.respond(reply, range.setHeader(response.getHeader()).build());
             },
             reply::onError));
   }

@@ -31,7 +31,7 @@ class InspectOptionsTest {
   }
 
   private static long millis(String at) throws UsageException {
-    var question = (Inspection.Question.State) parse("show a --at " + at).question();
+    var question = (Inspection.Query.State) parse("show a --at " + at).query();
     return question.at().getTimeMs();
   }
 
@@ -49,7 +49,7 @@ class InspectOptionsTest {
     assertThat(millis("2026-12-18T04:10:00+01:00")).isEqualTo(millis("2026-12-18T03:10:00Z"));
     assertThat(ago("2h")).isBetween(2 * hour, 3 * hour);
     assertThat(ago("1d1h")).isBetween(25 * hour, 26 * hour);
-    assertThat(((Inspection.Question.State) parse("show a --at 17").question()).at().getRevision())
+    assertThat(((Inspection.Query.State) parse("show a --at 17").query()).at().getRevision())
         .isEqualTo(17);
   }
 
@@ -112,9 +112,10 @@ class InspectOptionsTest {
     assertThat(serve.config().isOn(Flag.ENABLE_CONSOLE)).isTrue();
     assertThat(history.retention()).hasHours(24);
     assertThat(history.quotaBytes()).isEqualTo(2L << 30);
-    assertThat(history.keys().keeps("/registry/events/default/a".getBytes(StandardCharsets.UTF_8)))
+    assertThat(
+            history.keys().retains("/registry/events/default/a".getBytes(StandardCharsets.UTF_8)))
         .isFalse();
-    assertThat(history.keys().keeps("/registry/pods/default/a".getBytes(StandardCharsets.UTF_8)))
+    assertThat(history.keys().retains("/registry/pods/default/a".getBytes(StandardCharsets.UTF_8)))
         .isTrue();
     assertThatThrownBy(() ->
             CommandLine.parse(

@@ -36,12 +36,12 @@ class KineOptionsTest {
   }
 
   /** Returns the configuration that results from the server's native flags. */
-  private static ServerConfig served(String line) throws UsageException {
+  private static ServerConfig nativeConfig(String line) throws UsageException {
     return ((Invocation.Serve) CommandLine.parse(List.of(line.split(" ", -1)), Map.of(), false))
         .config();
   }
 
-  private static String said(String endpoint, String flags) throws UsageException {
+  private static String connectionProperties(String endpoint, String flags) throws UsageException {
     Endpoint parsed = config("--endpoint=" + endpoint + " " + flags).endpoint();
     return switch (parsed) {
       case Endpoint.Postgres postgres -> postgres.properties().toString();
@@ -56,17 +56,17 @@ class KineOptionsTest {
 
     assertThat(config(""))
         .isEqualTo(
-            served(
+            nativeConfig(
                     "--endpoint=sqlite://./db/state.db --listen-client-urls=http://0.0.0.0:2379"
                         + " --listen-metrics-urls=http://0.0.0.0:8080 --log-format=console"
                         + " --watch-progress-notify-interval=5s --max-request-bytes=3145728"
                         + " --quota-policy=fair")
-                .inPlaceOf(file));
+                .replacingKine(file));
   }
 
   @Test
-  void parsingDoesNotOpenTheDatabase(@TempDir Path folder) throws Exception {
-    Path file = Files.writeString(folder.resolve("state.db"), "not a database");
+  void parsingDoesNotOpenTheDatabase(@TempDir Path directory) throws Exception {
+    Path file = Files.writeString(directory.resolve("state.db"), "not a database");
 
     assertThat(config("--endpoint=sqlite://" + file).endpoint())
         .isEqualTo(new Endpoint.Sqlite(file));
@@ -124,7 +124,7 @@ class KineOptionsTest {
   })
   void locationOfKineDataIsDerivedFromServerFlags(String flags, String place)
       throws UsageException {
-    assertThat(served(flags).kine().endpoint()).hasToString(place);
+    assertThat(nativeConfig(flags).kine().endpoint()).hasToString(place);
   }
 
   @ParameterizedTest
@@ -171,42 +171,44 @@ class KineOptionsTest {
 
   @Test
   void endpointWithOnlyASchemeUsesKineDefaults() throws UsageException {
-    assertThat(said("postgres://", "")).contains("user=postgres", "password=postgres");
-    assertThat(said("mysql://", "")).contains("user=root");
-    assertThat(said("postgres://", "--ca-file=/dev/null"))
+    assertThat(connectionProperties("postgres://", ""))
+        .contains("user=postgres", "password=postgres");
+    assertThat(connectionProperties("mysql://", "")).contains("user=root");
+    assertThat(connectionProperties("postgres://", "--ca-file=/dev/null"))
         .contains("password=postgres", "sslmode=verify-full");
   }
 
   @Test
   void tlsFlagsApplyToTheDatabase() throws UsageException {
-    assertThat(said("postgres://u:p@h/d", "--ca-file=/dev/null"))
+    assertThat(connectionProperties("postgres://u:p@h/d", "--ca-file=/dev/null"))
         .contains("sslrootcert=/dev/null", "sslmode=verify-full");
-    assertThat(said("postgres://u:p@h/d?sslmode=verify-ca", "--ca-file /dev/null"))
+    assertThat(connectionProperties("postgres://u:p@h/d?sslmode=verify-ca", "--ca-file /dev/null"))
         .contains("sslrootcert=/dev/null", "sslmode=verify-ca");
-    assertThat(said("postgres://u:p@h/d", "--ca-file=/dev/null --skip-verify"))
+    assertThat(connectionProperties("postgres://u:p@h/d", "--ca-file=/dev/null --skip-verify"))
         .contains("sslmode=require")
         .doesNotContain("sslrootcert");
-    assertThat(said("mysql://u:p@tcp(h:1)/d", "--skip-verify")).contains("sslMode=trust");
-    assertThat(said("jdbc:postgresql://h/d", "--ca-file=/dev/null"))
+    assertThat(connectionProperties("mysql://u:p@tcp(h:1)/d", "--skip-verify"))
+        .contains("sslMode=trust");
+    assertThat(connectionProperties("jdbc:postgresql://h/d", "--ca-file=/dev/null"))
         .contains("sslmode=verify-full");
-    assertThat(said("sqlite:///s.db", "--ca-file=/dev/null")).isEqualTo("/s.db");
+    assertThat(connectionProperties("sqlite:///s.db", "--ca-file=/dev/null")).isEqualTo("/s.db");
   }
 
   @Test
   void compactionIsOffByDefault() throws UsageException {
     assertThat(config("").store().compaction().retention())
-        .isEqualTo(served("--name=default").store().compaction().retention());
+        .isEqualTo(nativeConfig("--name=default").store().compaction().retention());
     assertThat(
             config("--compact-interval=5m --compact-min-retain=7").store().compaction().retention())
         .isEqualTo(
-            served("--auto-compaction-mode=revision --auto-compaction-retention=7")
+            nativeConfig("--auto-compaction-mode=revision --auto-compaction-retention=7")
                 .store()
                 .compaction()
                 .retention());
     assertThat(
             config("--compact-interval=5m --compact-min-retain=0").store().compaction().retention())
         .isEqualTo(
-            served("--auto-compaction-mode=revision --auto-compaction-retention=1")
+            nativeConfig("--auto-compaction-mode=revision --auto-compaction-retention=1")
                 .store()
                 .compaction()
                 .retention());

@@ -59,8 +59,8 @@ final class LaunchTest {
   @CsvSource({"LANG, ''", "LANG, C", "LANG, xx_XX.UTF-8", "LC_TIME, xx_XX.UTF-8"})
   @EnabledOnOs(value = OS.LINUX, disabledReason = "on macOS, Java uses UTF-8 in every locale")
   void launcherSelectsUtf8WhenLocaleIsCOrMissing(
-      String variable, String locale, @TempDir Path folder) throws IOException {
-    Path java = script(folder.resolve("java"), "exec locale charmap 2>&1");
+      String variable, String locale, @TempDir Path directory) throws IOException {
+    Path java = script(directory.resolve("java"), "exec locale charmap 2>&1");
     ProcessBuilder launch =
         new ProcessBuilder(
             "sh", "-euc", ". src/main/launcher/launch.sh && launch " + java + " o j n s c");
@@ -122,15 +122,15 @@ final class LaunchTest {
 
   /** On macOS, the java binary on the PATH is a stub that doesn't belong to any JDK. */
   @Test
-  void jdkIsFoundThroughJavaHomeToolOnMacOs(@TempDir Path folder) throws IOException {
-    Path home = Files.createDirectories(folder.resolve("Temurin 25.jdk/Contents/Home"));
+  void jdkIsFoundThroughJavaHomeToolOnMacOs(@TempDir Path directory) throws IOException {
+    Path home = Files.createDirectories(directory.resolve("Temurin 25.jdk/Contents/Home"));
     Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
     script(home.resolve("bin/javac"), "");
-    script(folder.resolve("bin/java"), "");
-    script(folder.resolve("bin/java_home"), "[ \"$*\" = '-v 25+' ] && echo '" + home + "'");
+    script(directory.resolve("bin/java"), "");
+    script(directory.resolve("bin/java_home"), "[ \"$*\" = '-v 25+' ] && echo '" + home + "'");
     ProcessBuilder find = new ProcessBuilder("sh", "-euc", ". ../.mvn/jdk.sh; echo \"$JAVA_HOME\"");
     find.environment().remove("JAVA_HOME");
-    find.environment().put("PATH", folder.resolve("bin") + ":" + System.getenv("PATH"));
+    find.environment().put("PATH", directory.resolve("bin") + ":" + System.getenv("PATH"));
 
     assertThat(Exec.output(find)).isEqualTo(home + "\n");
   }

@@ -24,7 +24,7 @@ final class MainTest {
    */
   private static final String LATE_LIBRARY = "grpc-inprocess";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void errorDuringStartupTerminatesTheProcess() throws Exception {
@@ -37,7 +37,7 @@ final class MainTest {
             "-cp",
             classPathWithout(LATE_LIBRARY),
             Main.class.getName(),
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:0");
 
     assertThat(server.status()).isEqualTo(1);

@@ -74,7 +74,7 @@ class RestoreOptionsTest {
         Objects.requireNonNull(((Invocation.RestoreJob) parse(line, Map.of())).member());
 
     assertThat(member.file()).isEqualTo(Path.of("/d", "rowan.db"));
-    assertThat(member.folder()).isEqualTo(Path.of("/d", "raft"));
+    assertThat(member.directory()).isEqualTo(Path.of("/d", "raft"));
     String other = line.replace("--name a", "--name b") + " --initial-cluster-token=etcd-cluster";
     SeededMember b =
         Objects.requireNonNull(((Invocation.RestoreJob) parse(other, Map.of())).member());

@@ -11,13 +11,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux has systemd")
 class SystemdTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** An abstract socket name starts with a zero byte, which systemd writes as @. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void readinessNotificationIsSentToSystemd(boolean named) throws Exception {
-    String path = folder.resolve("notify").toString();
+    String path = directory.resolve("notify").toString();
     try (NotifySocket socket = new NotifySocket(named ? "\0" + path : path)) {
       Systemd.ready(named ? "@" + path : path);
 

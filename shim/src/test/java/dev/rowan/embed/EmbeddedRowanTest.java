@@ -22,10 +22,10 @@ import org.junit.jupiter.api.io.TempDir;
 final class EmbeddedRowanTest {
   private static final String ANY_PORT = "--listen-client-urls=http://127.0.0.1:0";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private String data() {
-    return "--data-dir=" + folder;
+    return "--data-dir=" + directory;
   }
 
   /** Puts a key through the JSON gateway, and returns the response. */
@@ -113,7 +113,7 @@ final class EmbeddedRowanTest {
 
   @Test
   void failedStartThrowsAndLeavesNoThreads() {
-    try (var first = EmbeddedRowan.start("--data-dir=" + folder.resolve("first"), ANY_PORT)) {
+    try (var first = EmbeddedRowan.start("--data-dir=" + directory.resolve("first"), ANY_PORT)) {
       Set<Thread> before = threads();
 
       assertThatThrownBy(
@@ -144,7 +144,7 @@ final class EmbeddedRowanTest {
     var rowan = EmbeddedRowan.start(data(), ANY_PORT);
     put(rowan.clientUrl());
     try (Connection file =
-            DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("rowan.db"));
+            DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("rowan.db"));
         Statement statement = file.createStatement()) {
       statement.execute("PRAGMA busy_timeout = 30000");
       statement.execute("DELETE FROM head");

@@ -28,8 +28,8 @@ class BatchCodecFuzzTest extends FuzzContract {
 
   @Override
   protected void read(byte[] input) {
-    batchesComeOutAsTheyWentIn(new Choices(input));
-    anyBatchIsReadTheSameAgain(input);
+    checkGeneratedBatchRoundTrips(new Choices(input));
+    checkParsedBatchRoundTrips(input);
   }
 
   private static Batch batch(Choices choices) {
@@ -60,7 +60,7 @@ class BatchCodecFuzzTest extends FuzzContract {
         choices.number());
   }
 
-  private static void batchesComeOutAsTheyWentIn(Choices choices) {
+  private static void checkGeneratedBatchRoundTrips(Choices choices) {
     int bytesMax = 1 + 4 * choices.below(256);
     Batch batch = batch(choices);
 
@@ -73,7 +73,7 @@ class BatchCodecFuzzTest extends FuzzContract {
     assertThat(parts.add(entries.getLast(), LogPosition.NONE)).isEqualTo(batch);
   }
 
-  private static void anyBatchIsReadTheSameAgain(byte[] input) {
+  private static void checkParsedBatchRoundTrips(byte[] input) {
     dev.rowan.proto.rowanpb.Batch entry;
     try {
       entry = dev.rowan.proto.rowanpb.Batch.parseFrom(input);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.proto.rowanpb.Members;
-import dev.rowan.quorum.Bootstrap.Answer;
+import dev.rowan.quorum.Bootstrap.ClusterInfo;
 import dev.rowan.quorum.QuorumConfig.Member;
 import dev.rowan.quorum.QuorumConfig.Start;
 import dev.rowan.quorum.members.MemberIds;
@@ -33,10 +33,10 @@ class BootstrapTest {
   @TempDir Path directory;
 
   /** The response of each running member, by address. */
-  private Map<String, Answer> running = Map.of();
+  private Map<String, ClusterInfo> running = Map.of();
 
   /** The values that {@code running} takes in each later round of queries. */
-  private final Deque<Map<String, Answer>> later = new ArrayDeque<>();
+  private final Deque<Map<String, ClusterInfo>> later = new ArrayDeque<>();
 
   private final List<String> asked = new ArrayList<>();
 
@@ -49,7 +49,8 @@ class BootstrapTest {
     running =
         Map.of(
             "d:3 (TLS)",
-            new Answer(77, members(added(42, A), added(9, C), added(8, d), undialable.build())));
+            new ClusterInfo(
+                77, members(added(42, A), added(9, C), added(8, d), undialable.build())));
 
     RaftConfig raft = bootstrap(Start.JOIN, A, unnamed);
 
@@ -67,24 +68,24 @@ class BootstrapTest {
     assertThat(raft.peers())
         .containsExactly(
             new Peer(3, "[::1]:1", Peer.Role.VOTER), new Peer(-2, "b:3", Peer.Role.VOTER));
-    assertThat(raft.folder()).isEqualTo(folder());
+    assertThat(raft.dir()).isEqualTo(directory());
     assertThat(raft.listeners()).containsExactly(PeerUrl.parse("http://[::1]:2380").listener());
     assertThat(asked).containsExactly("b:3");
   }
 
   @Test
   void directoryOfAnotherProgramIsRejected() throws Exception {
-    Files.createDirectories(folder().resolve("snapshots/2-16-1"));
+    Files.createDirectories(directory().resolve("snapshots/2-16-1"));
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
-        .hasMessageContaining(folder() + " may belong to another program");
+        .hasMessageContaining(directory() + " may belong to another program");
   }
 
   @Test
   void initialMemberCanStartAfterOthersAreRunning() throws Exception {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
-    running = Map.of("b:3", new Answer(clusterId, members(started(B), added(3, A))));
+    running = Map.of("b:3", new ClusterInfo(clusterId, members(started(B), added(3, A))));
 
     assertThat(bootstrap(Start.NEW, A, B).start()).isEqualTo(RaftConfig.Start.NEW);
   }
@@ -96,7 +97,7 @@ class BootstrapTest {
   @Test
   void memberThatLostItsDataCannotBootstrapAgain() {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
-    running = Map.of("b:3", new Answer(clusterId, members(started(B), started(A))));
+    running = Map.of("b:3", new ClusterInfo(clusterId, members(started(B), started(A))));
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
@@ -110,7 +111,7 @@ class BootstrapTest {
   void removedMemberCannotBootstrapAgain() {
     long clusterId = MemberIds.cluster(List.of(3L, -2L));
     Members removed = members(started(B)).toBuilder().addRemoved(3).build();
-    running = Map.of("b:3", new Answer(clusterId, removed));
+    running = Map.of("b:3", new ClusterInfo(clusterId, removed));
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
@@ -119,7 +120,7 @@ class BootstrapTest {
 
   @Test
   void newClusterIsRefusedWhenPeerRunsInAnotherCluster() {
-    running = Map.of("b:3", new Answer(0x77, members(started(B))));
+    running = Map.of("b:3", new ClusterInfo(0x77, members(started(B))));
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
@@ -132,7 +133,7 @@ class BootstrapTest {
 
   @Test
   void restartedInitialMemberKeepsItsPeersWithoutQueryingThem() throws Exception {
-    folderOf(MemberIds.cluster(List.of(3L, -2L)), 3);
+    directoryOf(MemberIds.cluster(List.of(3L, -2L)), 3);
 
     RaftConfig raft = bootstrap(Start.NEW, A, B);
 
@@ -144,7 +145,7 @@ class BootstrapTest {
   /** As in etcd, the flags don't determine the membership once the member has data. */
   @Test
   void storedIdentityTakesPrecedenceOverFlags() throws Exception {
-    folderOf(77, -88);
+    directoryOf(77, -88);
 
     for (Start start : List.of(Start.NEW, Start.JOIN)) {
       RaftConfig raft = bootstrap(start, A, B);
@@ -160,7 +161,7 @@ class BootstrapTest {
   @Test
   void firstMemberKeepsItsIdsWhenInitialClusterFlagIsExtended() throws Exception {
     long clusterId = MemberIds.cluster(List.of(3L));
-    folderOf(clusterId, 3);
+    directoryOf(clusterId, 3);
 
     RaftConfig raft = bootstrap(Start.NEW, A, B, C);
 
@@ -171,7 +172,7 @@ class BootstrapTest {
 
   @Test
   void joiningMemberFindsItsIdByPeerUrls() throws Exception {
-    running = Map.of("c:3", new Answer(77, members(started(C), added(-5, A), started(B))));
+    running = Map.of("c:3", new ClusterInfo(77, members(started(C), added(-5, A), started(B))));
 
     RaftConfig raft = bootstrap(Start.JOIN, A, B, C);
 
@@ -186,7 +187,7 @@ class BootstrapTest {
   @Test
   void joiningMemberRetriesUntilPeerResponds() throws Exception {
     later.add(Map.of());
-    later.add(Map.of("b:3", new Answer(77, members(started(B), added(-5, A)))));
+    later.add(Map.of("b:3", new ClusterInfo(77, members(started(B), added(-5, A)))));
 
     assertThat(bootstrap(Start.JOIN, A, B).memberId()).isEqualTo(-5);
     assertThat(asked).containsExactly("b:3", "b:3", "b:3");
@@ -196,22 +197,22 @@ class BootstrapTest {
   void joiningMemberQueriesNextPeerIfMemberListIsStale() throws Exception {
     running =
         Map.of(
-            "b:3", new Answer(77, members(started(B), started(C))),
-            "c:3", new Answer(77, members(started(B), started(C), added(-5, A))));
+            "b:3", new ClusterInfo(77, members(started(B), started(C))),
+            "c:3", new ClusterInfo(77, members(started(B), started(C), added(-5, A))));
 
     assertThat(bootstrap(Start.JOIN, A, B, C).memberId()).isEqualTo(-5);
   }
 
   @Test
   void joinFailsWhenInitialClusterDiffersFromMemberList() {
-    running = Map.of("b:3", new Answer(77, members(started(B), started(C), added(-5, A))));
+    running = Map.of("b:3", new ClusterInfo(77, members(started(B), started(C), added(-5, A))));
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A, B))
         .isInstanceOf(StartException.class)
         .hasMessage(
             "--initial-cluster: error validating peerURLs: member count is unequal; the cluster has"
                 + " [b=http://b:3, c=http://c:3, (not started)=http://h:2+http://[::1]:1]");
 
-    running = Map.of("b:3", new Answer(77, members(started(B), started(C))));
+    running = Map.of("b:3", new ClusterInfo(77, members(started(B), started(C))));
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A, B))
         .isInstanceOf(StartException.class)
         .hasMessage(
@@ -221,7 +222,7 @@ class BootstrapTest {
 
   @Test
   void memberThatLostItsDataCannotRejoin() {
-    running = Map.of("b:3", new Answer(77, members(started(B), started(A))));
+    running = Map.of("b:3", new ClusterInfo(77, members(started(B), started(A))));
 
     assertThatThrownBy(() -> bootstrap(Start.JOIN, A, B))
         .isInstanceOf(StartException.class)
@@ -243,7 +244,7 @@ class BootstrapTest {
 
   @Test
   void forceNewClusterMakesMemberTheOnlyVoter() throws Exception {
-    folderOf(77, -88);
+    directoryOf(77, -88);
 
     RaftConfig raft = bootstrap(Start.FORCE_NEW, A, B);
 
@@ -257,20 +258,21 @@ class BootstrapTest {
     assertThatThrownBy(() -> bootstrap(Start.FORCE_NEW, A, B))
         .isInstanceOf(StartException.class)
         .hasMessage(
-            "--force-new-cluster: " + folder() + " contains no member log to continue from");
+            "--force-new-cluster: " + directory() + " contains no member log to continue from");
   }
 
   /** The flag would remove the running members, whose data may be newer. */
   @Test
   void forceNewClusterIsRefusedWhileAnotherMemberIsRunning() throws Exception {
-    folderOf(77, A.id());
+    directoryOf(77, A.id());
     RaftConfig raft = bootstrap(Start.FORCE_NEW, A, B);
     Members stored = members(started(A), started(B));
 
-    Bootstrap.checkLast(raft, stored, address -> null);
-    Bootstrap.checkLast(raft, stored, address -> new Bootstrap.Answer(78, stored));
-    assertThatThrownBy(
-            () -> Bootstrap.checkLast(raft, stored, address -> new Bootstrap.Answer(77, stored)))
+    Bootstrap.checkSoleSurvivor(raft, stored, address -> null);
+    Bootstrap.checkSoleSurvivor(raft, stored, address -> new Bootstrap.ClusterInfo(78, stored));
+    assertThatThrownBy(() ->
+            Bootstrap.checkSoleSurvivor(
+                raft, stored, address -> new Bootstrap.ClusterInfo(77, stored)))
         .isInstanceOf(StartException.class)
         .hasMessageStartingWith(
             "--force-new-cluster: member b (%x) of the cluster is still running at "
@@ -279,11 +281,11 @@ class BootstrapTest {
 
   @Test
   void forceNewClusterIsRefusedForRemovedMember() throws Exception {
-    folderOf(77, A.id());
+    directoryOf(77, A.id());
     RaftConfig raft = bootstrap(Start.FORCE_NEW, A, B);
     Members stored = members(started(B)).toBuilder().addRemoved(A.id()).build();
 
-    assertThatThrownBy(() -> Bootstrap.checkLast(raft, stored, address -> null))
+    assertThatThrownBy(() -> Bootstrap.checkSoleSurvivor(raft, stored, address -> null))
         .isInstanceOf(StartException.class)
         .hasMessage(
             "--force-new-cluster: member %x was removed from the cluster, so it cannot continue as the only member"
@@ -292,7 +294,7 @@ class BootstrapTest {
 
   @Test
   void dataDirectoryOfAnotherMemberIsRejected() throws Exception {
-    folderOf(77, -2);
+    directoryOf(77, -2);
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
@@ -305,12 +307,12 @@ class BootstrapTest {
 
   @Test
   void malformedIdentityFileFailsStartupAndIsNamedInError() throws Exception {
-    Files.createDirectories(folder());
-    Files.writeString(folder().resolve("member"), "cluster=xyz\n");
+    Files.createDirectories(directory());
+    Files.writeString(directory().resolve("member"), "cluster=xyz\n");
 
     assertThatThrownBy(() -> bootstrap(Start.NEW, A, B))
         .isInstanceOf(StartException.class)
-        .hasMessageStartingWith(folder().resolve("member") + ": ");
+        .hasMessageStartingWith(directory().resolve("member") + ": ");
   }
 
   private static Members members(dev.rowan.proto.rowanpb.Member... members) {
@@ -335,14 +337,15 @@ class BootstrapTest {
         .build();
   }
 
-  private Path folder() {
-    return directory.resolve(QuorumConfig.FOLDER);
+  private Path directory() {
+    return directory.resolve(QuorumConfig.DIRECTORY);
   }
 
-  private void folderOf(long clusterId, long memberId) throws IOException {
-    Files.createDirectories(folder());
+  private void directoryOf(long clusterId, long memberId) throws IOException {
+    Files.createDirectories(directory());
     Files.writeString(
-        folder().resolve("member"), "cluster=%016x\nmember=%016x\n".formatted(clusterId, memberId));
+        directory().resolve("member"),
+        "cluster=%016x\nmember=%016x\n".formatted(clusterId, memberId));
   }
 
   private RaftConfig bootstrap(Start start, Member... members)
@@ -353,7 +356,7 @@ class BootstrapTest {
             List.of(members),
             start,
             List.of(PeerUrl.parse("http://[::1]:2380")),
-            folder(),
+            directory(),
             RaftConfig.Timing.DEFAULT,
             RaftConfig.Limits.DEFAULT,
             true,
@@ -362,15 +365,15 @@ class BootstrapTest {
     return Bootstrap.raft(
         config,
         null,
-        new Bootstrap.Asking() {
+        new Bootstrap.MemberListQuery() {
           @Override
-          public @Nullable Answer ask(PeerAddress address) {
+          public @Nullable ClusterInfo ask(PeerAddress address) {
             asked.add(address.toString());
             return running.get(address.toString());
           }
 
           @Override
-          public boolean again() {
+          public boolean awaitRetry() {
             boolean more = !later.isEmpty();
             running = more ? later.remove() : running;
             return more;

@@ -1,6 +1,5 @@
 package dev.rowan.quorum;
 
-import dev.rowan.dialects.DatabaseLog;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,9 +8,9 @@ import dev.rowan.base.etcd.StartException;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.Members;
@@ -35,7 +34,7 @@ class FirstStartTest {
   @TempDir Path directory;
 
   /** The response that all other members return, or null if they don't respond. */
-  private Bootstrap.@Nullable Answer answer;
+  private Bootstrap.@Nullable ClusterInfo answer;
 
   @ParameterizedTest
   @ValueSource(
@@ -84,7 +83,8 @@ class FirstStartTest {
     SeededMember restored = restore(TWO);
     Member.Builder self = Member.newBuilder().setId(restored.memberId()).addClientUrls("u");
     answer =
-        new Bootstrap.Answer(restored.clusterId(), Members.newBuilder().addMembers(self).build());
+        new Bootstrap.ClusterInfo(
+            restored.clusterId(), Members.newBuilder().addMembers(self).build());
 
     assertThatThrownBy(() -> start("--name=a")).hasMessageContaining("already been bootstrapped");
   }
@@ -93,8 +93,8 @@ class FirstStartTest {
   @Test
   void restoredFileWithoutRaftDirectoryNeedsMatchingClusterFlags() throws Exception {
     SeededMember restored = restore(TWO);
-    Files.delete(restored.folder().resolve("member"));
-    Files.delete(restored.folder());
+    Files.delete(restored.directory().resolve("member"));
+    Files.delete(restored.directory());
 
     assertThatThrownBy(() -> start(ONE)).hasMessageContaining("was restored for a member");
     assertThat(start(TWO + " --initial-cluster-state=existing").peers()).hasSize(2);
@@ -133,7 +133,7 @@ class FirstStartTest {
   void storeRestoredWithoutMembersStartsAsOneMemberCluster() throws Exception {
     single(false);
 
-    answer = new Bootstrap.Answer(1, Members.getDefaultInstance());
+    answer = new Bootstrap.ClusterInfo(1, Members.getDefaultInstance());
     assertThatThrownBy(() -> start(TWO)).hasMessageContaining("member b runs already");
     answer = null;
     assertThat(start(TWO).peers()).hasSize(1);
@@ -146,8 +146,8 @@ class FirstStartTest {
   private Head single(boolean served) throws Exception {
     try (DatabaseLog log = new Endpoint.Sqlite(file()).open(true)) {
       Head head;
-      try (Filling filling = log.fill()) {
-        head = filling.finish(5, -1, 0);
+      try (BulkLoad bulkLoad = log.beginBulkLoad()) {
+        head = bulkLoad.finish(5, -1, 0);
       }
       if (served) {
         log.append(new Batch(1, head.position(), head.token(), 5, -1, List.of(), List.of()));
@@ -159,8 +159,8 @@ class FirstStartTest {
   private SeededMember restore(String flags) throws Exception {
     SeededMember member =
         requireNonNull(((Invocation.RestoreJob) parse("restore s.db " + flags)).member());
-    try (Filling filling = member.fill(1)) {
-      Head _ = filling.finish(5, -1, 0);
+    try (BulkLoad bulkLoad = member.fill(1)) {
+      Head _ = bulkLoad.finish(5, -1, 0);
     }
     return member;
   }

@@ -28,7 +28,7 @@ class MemberDiscoveryTest {
   void discoveryWaitsForBusyMemberUntilAskedToStop() throws Exception {
     try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
-      Future<Bootstrap.@Nullable Answer> asked =
+      Future<Bootstrap.@Nullable ClusterInfo> asked =
           threads.submit(
               () -> discovery.ask(new PeerAddress("127.0.0.1:" + busy.getLocalPort(), false)));
       try (Socket _ = busy.accept()) {
@@ -52,8 +52,8 @@ class MemberDiscoveryTest {
     }
 
     assertThat(discovery.ask(new PeerAddress("127.0.0.1:" + port, false))).isNull();
-    assertThat(discovery.again()).isTrue();
+    assertThat(discovery.awaitRetry()).isTrue();
     stopAsked.complete(null);
-    assertThatThrownBy(discovery::again).isInstanceOf(StartException.class);
+    assertThatThrownBy(discovery::awaitRetry).isInstanceOf(StartException.class);
   }
 }

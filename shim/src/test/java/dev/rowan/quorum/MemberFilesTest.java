@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.base.etcd.StartException;
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.harness.Suite;
 import dev.rowan.proto.etcdserverpb.ClusterGrpc;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Suite.Ci
 final class MemberFilesTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<SimulatedMember> members = new ArrayList<>();
 
   private interface Damage {
@@ -63,18 +63,18 @@ final class MemberFilesTest {
     SimulatedMember first = create();
     start(Start.NEW, members);
     write(3);
-    Folders.copy(first.folder, folder.resolve("alone"));
+    Directories.copy(first.directory, directory.resolve("alone"));
     grow();
     grow();
     write(20);
     first.crash();
     long newest = write(1);
     crash(members);
-    Folders.copy(folder.resolve("members"), folder.resolve("whole"));
+    Directories.copy(directory.resolve("members"), directory.resolve("whole"));
 
     List<DynamicTest> cases = new ArrayList<>();
-    for (Path name : files(first.folder)) {
-      Path old = folder.resolve("alone").resolve(name);
+    for (Path name : files(first.directory)) {
+      Path old = directory.resolve("alone").resolve(name);
       cases.add(damaged("deleted", name, Files::delete, newest));
       cases.add(damaged("empty", name, file -> Files.write(file, new byte[0]), newest));
       if (Files.exists(old)) {
@@ -90,9 +90,9 @@ final class MemberFilesTest {
         how + " " + name.getFileName(),
         () -> {
           crash(members);
-          Folders.delete(folder.resolve("members"));
-          Folders.copy(folder.resolve("whole"), folder.resolve("members"));
-          damage.to(members.getFirst().folder.resolve(name));
+          Directories.delete(directory.resolve("members"));
+          Directories.copy(directory.resolve("whole"), directory.resolve("members"));
+          damage.to(members.getFirst().directory.resolve(name));
           recoversOrRefuses(members.getFirst(), newest);
         });
   }
@@ -100,16 +100,17 @@ final class MemberFilesTest {
   private void recoversOrRefuses(SimulatedMember member, long newest) {
     try (Runbooks logged = new Runbooks()) {
       start(Start.JOIN, List.of(member));
-      until(() -> !member.runs() || member.serving() != null || logged.report(member.id) != null);
+      until(() ->
+          !member.isRunning() || member.serving() != null || logged.report(member.id) != null);
     }
     assertThat(member.serving()).as("serves alone").isNull();
-    if (member.runs()) {
+    if (member.isRunning()) {
       start(Start.JOIN, members);
       until(() -> log(member).head().revision() == newest);
     } else {
       assertThat(member.failure())
           .isInstanceOf(StartException.class)
-          .hasMessageContaining(member.folder.toString());
+          .hasMessageContaining(member.directory.toString());
     }
   }
 
@@ -123,23 +124,25 @@ final class MemberFilesTest {
     write(1);
     crash(members);
     SimulatedMember member = members.getFirst();
-    Folders.copy(member.folder, folder.resolve("old"));
+    Directories.copy(member.directory, directory.resolve("old"));
     start(Start.NEW, members);
     long newest = write(1);
     until(() -> log(member).head().revision() == newest);
     crash(members);
 
-    for (Path name : files(member.folder)) {
+    for (Path name : files(member.directory)) {
       if (name.endsWith(prefix)) {
         Files.copy(
-            folder.resolve("old").resolve(name), member.folder.resolve(name), REPLACE_EXISTING);
+            directory.resolve("old").resolve(name),
+            member.directory.resolve(name),
+            REPLACE_EXISTING);
       } else if (name.getFileName().toString().matches(prefix + "\\d+")) {
-        Files.delete(member.folder.resolve(name));
+        Files.delete(member.directory.resolve(name));
       }
     }
     start(Start.NEW, List.of(member));
 
-    until(() -> !member.runs());
+    until(() -> !member.isRunning());
     assertThat(member.failure()).hasMessageContaining("outdated");
   }
 
@@ -154,7 +157,7 @@ final class MemberFilesTest {
     long kept = write(2);
     until(() -> log(survivor).head().revision() == kept);
     crash(members);
-    others.forEach(member -> Folders.delete(member.folder));
+    others.forEach(member -> Directories.delete(member.directory));
     for (int elections = 0; elections < 6; elections++) {
       crash(others);
       start(Start.NEW, others);
@@ -163,7 +166,7 @@ final class MemberFilesTest {
 
     start(Start.NEW, List.of(survivor));
 
-    until(() -> !survivor.runs());
+    until(() -> !survivor.isRunning());
     assertThat(survivor.failure())
         .hasMessageContainingAll("store differs", "A restart will not help");
     crash(others);
@@ -172,7 +175,7 @@ final class MemberFilesTest {
   }
 
   private SimulatedMember create() throws IOException {
-    members.add(new SimulatedMember("m" + members.size(), folder.resolve("members"), List.of()));
+    members.add(new SimulatedMember("m" + members.size(), directory.resolve("members"), List.of()));
     return members.getLast();
   }
 
@@ -225,7 +228,7 @@ final class MemberFilesTest {
 
   private static void until(Callable<Boolean> condition) {
     await()
-        .atMost(MemberGroup.PATIENCE)
+        .atMost(MemberGroup.WAIT_MAX)
         .pollInterval(Duration.ofMillis(5))
         .ignoreExceptions()
         .until(condition);

@@ -42,7 +42,7 @@ import java.util.concurrent.TimeUnit;
  * service.
  */
 public final class MemberGroup implements AutoCloseable {
-  public static final Duration PATIENCE = Duration.ofSeconds(60);
+  public static final Duration WAIT_MAX = Duration.ofSeconds(60);
   private static final Duration HEARTBEAT = Duration.ofMillis(50);
 
   /**
@@ -56,7 +56,7 @@ public final class MemberGroup implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(6);
   private static final long CLUSTER_ID = 0xC1;
 
-  private final Path folder;
+  private final Path directory;
   private final boolean strict;
   private final RaftConfig.Timing timing;
   private final List<Member> first = new ArrayList<>();
@@ -75,7 +75,7 @@ public final class MemberGroup implements AutoCloseable {
 
     public ClusterGrpc.ClusterBlockingStub cluster() {
       return ClusterGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+          .withDeadlineAfter(WAIT_MAX.toSeconds(), TimeUnit.SECONDS);
     }
 
     @Override
@@ -87,8 +87,8 @@ public final class MemberGroup implements AutoCloseable {
     }
   }
 
-  private MemberGroup(Path folder, boolean strict, Duration election) {
-    this.folder = folder;
+  private MemberGroup(Path directory, boolean strict, Duration election) {
+    this.directory = directory;
     this.strict = strict;
     timing = new RaftConfig.Timing(HEARTBEAT, election, Duration.ofSeconds(20));
   }
@@ -97,12 +97,12 @@ public final class MemberGroup implements AutoCloseable {
    * Starts a cluster of the given size, with ids starting at 1, and waits until all members have
    * published their names.
    */
-  public static MemberGroup of(int members, Path folder) throws Exception {
-    return of(members, folder, true);
+  public static MemberGroup of(int members, Path directory) throws Exception {
+    return of(members, directory, true);
   }
 
-  public static MemberGroup of(int members, Path folder, boolean strict) throws Exception {
-    return new MemberGroup(folder, strict, ELECTION).begin(members);
+  public static MemberGroup of(int members, Path directory, boolean strict) throws Exception {
+    return new MemberGroup(directory, strict, ELECTION).begin(members);
   }
 
   /**
@@ -110,8 +110,8 @@ public final class MemberGroup implements AutoCloseable {
    * leadership transfer can then win its election before the old leader campaigns again. The first
    * election doesn't wait for this timeout.
    */
-  public static MemberGroup ofLongElections(int members, Path folder) throws Exception {
-    return new MemberGroup(folder, true, Duration.ofSeconds(10)).begin(members);
+  public static MemberGroup ofLongElections(int members, Path directory) throws Exception {
+    return new MemberGroup(directory, true, Duration.ofSeconds(10)).begin(members);
   }
 
   private MemberGroup begin(int members) throws Exception {
@@ -128,7 +128,7 @@ public final class MemberGroup implements AutoCloseable {
 
   private void awaitPublished(int members) {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_MAX)
         .untilAsserted(() ->
             assertThat(running.values())
                 .allSatisfy(one ->
@@ -138,17 +138,17 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   /** Returns a peer URL on which nothing is listening. */
-  public static String nowhere() {
-    return place(Ports.freeAddress());
+  public static String unusedPeerUrl() {
+    return peerUrl(Ports.freeAddress());
   }
 
   /** Returns the peer URL for an address, such as that of a member that hasn't started yet. */
-  public static String place(InetSocketAddress address) {
+  public static String peerUrl(InetSocketAddress address) {
     return "http://" + address.getAddress().getHostAddress() + ":" + address.getPort();
   }
 
   public String url(long id) {
-    return place(Objects.requireNonNull(listens.get(id)));
+    return peerUrl(Objects.requireNonNull(listens.get(id)));
   }
 
   public Running open(long id, InetSocketAddress listen) throws Exception {
@@ -157,7 +157,7 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   public Running open(long id, RaftConfig.Start start) throws Exception {
-    Path home = Files.createDirectories(folder.resolve(Long.toHexString(id)));
+    Path home = Files.createDirectories(directory.resolve(Long.toHexString(id)));
     Membership membership =
         new Membership(start == RaftConfig.Start.JOIN ? List.of() : List.copyOf(first));
     LeaderTracker leaders = new LeaderTracker(Clock.SYSTEM);
@@ -254,7 +254,7 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   /** Changes the address on which a member listens the next time it is opened. */
-  public void moved(long id, InetSocketAddress listen) {
+  public void setListenAddress(long id, InetSocketAddress listen) {
     listens.put(id, listen);
   }
 
@@ -274,16 +274,17 @@ public final class MemberGroup implements AutoCloseable {
    */
   public long awaitLeader() {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_MAX)
         .untilAsserted(() -> {
-          long leader = running.values().iterator().next().members.leadership().place().leaderId();
+          long leader =
+              running.values().iterator().next().members.leadership().progress().leaderId();
           assertThat(running).containsKey(leader);
           assertThat(running.values())
-              .allSatisfy(
-                  one -> assertThat(one.members.leadership().place().leaderId()).isEqualTo(leader));
-          assertThat(member(leader).members.leadership().leads()).isTrue();
+              .allSatisfy(one ->
+                  assertThat(one.members.leadership().progress().leaderId()).isEqualTo(leader));
+          assertThat(member(leader).members.leadership().isLeader()).isTrue();
         });
-    return running.values().iterator().next().members.leadership().place().leaderId();
+    return running.values().iterator().next().members.leadership().progress().leaderId();
   }
 
   public long aFollower() {
@@ -297,7 +298,7 @@ public final class MemberGroup implements AutoCloseable {
    */
   public void awaitRole(long id, Peer.Role role) {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_MAX)
         .untilAsserted(() ->
             assertThat(running.values())
                 .allSatisfy(one ->
@@ -306,9 +307,9 @@ public final class MemberGroup implements AutoCloseable {
   }
 
   /** Waits until the leader considers a stopped member disconnected. */
-  public void awaitMissed(long id) {
+  public void awaitDisconnected(long id) {
     await()
-        .atMost(PATIENCE)
+        .atMost(WAIT_MAX)
         .until(() ->
             running.values().stream()
                 .flatMap(one -> one.raft.progress().stream())

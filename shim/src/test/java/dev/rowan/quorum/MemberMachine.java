@@ -42,7 +42,7 @@ final class MemberMachine implements RaftStateMachine {
   }
 
   @Override
-  public synchronized void passed(LogPosition next) {
+  public synchronized void skipped(LogPosition next) {
     position = next;
   }
 
@@ -71,7 +71,7 @@ final class MemberMachine implements RaftStateMachine {
   }
 
   @Override
-  public ByteString alone(long memberId) {
-    return Membership.alone(memberId);
+  public ByteString soleMemberEntry(long memberId) {
+    return Membership.removeAllExceptEntry(memberId);
   }
 }

@@ -39,7 +39,7 @@ class PeerUrlTest {
     "nonsense, null"
   })
   void memberListUrlIsAcceptedOnlyIfItCanBeDialled(String text, String url) {
-    assertThat(String.valueOf(PeerUrl.listed(text))).isEqualTo(url);
+    assertThat(String.valueOf(PeerUrl.parseListed(text))).isEqualTo(url);
   }
 
   @ParameterizedTest

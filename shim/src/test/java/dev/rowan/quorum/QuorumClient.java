@@ -53,7 +53,7 @@ final class QuorumClient {
   private final Map<String, Long> acknowledged = new HashMap<>();
 
   /** The highest revision that each member has returned in a response. */
-  private final Map<SimulatedMember, Long> shown = new HashMap<>();
+  private final Map<SimulatedMember, Long> highestRevisionSeen = new HashMap<>();
 
   private long newestRevision = 1;
   private int writes;
@@ -65,7 +65,7 @@ final class QuorumClient {
    * The earliest time at which the lock's lease may expire. This is one TTL after the last
    * acknowledged renewal was sent.
    */
-  private Deadline leaseEnd = Clock.SYSTEM.after(Duration.ZERO);
+  private Deadline leaseExpiry = Clock.SYSTEM.after(Duration.ZERO);
 
   Set<String> acknowledged() {
     return acknowledged.keySet();
@@ -97,7 +97,7 @@ final class QuorumClient {
       assertThat(revision).as("a write's revision").isGreaterThan(newestRevision);
       newestRevision = revision;
       acknowledged.put(key, revision);
-      shown.put(member, revision);
+      highestRevisionSeen.put(member, revision);
     }
     return response != null;
   }
@@ -127,11 +127,11 @@ final class QuorumClient {
     assertThat(keys.entrySet())
         .as("acknowledged writes at %s", member)
         .containsAll(acknowledged.entrySet());
-    assertThat(lease == 0 || keys.containsKey(LOCK) || leaseEnd.hasPassed())
+    assertThat(lease == 0 || keys.containsKey(LOCK) || leaseExpiry.hasPassed())
         .as("a renewed lease keeps its key at %s", member)
         .isTrue();
     newestRevision = response.getHeader().getRevision();
-    shown.put(member, newestRevision);
+    highestRevisionSeen.put(member, newestRevision);
     return keys;
   }
 
@@ -141,7 +141,7 @@ final class QuorumClient {
    */
   private static @Nullable RangeResponse range(@Nullable SimulatedMember member) {
     LocalServer serving = member == null ? null : member.serving();
-    if (serving == null || !serving.store().leadership().place().learner()) {
+    if (serving == null || !serving.store().leadership().progress().learner()) {
       return call(member, KVGrpc::newBlockingStub, kv -> kv.range(ALL));
     }
     var current = new CompletableFuture<Boolean>();
@@ -165,13 +165,13 @@ final class QuorumClient {
     Deadline end = Clock.SYSTEM.after(LEASE_TTL);
     if (lease == 0) {
       lease = putLeased(member, LOCK, LEASE_TTL);
-      leaseEnd = end;
-    } else if (leaseEnd.remaining().compareTo(LEASE_TTL.multipliedBy(2).dividedBy(3)) < 0) {
+      leaseExpiry = end;
+    } else if (leaseExpiry.remaining().compareTo(LEASE_TTL.multipliedBy(2).dividedBy(3)) < 0) {
       LeaseKeepAliveResponse renewed = call(member, LeaseGrpc::newStub, this::renew);
       if (renewed != null && renewed.getTTL() > 0) {
-        leaseEnd = end;
+        leaseExpiry = end;
       } else if (renewed != null) {
-        assertThat(leaseEnd.hasPassed()).as("a renewed lease exists at %s", member).isTrue();
+        assertThat(leaseExpiry.hasPassed()).as("a renewed lease exists at %s", member).isTrue();
         lease = 0;
       }
     }
@@ -212,7 +212,7 @@ final class QuorumClient {
    * highest revision that the surviving member has returned.
    */
   void continueWith(SimulatedMember survivor) {
-    newestRevision = shown.getOrDefault(survivor, 1L);
+    newestRevision = highestRevisionSeen.getOrDefault(survivor, 1L);
     acknowledged.values().removeIf(revision -> revision > newestRevision);
     lease = 0;
   }

@@ -32,14 +32,14 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
   private static final long CLUSTER = 0x77;
   private static final int PORT = Ports.free();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final CommandRelay relay = new CommandRelay(1, () -> ByteString.EMPTY);
 
   @Override
   public RevisionLog open() throws LogException {
     try {
       return QuorumLog.open(
-          folder.resolve("rowan.db"), config(CLUSTER), new Membership(List.of()), relay, relay);
+          directory.resolve("rowan.db"), config(CLUSTER), new Membership(List.of()), relay, relay);
     } catch (RaftException e) {
       throw new AssertionError(e);
     }
@@ -53,7 +53,7 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
     return new RaftConfig(
         clusterId,
         1,
-        folder.resolve("raft"),
+        directory.resolve("raft"),
         new InetSocketAddress(InetAddress.getLoopbackAddress(), PORT),
         List.of(new Peer(1, "127.0.0.1:" + PORT, Peer.Role.VOTER)),
         RaftConfig.Start.NEW,
@@ -71,7 +71,7 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
     RaftConfig.Limits small = new RaftConfig.Limits(1 << 16, 100, 1 << 18, 1_000, 100, 1 << 20);
     log =
         QuorumLog.open(
-            folder.resolve("rowan.db"),
+            directory.resolve("rowan.db"),
             config(CLUSTER, small),
             new Membership(List.of()),
             relay,
@@ -104,7 +104,7 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
 
     assertThatThrownBy(() ->
             QuorumLog.open(
-                folder.resolve("rowan.db"), config(9), new Membership(List.of()), relay, relay))
+                directory.resolve("rowan.db"), config(9), new Membership(List.of()), relay, relay))
         .isInstanceOf(LogException.Conflict.class)
         .hasMessageContaining(
             "belongs to cluster 0000000000000077, but this member belongs to cluster");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class QuorumMachineTest {
   private static final long CLUSTER = 7;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static ByteString entry(Batch batch) {
     return Entry.newBuilder()
@@ -47,7 +47,7 @@ final class QuorumMachineTest {
 
   @Test
   void applyFailsWhenStoreHasDivergedFromOtherMembers() throws Exception {
-    try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
+    try (MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       machine.apply(new LogPosition(1, 0), entry(next(machine.head())));
       Head head = machine.head();
@@ -67,8 +67,8 @@ final class QuorumMachineTest {
 
   @Test
   void corruptSnapshotIsNotInstalled() throws Exception {
-    Path received = Files.writeString(folder.resolve("received-1-7"), "no state of anybody's");
-    try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
+    Path received = Files.writeString(directory.resolve("received-1-7"), "no state of anybody's");
+    try (MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       machine.apply(new LogPosition(1, 0), entry(next(machine.head())));
       Head head = machine.head();
@@ -89,9 +89,9 @@ final class QuorumMachineTest {
    */
   @Test
   void installedSnapshotReplacesLocalState() throws Exception {
-    Path copy = folder.resolve("received-1-1");
-    try (MemberFile other = MemberFile.open(folder.resolve("other.db"), CLUSTER);
-        MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
+    Path copy = directory.resolve("received-1-1");
+    try (MemberFile other = MemberFile.open(directory.resolve("other.db"), CLUSTER);
+        MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine others = new QuorumMachine(other, new Membership(List.of()));
       others.apply(new LogPosition(1, 0), entry(next(others.head())));
       others.apply(new LogPosition(1, 1), entry(next(others.head())));
@@ -104,16 +104,16 @@ final class QuorumMachineTest {
       assertThat(machine.head()).isEqualTo(others.head());
       assertThat(machine.applied()).isEqualTo(position);
       assertThatThrownBy(before::size).isInstanceOf(IllegalStateException.class);
-      assertThat(file.settledLog()).isNotEqualTo(before);
-      assertThat(file.settledLog().head()).isEqualTo(others.head());
+      assertThat(file.logAfterReplace()).isNotEqualTo(before);
+      assertThat(file.logAfterReplace().head()).isEqualTo(others.head());
     }
   }
 
   /** The estimate must include the history, because the disk needs room for the whole snapshot. */
   @Test
   void snapshotSizeEstimateIncludesHistory() throws Exception {
-    Path copy = folder.resolve("copy.db");
-    try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
+    Path copy = directory.resolve("copy.db");
+    try (MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       Batches batches = new Batches(machine.head());
       LogRow row = batches.put(ByteString.EMPTY, ByteString.copyFrom(new byte[1 << 19]));
@@ -130,7 +130,7 @@ final class QuorumMachineTest {
 
   @Test
   void batchForOutdatedHeadIsSkipped() throws Exception {
-    try (MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
+    try (MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       Head before = machine.head();
       machine.apply(new LogPosition(1, 0), entry(next(before)));

@@ -2,7 +2,7 @@ package dev.rowan.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.SmallDisk;
 import dev.rowan.harness.Suite;
@@ -25,12 +25,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Suite.Seeds
 final class QuorumSimulationTest {
 
-  private static final int HISTORIES = Integer.getInteger("rowan.quorum.histories", 8) / 2;
+  private static final int SCENARIOS = Integer.getInteger("rowan.quorum.histories", 8) / 2;
 
   /** Several scenarios run concurrently because they spend most of their time waiting. */
-  private static final int AT_A_TIME = Integer.getInteger("rowan.quorum.parallel", 4);
+  private static final int PARALLELISM = Integer.getInteger("rowan.quorum.parallel", 4);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** Half of the scenarios run on small disks that can fill up. Only root can mount such disks. */
   @ParameterizedTest
@@ -43,16 +43,16 @@ final class QuorumSimulationTest {
     if (fillsDisks) {
       SmallDisk.mount(1).close();
     }
-    long first = Seed.get() + (fillsDisks ? HISTORIES : 0);
-    List<Future<Integer>> histories = new ArrayList<>();
+    long first = Seed.get() + (fillsDisks ? SCENARIOS : 0);
+    List<Future<Integer>> scenarios = new ArrayList<>();
     List<String> broken = new ArrayList<>();
     int runbooks = 0;
-    try (ExecutorService threads = Executors.newFixedThreadPool(AT_A_TIME)) {
-      for (int i = 0; i < HISTORIES; i++) {
+    try (ExecutorService threads = Executors.newFixedThreadPool(PARALLELISM)) {
+      for (int i = 0; i < SCENARIOS; i++) {
         long seed = first + i;
-        histories.add(threads.submit(() -> run(seed, fillsDisks)));
+        scenarios.add(threads.submit(() -> run(seed, fillsDisks)));
       }
-      for (Future<Integer> history : histories) {
+      for (Future<Integer> history : scenarios) {
         try {
           runbooks += history.get();
         } catch (ExecutionException e) {
@@ -63,14 +63,14 @@ final class QuorumSimulationTest {
     }
 
     System.out.printf(
-        "%d histories, %d broke a promise, %d runbooks%n", HISTORIES, broken.size(), runbooks);
+        "%d histories, %d broke a promise, %d runbooks%n", SCENARIOS, broken.size(), runbooks);
     assertThat(broken).isEmpty();
   }
 
   private int run(long seed, boolean fillsDisks) throws Exception {
-    Path own = folder.resolve("history-" + seed);
+    Path own = directory.resolve("history-" + seed);
     int runbooks = SimulatedQuorum.run(seed, Files.createDirectory(own), fillsDisks);
-    Folders.delete(own);
+    Directories.delete(own);
     return runbooks;
   }
 }

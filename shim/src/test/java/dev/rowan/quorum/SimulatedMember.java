@@ -36,7 +36,7 @@ final class SimulatedMember implements AutoCloseable {
 
   final String name;
   final TcpProxy proxy;
-  final Path folder;
+  final Path directory;
   private final List<String> flags;
   private final InetSocketAddress listen = Ports.freeAddress();
 
@@ -60,27 +60,27 @@ final class SimulatedMember implements AutoCloseable {
   SimulatedMember(String name, Path parent, List<String> flags) throws IOException {
     this.name = name;
     this.flags = flags;
-    folder = parent.resolve(name);
+    directory = parent.resolve(name);
     proxy = new TcpProxy(listen);
   }
 
   String url() {
-    return MemberGroup.place(proxy.address());
+    return MemberGroup.peerUrl(proxy.address());
   }
 
   /** Starts the member in the background, unless it is already running. */
   void start(QuorumConfig.Start how, List<SimulatedMember> cluster) {
-    if (runs()) {
+    if (isRunning()) {
       return;
     }
     List<String> all = new ArrayList<>(flags);
     all.addAll(
         List.of(
             "--name=" + name,
-            "--data-dir=" + folder,
+            "--data-dir=" + directory,
             "--heartbeat-interval=" + TIMING.heartbeat().toMillis(),
             "--election-timeout=" + TIMING.election().toMillis(),
-            "--listen-peer-urls=" + MemberGroup.place(listen),
+            "--listen-peer-urls=" + MemberGroup.peerUrl(listen),
             cluster.stream()
                 .map(each -> each.name + "=" + each.url())
                 .collect(Collectors.joining(",", "--initial-cluster=", "")),
@@ -89,27 +89,28 @@ final class SimulatedMember implements AutoCloseable {
               case JOIN -> "--initial-cluster-state=existing";
               case FORCE_NEW -> "--force-new-cluster";
             }));
-    CompletableFuture<Void> asked = new CompletableFuture<>();
-    stop = asked;
+    CompletableFuture<Void> stopRequested = new CompletableFuture<>();
+    stop = stopRequested;
     failure = null;
-    process = Thread.ofPlatform().name(name).start(() -> run(all, asked));
+    process = Thread.ofPlatform().name(name).start(() -> run(all, stopRequested));
   }
 
-  private void run(List<String> all, CompletableFuture<Void> asked) {
+  private void run(List<String> all, CompletableFuture<Void> stopRequested) {
     try {
       deleteLock();
       ServerConfig config = ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
       QuorumConfig quorum =
-          LocalServer.with(Objects.requireNonNull(config.quorum()), TIMING, LIMITS);
-      try (var member = LocalServer.member(config, quorum, asked, why -> end(asked, why))) {
+          LocalServer.withTimingAndLimits(Objects.requireNonNull(config.quorum()), TIMING, LIMITS);
+      try (var member =
+          LocalServer.member(config, quorum, stopRequested, why -> fail(stopRequested, why))) {
         id = member.store().identity().memberId();
         joined = true;
         serving = member;
-        asked.join();
+        stopRequested.join();
         serving = null;
       }
     } catch (Exception e) {
-      end(asked, e);
+      fail(stopRequested, e);
     }
   }
 
@@ -118,7 +119,7 @@ final class SimulatedMember implements AutoCloseable {
    * real process would release the lock on exit.
    */
   private void deleteLock() throws IOException {
-    Path log = folder.resolve("raft/log");
+    Path log = directory.resolve("raft/log");
     if (Files.isDirectory(log)) {
       try (Stream<Path> groups = Files.list(log)) {
         for (Path group : groups.filter(Files::isDirectory).toList()) {
@@ -128,10 +129,10 @@ final class SimulatedMember implements AutoCloseable {
     }
   }
 
-  private void end(CompletableFuture<Void> asked, Throwable why) {
-    if (!asked.isDone()) {
+  private void fail(CompletableFuture<Void> stopRequested, Throwable why) {
+    if (!stopRequested.isDone()) {
       failure = why;
-      asked.complete(null);
+      stopRequested.complete(null);
     }
   }
 
@@ -143,7 +144,7 @@ final class SimulatedMember implements AutoCloseable {
     }
   }
 
-  boolean runs() {
+  boolean isRunning() {
     return process != null && process.isAlive();
   }
 
@@ -178,7 +179,7 @@ final class SimulatedMember implements AutoCloseable {
   String state() {
     LocalServer now = serving;
     if (now == null) {
-      return "%s %x%s".formatted(name, id, runs() ? " starts" : " is down: " + failure);
+      return "%s %x%s".formatted(name, id, isRunning() ? " starts" : " is down: " + failure);
     }
     RaftMember member = ((QuorumLog) StoreInternals.log(now.store())).member();
     return "%s %x %s %s %s"

@@ -7,7 +7,7 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
 import dev.rowan.backup.archive.ArchiveImage;
 import dev.rowan.backup.archive.ArchiveKeys;
-import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.bucket.BucketConfig;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.base.etcd.EtcdError;
@@ -73,7 +73,7 @@ final class SimulatedQuorum {
   private static final int STEPS = 14;
   private static final int MEMBERS_MAX = 5;
   private static final int DISK_MEGABYTES = 512;
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration WAIT_MAX = Duration.ofSeconds(40);
 
   /** The errors that prove that a membership change was not applied. */
   private static final Set<String> REFUSALS =
@@ -86,7 +86,7 @@ final class SimulatedQuorum {
           .collect(Collectors.toSet());
 
   private final Random random;
-  private final Path folder;
+  private final Path directory;
   private final List<String> flags = new ArrayList<>();
   private final List<String> steps = new ArrayList<>();
   private final QuorumClient client = new QuorumClient();
@@ -104,7 +104,7 @@ final class SimulatedQuorum {
    * The members as they would be if the last membership change was applied. This differs from
    * {@code members} while the outcome of that change is unknown.
    */
-  private Map<SimulatedMember, Boolean> perhaps = members;
+  private Map<SimulatedMember, Boolean> tentativeMembers = members;
 
   /** The members that a forced recovery abandoned. Their responses provide no guarantees. */
   private final Set<SimulatedMember> lost = new HashSet<>();
@@ -117,8 +117,8 @@ final class SimulatedQuorum {
 
   private int runbooks;
 
-  private SimulatedQuorum(long seed, Path folder, boolean fillsDisks) throws IOException {
-    this.folder = folder;
+  private SimulatedQuorum(long seed, Path directory, boolean fillsDisks) throws IOException {
+    this.directory = directory;
     random = new Random(new Random(seed).nextLong());
     disks = fillsDisks ? new HashMap<>() : null;
     flags.add("--initial-cluster-token=history-" + seed);
@@ -127,14 +127,14 @@ final class SimulatedQuorum {
     // the runbook.
     flags.add("--strict-reconfig-check=" + (random.nextInt(4) != 0));
     if (random.nextBoolean()) {
-      archive = Files.createDirectories(folder.resolve("archive"));
+      archive = Files.createDirectories(directory.resolve("archive"));
       flags.addAll(List.of("--backup-url=" + archive.toUri(), "--backup-interval=200ms"));
     }
   }
 
   /** Runs one scenario, and returns how many times it needed the runbook. */
-  static int run(long seed, Path folder, boolean fillsDisks) throws Exception {
-    SimulatedQuorum quorum = new SimulatedQuorum(seed, folder, fillsDisks);
+  static int run(long seed, Path directory, boolean fillsDisks) throws Exception {
+    SimulatedQuorum quorum = new SimulatedQuorum(seed, directory, fillsDisks);
     try {
       quorum.run();
       return quorum.runbooks;
@@ -160,9 +160,9 @@ final class SimulatedQuorum {
     members.keySet().forEach(member -> member.start(Start.NEW, cluster(member)));
     failDisk();
     for (int i = 0; i < STEPS; i++) {
-      client.holdLock(any(known(), member -> member.serving() != null));
+      client.holdLock(pickRandom(known(), member -> member.serving() != null));
       step();
-      checkNoneEnded();
+      checkNoneExited();
     }
     settle(majority());
     settle(known());
@@ -173,10 +173,10 @@ final class SimulatedQuorum {
   private void step() throws Exception {
     switch (random.nextInt(20)) {
       case 0, 1 -> writes();
-      case 2 -> client.read(any(all, member -> !lost.contains(member)));
-      case 3, 4 -> crash(any(known(), SimulatedMember::runs));
-      case 5 -> start(any(all, member -> !member.runs()));
-      case 6 -> cut(any(known(), SimulatedMember::runs));
+      case 2 -> client.read(pickRandom(all, member -> !lost.contains(member)));
+      case 3, 4 -> crash(pickRandom(known(), SimulatedMember::isRunning));
+      case 5 -> start(pickRandom(all, member -> !member.isRunning()));
+      case 6 -> cut(pickRandom(known(), SimulatedMember::isRunning));
       case 7 -> moveLeader();
       case 8, 9 -> add();
       case 10, 11 -> promote();
@@ -193,7 +193,8 @@ final class SimulatedQuorum {
   private SimulatedMember create() throws IOException {
     SmallDisk disk = disks == null ? null : SmallDisk.mount(DISK_MEGABYTES);
     var member =
-        new SimulatedMember("m" + (all.size() + 1), disk == null ? folder : disk.folder(), flags);
+        new SimulatedMember(
+            "m" + (all.size() + 1), disk == null ? directory : disk.directory(), flags);
     all.add(member);
     if (disks != null) {
       disks.put(member, disk);
@@ -202,7 +203,9 @@ final class SimulatedQuorum {
   }
 
   private List<SimulatedMember> known() {
-    return Stream.concat(members.keySet().stream(), perhaps.keySet().stream()).distinct().toList();
+    return Stream.concat(members.keySet().stream(), tentativeMembers.keySet().stream())
+        .distinct()
+        .toList();
   }
 
   /** Returns the members to list in a member's --initial-cluster. */
@@ -214,11 +217,11 @@ final class SimulatedQuorum {
    * Picks a random matching member, or null if there is none. Always consumes one random number, so
    * that later choices depend only on the seed.
    */
-  private @Nullable SimulatedMember any(
+  private @Nullable SimulatedMember pickRandom(
       Collection<SimulatedMember> among, Predicate<SimulatedMember> wanted) {
     List<SimulatedMember> found = among.stream().filter(wanted).toList();
-    int drawn = random.nextInt(Integer.MAX_VALUE);
-    return found.isEmpty() ? null : found.get(drawn % found.size());
+    int choice = random.nextInt(Integer.MAX_VALUE);
+    return found.isEmpty() ? null : found.get(choice % found.size());
   }
 
   private static @Nullable SimulatedMember leader(Collection<SimulatedMember> among) {
@@ -234,14 +237,14 @@ final class SimulatedQuorum {
   }
 
   private void crash(@Nullable SimulatedMember member) {
-    if (member != null && member.runs()) {
+    if (member != null && member.isRunning()) {
       steps.add("crash " + member);
       member.crash();
     }
   }
 
   private void killUnderSupervisor() {
-    SimulatedMember member = any(known(), SimulatedMember::runs);
+    SimulatedMember member = pickRandom(known(), SimulatedMember::isRunning);
     crash(member);
     start(member);
   }
@@ -256,13 +259,13 @@ final class SimulatedQuorum {
     StalledDisk.Part part = List.of(StalledDisk.Part.values()).get(random.nextInt(3));
     settle(known());
     SimulatedMember victim =
-        any(members.keySet(), member -> members.get(member) && member.leads() == ofLeader);
+        pickRandom(members.keySet(), member -> members.get(member) && member.leads() == ofLeader);
     QuorumLog log = victim == null ? null : victim.log();
     List<SimulatedMember> healthy =
         members.keySet().stream().filter(member -> member != victim).toList();
     if (log == null
         || !isMajority(healthy, members)
-        || !soon(Duration.ofSeconds(3), this::allVote)) {
+        || !holdsWithin(Duration.ofSeconds(3), this::allAgreeOnVoters)) {
       return;
     }
     SmallDisk disk = fills && disks != null ? disks.get(victim) : null;
@@ -272,7 +275,7 @@ final class SimulatedQuorum {
       try (var _ = new StalledDisk(log, part)) {
         // Pause after the write, so that the sequencer's idle maintenance is the first operation to
         // block on the disk.
-        var _ = soon(Duration.ofMillis(300), () -> false);
+        var _ = holdsWithin(Duration.ofMillis(300), () -> false);
         writeDespiteDisk(healthy, () -> {});
       }
     } else {
@@ -286,7 +289,7 @@ final class SimulatedQuorum {
   }
 
   /** Returns whether every member's set of voters matches the operator's list. */
-  private boolean allVote() {
+  private boolean allAgreeOnVoters() {
     return members.keySet().stream()
         .map(SimulatedMember::log)
         .allMatch(log -> log != null && log.member().voters().equals(voters(members)));
@@ -321,18 +324,19 @@ final class SimulatedQuorum {
 
   private void moveLeader() {
     SimulatedMember leader = leader(known());
-    SimulatedMember next = any(known(), member -> member.serving() != null && !member.leads());
+    SimulatedMember next =
+        pickRandom(known(), member -> member.serving() != null && !member.leads());
     QuorumLog log = leader == null ? null : leader.log();
     if (log != null && next != null) {
       steps.add("move the leader to " + next);
       CompletableFuture<Void> moved = log.member().transferLeadership(next.id);
-      until("the transfer ends", () -> moved.isDone() || !leader.runs());
+      until("the transfer ends", () -> moved.isDone() || !leader.isRunning());
     }
   }
 
   private void writes() {
     int count = 1 + random.nextInt(16);
-    SimulatedMember member = any(known(), each -> each.serving() != null);
+    SimulatedMember member = pickRandom(known(), each -> each.serving() != null);
     int done = 0;
     while (done < count && client.write(member)) {
       done++;
@@ -352,10 +356,11 @@ final class SimulatedQuorum {
   private Set<String> archivedKeys(Path location) throws LogException {
     Set<String> keys = new HashSet<>();
     try (Archive opened =
-        new ArchiveConfig(new BucketConfig.Folder(location), ArchiveKeys.NONE).open()) {
-      Chain chain = Chain.find(opened, null);
+        new ArchiveConfig(new BucketConfig.Directory(location), ArchiveKeys.NONE).open()) {
+      RestoreChain chain = RestoreChain.find(opened, null);
       if (chain != null) {
-        try (ArchiveImage image = ArchiveImage.download(opened, chain, folder, Progress.IGNORED)) {
+        try (ArchiveImage image =
+            ArchiveImage.download(opened, chain, directory, Progress.IGNORED)) {
           image.rows(row -> keys.add(row.key().toStringUtf8()), Progress.IGNORED);
         }
       }
@@ -365,10 +370,10 @@ final class SimulatedQuorum {
     }
   }
 
-  private void checkNoneEnded() {
+  private void checkNoneExited() {
     for (SimulatedMember member : members.keySet()) {
       Throwable failure = member.failure();
-      if (failure != null && member.joined() && perhaps.containsKey(member)) {
+      if (failure != null && member.joined() && tentativeMembers.containsKey(member)) {
         throw new AssertionError(member + " ended: " + failure, failure);
       }
     }
@@ -390,12 +395,12 @@ final class SimulatedQuorum {
     if (members.containsKey(added)) {
       start(added);
       // Raft takes two entries to add the member as a learner, and two more to promote it.
-      disturbAfter(leader(known()), random.nextInt(8), () -> false);
+      injectFaultAfter(leader(known()), random.nextInt(8), () -> false);
     }
   }
 
   private void promote() throws Exception {
-    SimulatedMember learner = any(members.keySet(), member -> !members.get(member));
+    SimulatedMember learner = pickRandom(members.keySet(), member -> !members.get(member));
     if (learner != null) {
       var request = MemberPromoteRequest.newBuilder().setID(learner.id).build();
       change("promote " + learner, stub -> stub.memberPromote(request), learner, true);
@@ -403,7 +408,7 @@ final class SimulatedQuorum {
   }
 
   private void remove() throws Exception {
-    SimulatedMember gone = Objects.requireNonNull(any(members.keySet(), member -> true));
+    SimulatedMember gone = Objects.requireNonNull(pickRandom(members.keySet(), member -> true));
     var request = MemberRemoveRequest.newBuilder().setID(gone.id).build();
     change("remove " + gone, stub -> stub.memberRemove(request), gone, null);
     if (random.nextBoolean() && !known().contains(gone)) {
@@ -424,25 +429,25 @@ final class SimulatedQuorum {
       throws Exception {
     SimulatedMember leader = leader(known());
     LocalServer serving = leader == null ? null : leader.serving();
-    if (serving == null || !perhaps.equals(members)) {
+    if (serving == null || !tentativeMembers.equals(members)) {
       return;
     }
     steps.add(step);
-    perhaps = new LinkedHashMap<>(members);
-    perhaps.compute(changed, (member, before) -> votes);
+    tentativeMembers = new LinkedHashMap<>(members);
+    tentativeMembers.compute(changed, (member, before) -> votes);
     Future<?> answer = change.apply(ClusterGrpc.newFutureStub(serving.channel()));
-    disturbAfter(leader, 1 + random.nextInt(6), answer::isDone);
-    until("the change is answered", () -> answer.isDone() || !leader.runs());
+    injectFaultAfter(leader, 1 + random.nextInt(6), answer::isDone);
+    until("the change is answered", () -> answer.isDone() || !leader.isRunning());
     if (answer.state() == Future.State.SUCCESS) {
       steps.add("done");
-      members = perhaps;
+      members = tentativeMembers;
       if (answer.resultNow() instanceof MemberAddResponse response) {
         changed.id = response.getMember().getID();
       }
     } else if (answer.state() == Future.State.FAILED) {
       String error = String.valueOf(Status.fromThrowable(answer.exceptionNow()).getDescription());
       steps.add(error);
-      perhaps = REFUSALS.contains(error) ? members : perhaps;
+      tentativeMembers = REFUSALS.contains(error) ? members : tentativeMembers;
     }
   }
 
@@ -450,9 +455,9 @@ final class SimulatedQuorum {
    * Waits up to a second for the leader's log to grow by {@code entries}. If it does, crashes or
    * partitions a random member.
    */
-  private void disturbAfter(@Nullable SimulatedMember leader, int entries, Callable<Boolean> over)
-      throws Exception {
-    SimulatedMember victim = any(known(), member -> true);
+  private void injectFaultAfter(
+      @Nullable SimulatedMember leader, int entries, Callable<Boolean> over) throws Exception {
+    SimulatedMember victim = pickRandom(known(), member -> true);
     boolean crashes = random.nextBoolean();
     QuorumLog log = leader == null ? null : leader.log();
     if (log == null) {
@@ -460,7 +465,7 @@ final class SimulatedQuorum {
     }
     long wanted = log.member().status().lastIndex() + entries;
     Callable<Boolean> grown = () -> log.member().status().lastIndex() >= wanted;
-    if (soon(Duration.ofSeconds(1), () -> grown.call() || over.call()) && grown.call()) {
+    if (holdsWithin(Duration.ofSeconds(1), () -> grown.call() || over.call()) && grown.call()) {
       steps.add("after " + entries + " entries");
       if (crashes) {
         crash(victim);
@@ -475,7 +480,7 @@ final class SimulatedQuorum {
    * crashed.
    */
   private void replaceWhileOneIsDown() throws Exception {
-    SimulatedMember absent = any(known(), member -> member.runs() && !member.leads());
+    SimulatedMember absent = pickRandom(known(), member -> member.isRunning() && !member.leads());
     crash(absent);
     add();
     settle(majority());
@@ -501,13 +506,14 @@ final class SimulatedQuorum {
    */
   private void recover() throws Exception {
     SimulatedMember survivor =
-        any(members.keySet(), member -> member.joined() && perhaps.containsKey(member));
+        pickRandom(
+            members.keySet(), member -> member.joined() && tentativeMembers.containsKey(member));
     if (survivor == null) {
       return;
     }
     crash(survivor);
     for (int moves = random.nextInt(4); moves > 0; moves--) {
-      var _ = soon(Duration.ofSeconds(1), () -> leader(known()) != null);
+      var _ = holdsWithin(Duration.ofSeconds(1), () -> leader(known()) != null);
       moveLeader();
     }
     client.continueWith(survivor);
@@ -522,14 +528,14 @@ final class SimulatedQuorum {
     }
     steps.add("force " + survivor);
     survivor.start(Start.FORCE_NEW, cluster(survivor));
-    until("the survivor serves", () -> client.read(survivor) || !survivor.runs());
-    if (!survivor.runs()) {
+    until("the survivor serves", () -> client.read(survivor) || !survivor.isRunning());
+    if (!survivor.isRunning()) {
       return false;
     }
     lost.addAll(all);
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
-    perhaps = members;
+    tentativeMembers = members;
     // Wait for the archive to catch up. The flag that lets the survivor continue the archive is in
     // effect only until the next restart.
     until("the survivor takes a write", () -> client.write(survivor));
@@ -542,13 +548,13 @@ final class SimulatedQuorum {
    */
   private void lostMembersReturn() throws Exception {
     List<SimulatedMember> returning = all.stream().filter(lost::contains).toList();
-    SimulatedMember survivor = any(known(), SimulatedMember::runs);
+    SimulatedMember survivor = pickRandom(known(), SimulatedMember::isRunning);
     if (random.nextBoolean()) {
       crash(survivor);
     }
-    all.forEach(member -> member.proxy.join());
+    all.forEach(member -> member.proxy.heal());
     returning.stream().filter(SimulatedMember::joined).forEach(this::start);
-    var _ = soon(Duration.ofSeconds(1), () -> leader(returning) != null);
+    var _ = holdsWithin(Duration.ofSeconds(1), () -> leader(returning) != null);
     for (int left = random.nextInt(24); left > 0 && client.writeUnchecked(leader(returning)); ) {
       left--;
     }
@@ -559,10 +565,10 @@ final class SimulatedQuorum {
   private List<SimulatedMember> majority() {
     List<SimulatedMember> down = new ArrayList<>(known());
     List<SimulatedMember> up =
-        new ArrayList<>(down.stream().filter(SimulatedMember::runs).toList());
+        new ArrayList<>(down.stream().filter(SimulatedMember::isRunning).toList());
     down.removeAll(up);
     Collections.shuffle(down, new Random(random.nextLong()));
-    while (!down.isEmpty() && !(isMajority(up, members) && isMajority(up, perhaps))) {
+    while (!down.isEmpty() && !(isMajority(up, members) && isMajority(up, tentativeMembers))) {
       up.add(down.removeLast());
     }
     return up;
@@ -572,7 +578,7 @@ final class SimulatedQuorum {
     long running =
         up.stream()
             .filter(member -> member.joined() && list.getOrDefault(member, false))
-            .filter(perhaps::containsKey)
+            .filter(tentativeMembers::containsKey)
             .count();
     return running > Collections.frequency(list.values(), true) / 2;
   }
@@ -583,7 +589,7 @@ final class SimulatedQuorum {
    */
   private void settle(Collection<SimulatedMember> up) throws Exception {
     steps.add("settle " + up);
-    all.forEach(member -> member.proxy.join());
+    all.forEach(member -> member.proxy.heal());
     try (Runbooks logged = new Runbooks()) {
       until(
           "a running majority takes writes, unless its members disagree about the voters",
@@ -609,7 +615,7 @@ final class SimulatedQuorum {
   }
 
   private void keepRunning(Collection<SimulatedMember> up) {
-    checkNoneEnded();
+    checkNoneExited();
     up.stream()
         .filter(member -> member.failure() == null || !member.joined())
         .forEach(member -> member.start(Start.JOIN, cluster(member)));
@@ -622,13 +628,13 @@ final class SimulatedQuorum {
   private boolean needsRunbook(Runbooks logged, Collection<SimulatedMember> up) {
     List<Runbooks.Report> reports =
         up.stream()
-            .filter(member -> member.joined() && member.runs())
+            .filter(member -> member.joined() && member.isRunning())
             .map(member -> logged.report(member.id))
             .toList();
     if (reports.isEmpty() || reports.contains(null)) {
       return false;
     }
-    return Stream.of(members, perhaps)
+    return Stream.of(members, tentativeMembers)
         .map(SimulatedQuorum::voters)
         .anyMatch(listed -> reports.stream().anyMatch(report -> !report.agreesWith(listed)));
   }
@@ -684,23 +690,23 @@ final class SimulatedQuorum {
         }
       }
     }
-    assertThat(listed).as("the members").isIn(members, perhaps);
+    assertThat(listed).as("the members").isIn(members, tentativeMembers);
     members = listed;
-    perhaps = listed;
+    tentativeMembers = listed;
     return true;
   }
 
   private static void until(String promise, Callable<Boolean> condition) {
-    assertThat(soon(PATIENCE, condition)).as(promise).isTrue();
+    assertThat(holdsWithin(WAIT_MAX, condition)).as(promise).isTrue();
   }
 
-  private static boolean soon(Duration atMost, Callable<Boolean> condition) {
+  private static boolean holdsWithin(Duration atMost, Callable<Boolean> condition) {
     try {
       await()
           .dontCatchUncaughtExceptions()
           .pollInSameThread()
           .pollDelay(Duration.ZERO)
-          .pollInterval(Duration.ofMillis(atMost.equals(PATIENCE) ? 10 : 1))
+          .pollInterval(Duration.ofMillis(atMost.equals(WAIT_MAX) ? 10 : 1))
           .atMost(atMost)
           .until(condition);
       return true;

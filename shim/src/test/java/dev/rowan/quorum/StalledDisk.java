@@ -2,12 +2,12 @@ package dev.rowan.quorum;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import dev.rowan.dialects.sqlite.MemberFile;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 
 /** Blocks a running member's access to its store file, to its Raft log, or to both. */
-final class StalledDisk implements RaftMeasures.Observer, AutoCloseable {
+final class StalledDisk implements RaftMetrics.Observer, AutoCloseable {
   enum Part {
     FILE,
     LOG,
@@ -44,7 +44,7 @@ final class StalledDisk implements RaftMeasures.Observer, AutoCloseable {
   }
 
   @Override
-  public void answered(long peerId, long nanos) {}
+  public void pingCompleted(long peerId, long nanos) {}
 
   @Override
   public void received(long nanos, long syncNanos) {}

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how the console's files are served to a browser. */
 class ConsoleTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final HttpClient client = HttpClient.newHttpClient();
   private EmbeddedRowan server;
 
@@ -28,7 +28,7 @@ class ConsoleTest {
   void start() throws Exception {
     server =
         SingleServer.start(
-            folder,
+            directory,
             "--enable-console",
             "--host-whitelist=127.0.0.1",
             "--cors=https://pages.example");
@@ -144,7 +144,7 @@ class ConsoleTest {
   @Test
   void consoleIsDisabledByDefault() throws Exception {
     server.close();
-    server = SingleServer.start(folder);
+    server = SingleServer.start(directory);
 
     assertThat(get("/console/").statusCode()).isEqualTo(404);
     assertThat(get("/console").statusCode()).isEqualTo(404);

@@ -1,6 +1,5 @@
 package dev.rowan.server;
 
-import dev.rowan.store.StoreInternals;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,6 +7,7 @@ import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.backup.continuous.MissingBackup;
 import dev.rowan.proto.rowanpb.ArchiveNote;
 import dev.rowan.store.Store;
+import dev.rowan.store.StoreInternals;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.request.Command;
 import java.nio.file.Path;
@@ -20,8 +20,8 @@ final class EndedBackupTest {
    * follower.
    */
   @Test
-  void followerMarksBackupAsEndedOnceItBecomesLeader(@TempDir Path folder) throws Exception {
-    try (var members = new TwoMembers(folder)) {
+  void followerMarksBackupAsEndedOnceItBecomesLeader(@TempDir Path directory) throws Exception {
+    try (var members = new TwoMembers(directory)) {
       Store follower = members.other.instance;
       var note =
           ArchiveNote.newBuilder().setClusterId(follower.head().clusterId()).setUrl("file:///a");
@@ -33,11 +33,13 @@ final class EndedBackupTest {
       members.other.access.leaderless = true;
 
       MissingBackup.watch(follower, true, SmallStore.host().metrics().register());
-      assertThat(ArchiveNotes.read(StoreInternals.log(follower)).note().getUrl()).isEqualTo("file:///a");
+      assertThat(ArchiveNotes.read(StoreInternals.log(follower)).note().getUrl())
+          .isEqualTo("file:///a");
       members.other.access.leaderless = false;
       members.lead(members.other);
 
-      await().until(() -> ArchiveNotes.read(StoreInternals.log(follower)).note().getUrl().isEmpty());
+      await()
+          .until(() -> ArchiveNotes.read(StoreInternals.log(follower)).note().getUrl().isEmpty());
     }
   }
 }

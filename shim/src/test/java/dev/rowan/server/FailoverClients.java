@@ -57,7 +57,7 @@ final class FailoverClients {
    * The change that the servers reported for each revision. Every put has a revision of its own.
    */
   @GuardedBy("this")
-  private final Map<Long, String> meanings = new HashMap<>();
+  private final Map<Long, String> changesByRevision = new HashMap<>();
 
   private final Map<String, Long> revisions = new HashMap<>();
   private final Map<ByteString, Long> acknowledged = new HashMap<>();
@@ -134,7 +134,7 @@ final class FailoverClients {
             .compact(CompactionRequest.newBuilder().setRevision(revision).build()));
   }
 
-  boolean haveAnswers() {
+  boolean allCallsDone() {
     calls.removeIf(Future::isDone);
     return calls.isEmpty();
   }
@@ -149,7 +149,7 @@ final class FailoverClients {
   private synchronized void observe(KeyValue row) {
     String value = row.getValue().toStringUtf8();
     String meaning = value.isEmpty() ? "a deletion" : row.getKey().toStringUtf8() + "=" + value;
-    String before = meanings.putIfAbsent(row.getModRevision(), meaning);
+    String before = changesByRevision.putIfAbsent(row.getModRevision(), meaning);
     if (before != null && !before.equals(meaning)) {
       violations.add(
           "revision %d has two meanings: %s and %s"

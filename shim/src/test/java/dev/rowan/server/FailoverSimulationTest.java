@@ -31,15 +31,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Ci
 @Suite.Seeds
 class FailoverSimulationTest {
-  private static final int HISTORIES = Integer.getInteger("rowan.failover.histories", 40);
+  private static final int SCENARIOS = Integer.getInteger("rowan.failover.histories", 40);
 
   /** The number of scenarios that run concurrently. Each one spends most of its time waiting. */
   private static final int PARALLEL = 4;
 
   /** With at least this many scenarios, every kind of event must occur at least once. */
-  private static final int COVERING = 200;
+  private static final int FULL_COVERAGE_SCENARIOS = 200;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
   private final Set<String> seen = ConcurrentHashMap.newKeySet();
@@ -49,13 +49,13 @@ class FailoverSimulationTest {
   void noRevisionIsReusedAndSurvivingInstancesLoseNoWrite() {
     long first = Seed.get();
     try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
-      LongStream.range(first, first + HISTORIES).forEach(seed -> threads.execute(() -> run(seed)));
+      LongStream.range(first, first + SCENARIOS).forEach(seed -> threads.execute(() -> run(seed)));
     }
     if (!failures.isEmpty()) {
       throw failures.element();
     }
-    System.out.println(HISTORIES + " histories: " + new TreeSet<>(seen));
-    if (HISTORIES >= COVERING) {
+    System.out.println(SCENARIOS + " histories: " + new TreeSet<>(seen));
+    if (SCENARIOS >= FULL_COVERAGE_SCENARIOS) {
       assertThat(seen)
           .containsAll(Stream.of(Fault.values()).map(Fault::name).toList())
           .contains("loss", "replay without a skip", "switchover", "former primary rejected");
@@ -67,7 +67,7 @@ class FailoverSimulationTest {
       return;
     }
     String repeat = Seed.option(seed) + " -Drowan.failover.histories=1";
-    try (var history = new SimulatedFailovers(seed, folder.resolve("" + seed), seen, true)) {
+    try (var history = new SimulatedFailovers(seed, directory.resolve("" + seed), seen, true)) {
       try {
         history.run();
       } catch (RuntimeException | Error e) {
@@ -84,14 +84,14 @@ class FailoverSimulationTest {
    */
   @Test
   void simulationDetectsReusedRevisionsWhenRecoveryIsDisabled() throws Exception {
-    try (var history = new SimulatedFailovers(1, folder, seen, false)) {
+    try (var history = new SimulatedFailovers(1, directory, seen, false)) {
       assertThatThrownBy(history::loseWriteAndContinue).hasMessageContaining("has two meanings");
     }
   }
 
   @Test
   void deletedKeyDoesNotReappearWhenPromotedStandbyMissedPruning() throws Exception {
-    try (var history = new SimulatedFailovers(68606659, folder, seen, true)) {
+    try (var history = new SimulatedFailovers(68606659, directory, seen, true)) {
       history.pruneDeletionAfterPromotion();
     }
   }

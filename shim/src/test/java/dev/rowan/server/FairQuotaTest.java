@@ -44,13 +44,13 @@ final class FairQuotaTest {
   private static final String QUOTA = "--quota-backend-bytes=" + QUOTA_BYTES;
   private static final String LARGE = "x".repeat(100_000);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** How far the server's clock is ahead of real time. */
   private final AtomicLong nanos = new AtomicLong();
 
   private LocalServer start(String... flags) throws Exception {
-    List<String> all = new ArrayList<>(List.of("--data-dir=" + folder, "--unsafe-no-fsync"));
+    List<String> all = new ArrayList<>(List.of("--data-dir=" + directory, "--unsafe-no-fsync"));
     all.addAll(List.of(flags));
     Host host = Host.of(new MemoryBudget(8 << 20, 2 << 20, 8 << 20, 1 << 20), _ -> {});
     return LocalServer.single(all, host.withClock(() -> System.nanoTime() + nanos.get()));
@@ -208,8 +208,7 @@ final class FairQuotaTest {
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(ints = {500, 1_000})
-  void floodOfSmallUpdatesIsRefusedButOtherWritesSucceed(int valueBytes)
-      throws Exception {
+  void floodOfSmallUpdatesIsRefusedButOtherWritesSucceed(int valueBytes) throws Exception {
     int quotaBytes = 2 << 20;
     String value = "x".repeat(valueBytes);
     int objects = (int) (0.64 * quotaBytes / (valueBytes + 100));

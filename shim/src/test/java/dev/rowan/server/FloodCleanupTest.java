@@ -34,7 +34,7 @@ final class FloodCleanupTest {
   private static final String FINALIZER = "\"finalizers\":[\"a\"],";
   private static final String TERMINATING = DELETED + FINALIZER;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private LocalServer server;
   private KVGrpc.KVBlockingStub kv;
@@ -43,7 +43,7 @@ final class FloodCleanupTest {
     server =
         LocalServer.single(
             List.of(
-                "--data-dir=" + folder,
+                "--data-dir=" + directory,
                 "--unsafe-no-fsync",
                 "--quota-policy=fair",
                 "--quota-limits=" + limits,

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Ci
 @Suite.Seeds
 class FloodSimulationTest {
-  private static final int HISTORIES = Integer.getInteger("rowan.flood.histories", 8);
+  private static final int SCENARIOS = Integer.getInteger("rowan.flood.histories", 8);
 
   /**
    * The number of scenarios that run concurrently. Each one spends most of its time waiting for
@@ -33,7 +33,7 @@ class FloodSimulationTest {
    */
   private static final int PARALLEL = 8;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.HOURS)
@@ -41,7 +41,7 @@ class FloodSimulationTest {
     long first = Seed.get();
     Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {
-      LongStream.range(first, first + HISTORIES)
+      LongStream.range(first, first + SCENARIOS)
           .forEach(seed -> threads.execute(() -> run(seed, failures)));
     }
     assertThat(failures).isEmpty();
@@ -49,7 +49,7 @@ class FloodSimulationTest {
 
   private void run(long seed, Queue<AssertionError> failures) {
     String repeat = Seed.option(seed) + " -Drowan.flood.histories=1";
-    try (var history = new SimulatedFloods(seed, folder.resolve("" + seed), "fair")) {
+    try (var history = new SimulatedFloods(seed, directory.resolve("" + seed), "fair")) {
       try {
         history.run();
       } catch (RuntimeException | Error e) {
@@ -62,7 +62,7 @@ class FloodSimulationTest {
 
   @Test
   void simulationDetectsThatAlarmPolicyStopsTheCluster() throws Exception {
-    try (var history = new SimulatedFloods(0, folder, "alarm")) {
+    try (var history = new SimulatedFloods(0, directory, "alarm")) {
       assertThatThrownBy(history::run).hasMessageContaining("database space exceeded");
     }
   }

@@ -66,13 +66,13 @@ class ForwardedCallsTest {
   private static final PutRequest OTHER_PUT =
       PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("other")).build();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private TwoMembers members;
-  private int asked;
+  private int forwardedCalls;
 
   @BeforeEach
   void open() throws Exception {
-    members = new TwoMembers(folder);
+    members = new TwoMembers(directory);
     members.lead(members.one);
     members.one.serve();
     members.other.serve();
@@ -87,12 +87,12 @@ class ForwardedCallsTest {
    * Asserts that the response has the follower's header, and that the follower called the leader
    * exactly once (C-5).
    */
-  private <R extends Message> R here(R response) {
+  private <R extends Message> R assertForwarded(R response) {
     Object header = response.getField(response.getDescriptorForType().findFieldByName("header"));
     long revision = ((ResponseHeader) header).getRevision();
     assertThat(revision).isPositive();
     assertThat(header).isEqualTo(members.other.instance.identity().header(revision));
-    assertThat(members.other.calls.get()).isEqualTo(++asked);
+    assertThat(members.other.calls.get()).isEqualTo(++forwardedCalls);
     return response;
   }
 
@@ -104,11 +104,11 @@ class ForwardedCallsTest {
   void kvCallsAreForwardedToLeader() {
     KVBlockingStub kv = KVGrpc.newBlockingStub(members.other.channel());
 
-    assertThat(here(kv.put(put("a"))).getHeader().getRevision()).isEqualTo(2);
-    var again = here(kv.put(put("b").toBuilder().setPrevKv(true).build()));
+    assertThat(assertForwarded(kv.put(put("a"))).getHeader().getRevision()).isEqualTo(2);
+    var again = assertForwarded(kv.put(put("b").toBuilder().setPrevKv(true).build()));
     assertThat(again.getPrevKv().getValue().toStringUtf8()).isEqualTo("a");
     TxnResponse txn =
-        here(
+        assertForwarded(
             kv.txn(
                 TxnRequest.newBuilder()
                     .addSuccess(RequestOp.newBuilder().setRequestPut(put("c")))
@@ -125,11 +125,13 @@ class ForwardedCallsTest {
     assertThat(txn.getResponses(1).getResponseTxn().getHeader())
         .isEqualTo(ResponseHeader.getDefaultInstance());
     DeleteRangeResponse deleted =
-        here(kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).setPrevKv(true).build()));
+        assertForwarded(
+            kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).setPrevKv(true).build()));
     assertThat(deleted.getPrevKvs(0).getValue().toStringUtf8()).isEqualTo("c");
-    here(kv.compact(CompactionRequest.newBuilder().setRevision(3).build()));
+    assertForwarded(kv.compact(CompactionRequest.newBuilder().setRevision(3).build()));
     // A physical compaction doesn't return until the follower has also pruned.
-    here(kv.compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
+    assertForwarded(
+        kv.compact(CompactionRequest.newBuilder().setRevision(4).setPhysical(true).build()));
     assertThat(members.other.instance.view().compactRevision()).isEqualTo(4);
   }
 
@@ -139,25 +141,26 @@ class ForwardedCallsTest {
     var leases = LeaseGrpc.newBlockingStub(channel);
 
     LeaseGrantResponse granted =
-        here(leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(100).build()));
+        assertForwarded(leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(100).build()));
     assertThat(granted.getID()).isPositive();
     LeaseKeepAliveRequest renewal =
         LeaseKeepAliveRequest.newBuilder().setID(granted.getID()).build();
     var answer = new dev.rowan.net.grpc.TestCall<LeaseKeepAliveResponse>();
     var stream = LeaseGrpc.newStub(channel).leaseKeepAlive(answer);
     stream.onNext(renewal);
-    assertThat(here(answer.answer.get(20, TimeUnit.SECONDS)).getTTL()).isEqualTo(100);
+    assertThat(assertForwarded(answer.answer.get(20, TimeUnit.SECONDS)).getTTL()).isEqualTo(100);
     stream.onCompleted();
     LeaseTimeToLiveResponse time =
-        here(
+        assertForwarded(
             leases.leaseTimeToLive(
                 LeaseTimeToLiveRequest.newBuilder().setID(granted.getID()).build()));
     assertThat(time.getGrantedTTL()).isEqualTo(100);
-    var all = here(leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
+    var all = assertForwarded(leases.leaseLeases(LeaseLeasesRequest.getDefaultInstance()));
     assertThat(all.getLeasesList())
         .singleElement()
         .satisfies(lease -> assertThat(lease.getID()).isEqualTo(granted.getID()));
-    here(leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(granted.getID()).build()));
+    assertForwarded(
+        leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(granted.getID()).build()));
   }
 
   @Test
@@ -169,18 +172,21 @@ class ForwardedCallsTest {
         AlarmMember.newBuilder().setMemberID(7).setAlarm(AlarmType.NOSPACE).build();
 
     assertThat(
-            here(maintenance.alarm(alarm.setAction(AlarmAction.ACTIVATE).build())).getAlarmsList())
+            assertForwarded(maintenance.alarm(alarm.setAction(AlarmAction.ACTIVATE).build()))
+                .getAlarmsList())
         .containsExactly(raised);
-    assertThat(here(maintenance.alarm(alarm.setAction(AlarmAction.GET).build())).getAlarmsList())
+    assertThat(
+            assertForwarded(maintenance.alarm(alarm.setAction(AlarmAction.GET).build()))
+                .getAlarmsList())
         .containsExactly(raised);
-    here(maintenance.alarm(alarm.setAction(AlarmAction.DEACTIVATE).build()));
+    assertForwarded(maintenance.alarm(alarm.setAction(AlarmAction.DEACTIVATE).build()));
     DowngradeRequest downgrade =
         DowngradeRequest.newBuilder()
             .setAction(DowngradeAction.VALIDATE)
             .setVersion("3.6.0")
             .build();
-    assertThat(here(maintenance.downgrade(downgrade)).getVersion()).isEqualTo("3.7");
-    here(
+    assertThat(assertForwarded(maintenance.downgrade(downgrade)).getVersion()).isEqualTo("3.7");
+    assertForwarded(
         maintenance.downgrade(
             DowngradeRequest.newBuilder().setAction(DowngradeAction.CANCEL).build()));
   }
@@ -190,58 +196,62 @@ class ForwardedCallsTest {
     AuthBlockingStub auth = AuthGrpc.newBlockingStub(members.other.channel());
     addUsersAndRoles(auth);
 
-    here(auth.authEnable(AuthEnableRequest.getDefaultInstance()));
-    AuthStatusResponse status = here(auth.authStatus(AuthStatusRequest.getDefaultInstance()));
+    assertForwarded(auth.authEnable(AuthEnableRequest.getDefaultInstance()));
+    AuthStatusResponse status =
+        assertForwarded(auth.authStatus(AuthStatusRequest.getDefaultInstance()));
     assertThat(status.getEnabled()).isTrue();
     var login =
-        here(
+        assertForwarded(
             auth.authenticate(
                 AuthenticateRequest.newBuilder().setName("root").setPassword("new").build()));
     AuthBlockingStub root = AuthGrpc.newBlockingStub(members.other.as(login.getToken()));
-    assertThat(here(root.userList(AuthUserListRequest.getDefaultInstance())).getUsersList())
+    assertThat(
+            assertForwarded(root.userList(AuthUserListRequest.getDefaultInstance())).getUsersList())
         .containsExactly("root");
-    here(root.authDisable(AuthDisableRequest.getDefaultInstance()));
+    assertForwarded(root.authDisable(AuthDisableRequest.getDefaultInstance()));
     assertThat(members.other.instance.authenticator().enabled()).isFalse();
   }
 
   private void addUsersAndRoles(AuthBlockingStub auth) {
     Permission permission =
         Permission.newBuilder().setPermType(Permission.Type.READ).setKey(KEY).build();
-    here(auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("part").build()));
-    here(
+    assertForwarded(auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("part").build()));
+    assertForwarded(
         auth.roleGrantPermission(
             AuthRoleGrantPermissionRequest.newBuilder()
                 .setName("part")
                 .setPerm(permission)
                 .build()));
     assertThat(
-            here(auth.roleGet(AuthRoleGetRequest.newBuilder().setRole("part").build()))
+            assertForwarded(auth.roleGet(AuthRoleGetRequest.newBuilder().setRole("part").build()))
                 .getPermList())
         .containsExactly(permission);
-    assertThat(here(auth.roleList(AuthRoleListRequest.getDefaultInstance())).getRolesList())
+    assertThat(
+            assertForwarded(auth.roleList(AuthRoleListRequest.getDefaultInstance())).getRolesList())
         .containsExactly("part");
     for (String name : new String[] {"root", "alice"}) {
-      here(auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build()));
+      assertForwarded(
+          auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword(name).build()));
       for (String role : new String[] {"root", "part"}) {
-        here(
+        assertForwarded(
             auth.userGrantRole(
                 AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(role).build()));
       }
     }
-    here(
+    assertForwarded(
         auth.userRevokeRole(
             AuthUserRevokeRoleRequest.newBuilder().setName("alice").setRole("root").build()));
     assertThat(
-            here(auth.userGet(AuthUserGetRequest.newBuilder().setName("alice").build()))
+            assertForwarded(auth.userGet(AuthUserGetRequest.newBuilder().setName("alice").build()))
                 .getRolesList())
         .containsExactly("part");
-    here(
+    assertForwarded(
         auth.userChangePassword(
             AuthUserChangePasswordRequest.newBuilder().setName("root").setPassword("new").build()));
-    here(auth.userDelete(AuthUserDeleteRequest.newBuilder().setName("alice").build()));
-    here(
+    assertForwarded(auth.userDelete(AuthUserDeleteRequest.newBuilder().setName("alice").build()));
+    assertForwarded(
         auth.roleRevokePermission(
             AuthRoleRevokePermissionRequest.newBuilder().setRole("part").setKey(KEY).build()));
-    here(auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("part").build()));
+    assertForwarded(auth.roleDelete(AuthRoleDeleteRequest.newBuilder().setRole("part").build()));
   }
 }

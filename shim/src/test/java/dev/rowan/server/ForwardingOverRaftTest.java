@@ -8,7 +8,7 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.PutResponse;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
-import dev.rowan.quorum.Orderless;
+import dev.rowan.quorum.UnreplicatedMembers;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftMember;
 import java.nio.file.Path;
@@ -31,16 +31,18 @@ class ForwardingOverRaftTest {
   private static final PutRequest PUT =
       PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void everyWriteIsAppliedExactlyOnceAcrossLeadershipTransfers() throws Exception {
     try (TwoMembers members =
-        new TwoMembers(folder, "--election-timeout=" + Orderless.ELECTION.toMillis())) {
-      List<Peer> peers = Orderless.peers(members.one.id(), members.other.id());
-      try (RaftMember one = Orderless.open(members.one.id(), peers, members.one.relay, folder);
+        new TwoMembers(
+            directory, "--election-timeout=" + UnreplicatedMembers.ELECTION.toMillis())) {
+      List<Peer> peers = UnreplicatedMembers.peers(members.one.id(), members.other.id());
+      try (RaftMember one =
+              UnreplicatedMembers.open(members.one.id(), peers, members.one.relay, directory);
           RaftMember other =
-              Orderless.open(members.other.id(), peers, members.other.relay, folder)) {
+              UnreplicatedMembers.open(members.other.id(), peers, members.other.relay, directory)) {
         members.one.serve(one::call);
         members.other.serve(other::call);
         List<Future<PutResponse>> written = new ArrayList<>();

@@ -27,7 +27,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.rowanpb.Call;
 import dev.rowan.proto.rowanpb.Reply;
-import dev.rowan.server.TwoMembers.Way;
+import dev.rowan.server.TwoMembers.Delivery;
 import dev.rowan.store.StoreInternals;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Credentials;
@@ -49,13 +49,13 @@ import org.junit.jupiter.api.io.TempDir;
 class ForwardingTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private TwoMembers members;
   private KVBlockingStub kv;
 
   @BeforeEach
   void open() throws Exception {
-    members = new TwoMembers(folder);
+    members = new TwoMembers(directory);
     members.lead(members.one);
     members.one.serve();
     members.other.serve();
@@ -183,14 +183,14 @@ class ForwardingTest {
 
   @Test
   void commandsQueuedBehindInFlightCallsAreForwardedInBatches() throws Exception {
-    members.other.way = Way.HOLDS;
+    members.other.delivery = Delivery.HOLDS;
     List<Future<PutResponse>> asked = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       asked.add(asked("v" + i));
     }
     await().until(() -> members.other.heldCalls() == 4);
     assertThat(asked).noneMatch(Future::isDone);
-    members.other.letGo();
+    members.other.releaseHeldCalls();
     for (Future<PutResponse> one : asked) {
       get(one);
     }
@@ -201,11 +201,11 @@ class ForwardingTest {
 
   @Test
   void undeliveredCommandsAreRetriedAndAppliedOnce() throws Exception {
-    members.other.way = Way.LOSES_CALLS;
+    members.other.delivery = Delivery.LOSES_CALLS;
     List<Future<PutResponse>> asked = List.of(asked("a"), asked("b"), asked("c"));
     await().until(() -> members.other.calls.get() >= 3);
     assertThat(asked).noneMatch(Future::isDone);
-    members.other.way = Way.CARRIES;
+    members.other.delivery = Delivery.CARRIES;
 
     for (Future<PutResponse> one : asked) {
       get(one);
@@ -215,7 +215,7 @@ class ForwardingTest {
 
   @Test
   void undeliveredCommandIsAppliedLocallyAfterBecomingLeader() throws Exception {
-    members.other.way = Way.LOSES_CALLS;
+    members.other.delivery = Delivery.LOSES_CALLS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.calls.get() >= 1);
     int before = members.other.access.appends.get();
@@ -276,12 +276,12 @@ class ForwardingTest {
 
   @Test
   void writeWithLostResponseTimesOutAndIsNotRetried() throws Exception {
-    members.other.way = Way.LOSES_REPLIES;
+    members.other.delivery = Delivery.LOSES_REPLIES;
 
     assertThatThrownBy(() -> kv.put(put("a")))
         .hasMessage(
             "UNAVAILABLE: etcdserver: request timed out, possibly due to previous leader failure");
-    members.other.way = Way.CARRIES;
+    members.other.delivery = Delivery.CARRIES;
     kv.put(put("b"));
 
     assertThat(serializable(members.other).getKvs(0).getVersion()).isEqualTo(2);
@@ -291,10 +291,10 @@ class ForwardingTest {
   void readOnlyCommandWithLostResponseIsRetried() throws Exception {
     var leases = LeaseGrpc.newFutureStub(members.other.channel());
     get(leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(5).setTTL(100).build()));
-    members.other.way = Way.LOSES_REPLIES;
+    members.other.delivery = Delivery.LOSES_REPLIES;
     var asked = leases.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(5).build());
     await().until(() -> members.other.calls.get() >= 3);
-    members.other.way = Way.CARRIES;
+    members.other.delivery = Delivery.CARRIES;
 
     assertThat(get(asked).getGrantedTTL()).isEqualTo(100);
   }
@@ -323,7 +323,7 @@ class ForwardingTest {
    */
   @Test
   void commandTimesOutIfLeaderNeverResponds() {
-    members.other.way = Way.HOLDS;
+    members.other.delivery = Delivery.HOLDS;
     Future<PutResponse> before = asked("before");
     await().until(() -> members.other.heldCalls() == 1);
     members.lead(members.one);
@@ -341,7 +341,7 @@ class ForwardingTest {
 
   @Test
   void inFlightCommandTimesOutWithConnectionLostIfNoLeaderRemains() {
-    members.other.way = Way.HOLDS;
+    members.other.delivery = Delivery.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
     members.other.relay.changed(7, 0);
@@ -416,7 +416,7 @@ class ForwardingTest {
 
   @Test
   void shutdownFailsPendingCommandsWithServerStopped() {
-    members.other.way = Way.HOLDS;
+    members.other.delivery = Delivery.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
     StoreInternals.sequencer(members.other.instance).close();

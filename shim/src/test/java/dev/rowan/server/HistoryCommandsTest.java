@@ -42,7 +42,7 @@ class HistoryCommandsTest {
   private static final String SETTINGS = "/registry/configmaps/shop/settings";
   private static final String PASSWORD = "/registry/secrets/shop/password";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private record Output(int status, String out, String err) {}
 
@@ -78,7 +78,7 @@ class HistoryCommandsTest {
 
   @Test
   void deletedCommandPrintsManifestsAndReportsEncryptedObjects() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--history-retention=1h")) {
       URI url = server.clientUrl();
       ManagedChannel channel =
           Grpc.newChannelBuilder(
@@ -144,7 +144,7 @@ class HistoryCommandsTest {
   private void withServer(BiConsumer<ManagedChannel, String> test, String... flags)
       throws Exception {
     try (EmbeddedRowan server =
-        SingleServer.start(folder, ObjectArrays.concat("--history-retention=1h", flags))) {
+        SingleServer.start(directory, ObjectArrays.concat("--history-retention=1h", flags))) {
       URI url = server.clientUrl();
       ManagedChannel channel =
           Grpc.newChannelBuilder(

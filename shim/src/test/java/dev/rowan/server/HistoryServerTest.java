@@ -47,7 +47,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the history through the API and through the command line. */
 class HistoryServerTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static ByteString bytes(String text) {
     return ByteString.copyFromUtf8(text);
@@ -67,7 +67,7 @@ class HistoryServerTest {
   }
 
   /** Puts a key twice, deletes it, and then compacts and prunes all three changes. */
-  private static void live(ManagedChannel channel) {
+  private static void writeAndCompact(ManagedChannel channel) {
     put(channel, "greeting", "hello");
     put(channel, "greeting", "bye");
     var kv = KVGrpc.newBlockingStub(channel);
@@ -93,9 +93,9 @@ class HistoryServerTest {
 
   @Test
   void compactedChangesStayInTheHistory() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
-      live(channel);
+      writeAndCompact(channel);
       var history = HistoryGrpc.newBlockingStub(channel);
 
       var changes =
@@ -125,9 +125,9 @@ class HistoryServerTest {
   @Test
   void historyCommandsReadFromServerOrDataDirectory() throws Exception {
     String changes;
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
-      live(channel);
+      writeAndCompact(channel);
       channel.shutdownNow();
       String url = "--endpoints=" + server.clientUrl();
 
@@ -152,7 +152,7 @@ class HistoryServerTest {
       changes = history.out();
     }
 
-    Output stored = run("history", "greeting", "--data-dir=" + folder.resolve("data"));
+    Output stored = run("history", "greeting", "--data-dir=" + directory.resolve("data"));
 
     assertThat(stored.err()).isEmpty();
     assertThat(stored.out()).isEqualTo(changes);
@@ -160,14 +160,14 @@ class HistoryServerTest {
 
   @Test
   void queryThatPredatesHistoryReturnsKnownChangesWithWarning() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder)) {
+    try (EmbeddedRowan server = SingleServer.start(directory)) {
       ManagedChannel channel = connect(server);
       put(channel, "older", "");
       channel.shutdownNow();
     }
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
-      live(channel);
+      writeAndCompact(channel);
       channel.shutdownNow();
       String url = "--endpoints=" + server.clientUrl();
 
@@ -187,7 +187,7 @@ class HistoryServerTest {
   void manifestsIncludeAllDeletedObjects() throws Exception {
     int objects = 600;
     String prefix = "/registry/configmaps/shop/";
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
       for (int i = 0; i < objects; i++) {
         put(
@@ -222,9 +222,9 @@ class HistoryServerTest {
 
   @Test
   void jsonGatewayServesHistory() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--history-retention=1h")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--history-retention=1h")) {
       ManagedChannel channel = connect(server);
-      live(channel);
+      writeAndCompact(channel);
       channel.shutdownNow();
 
       HttpResponse<String> answer =
@@ -243,7 +243,7 @@ class HistoryServerTest {
 
   @Test
   void resourceStatisticsIncludeKeysBytesAndWritesPerPrefix() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder)) {
+    try (EmbeddedRowan server = SingleServer.start(directory)) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/pods/default/a", "12345");
       put(channel, "/registry/pods/shop/a", "1");
@@ -301,7 +301,7 @@ class HistoryServerTest {
 
   @Test
   void shortNameNeedsPermissionOnlyForResolvedKey() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--bcrypt-cost=4")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/deployments/shop/web", "here");
       addReader(channel, "/registry/", "/registry0");
@@ -322,7 +322,7 @@ class HistoryServerTest {
 
   @Test
   void historyRequiresSamePermissionsAsRangeRequest() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--bcrypt-cost=4")) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "a/1", "");
       put(channel, "b/1", "");

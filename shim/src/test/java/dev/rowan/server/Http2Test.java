@@ -25,17 +25,17 @@ import org.junit.jupiter.api.io.TempDir;
  * use (H-1).
  */
 class Http2Test {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private HttpClient client;
   private EmbeddedRowan server;
 
   @BeforeEach
   void start() throws Exception {
     Authority authority = new Authority();
-    List<Path> pair = Authority.write(folder, "server", authority.server());
+    List<Path> pair = Authority.write(directory, "server", authority.server());
     List<String> flags =
         List.of(
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=https://127.0.0.1:0",
             "--cert-file=" + pair.get(0),
             "--key-file=" + pair.get(1),

@@ -33,7 +33,7 @@ class HttpServerTest {
       "\"header\":\\{\"cluster_id\":\"\\d+\",\"member_id\":\"\\d+\","
           + "\"revision\":\"(\\d+)\",\"raft_term\":\"\\d+\"\\}";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final HttpClient client = HttpClient.newHttpClient();
   private EmbeddedRowan server;
 
@@ -49,7 +49,7 @@ class HttpServerTest {
   }
 
   private EmbeddedRowan start(String... flags) throws Exception {
-    return SingleServer.start(folder, flags);
+    return SingleServer.start(directory, flags);
   }
 
   @Test

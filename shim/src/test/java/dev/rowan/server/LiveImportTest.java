@@ -35,13 +35,13 @@ class LiveImportTest {
   private static final String ROOT = "root";
   private static final String PASSWORD = "secret";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private EmbeddedRowan server;
   private ManagedChannel channel;
 
   @BeforeEach
   void start() throws Exception {
-    server = SingleServer.start(folder, "--bcrypt-cost=4");
+    server = SingleServer.start(directory, "--bcrypt-cost=4");
     URI url = server.clientUrl();
     channel = NettyChannelBuilder.forAddress(url.getHost(), url.getPort()).usePlaintext().build();
     var auth = AuthGrpc.newBlockingStub(channel);
@@ -91,7 +91,7 @@ class LiveImportTest {
     LiveSource from =
         new LiveSource(
             server.clientUrl(), null, null, null, ROOT + ":" + PASSWORD, ByteString.EMPTY);
-    Endpoint to = Endpoint.parse("sqlite://" + folder.resolve("to.db"), folder);
+    Endpoint to = Endpoint.parse("sqlite://" + directory.resolve("to.db"), directory);
     List<Long> percents = new ArrayList<>();
 
     Imported imported =

@@ -65,14 +65,14 @@ public final class LocalServer implements AutoCloseable {
   }
 
   /** Returns a copy of the quorum settings with different timeouts and limits. */
-  public static QuorumConfig with(
+  public static QuorumConfig withTimingAndLimits(
       QuorumConfig given, RaftConfig.Timing timing, RaftConfig.Limits limits) {
     return new QuorumConfig(
         given.name(),
         given.members(),
         given.start(),
         given.listen(),
-        given.folder(),
+        given.directory(),
         timing,
         limits,
         given.strictReconfig(),

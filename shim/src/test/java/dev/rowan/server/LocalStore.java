@@ -10,13 +10,13 @@ import dev.rowan.store.Store;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.request.LinearizableRead;
-import dev.rowan.support.Parts;
+import dev.rowan.support.CloseStack;
 import dev.rowan.telemetry.metrics.HealthMetrics;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** An in-process store and its services, without a network port. */
-record LocalStore(Store store, LocalChannel local, Parts parts) implements AutoCloseable {
+record LocalStore(Store store, LocalChannel local, CloseStack parts) implements AutoCloseable {
   /** Opens an instance on the given log. */
   static LocalStore open(RevisionLog log, ServerConfig config) throws Exception {
     var mode = new DatabaseMode(config, List::of);
@@ -34,14 +34,14 @@ record LocalStore(Store store, LocalChannel local, Parts parts) implements AutoC
       throws Exception {
     var registry = host.metrics().registry();
     var pages = new StartPages(new HealthMetrics(registry), registry, Runnable::run);
-    var parts = new Parts();
-    Store store = new Opening(config, host, pages, stopAsked).start(mode, parts);
+    var parts = new CloseStack();
+    Store store = new StartContext(config, host, pages, stopAsked).start(mode, parts);
     return new LocalStore(store, channel(store, mode, config, host), parts);
   }
 
   /** Starts a store that a test has loaded itself. */
   static LocalStore serve(Store store, Mode mode, ServerConfig config, Host host) throws Exception {
-    var parts = new Parts();
+    var parts = new CloseStack();
     parts.add(store).start();
     return new LocalStore(store, channel(store, mode, config, host), parts);
   }

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MetricsPrefixesTest {
   private static final Pattern LABEL = Pattern.compile("resource=\"([^\"]*)\"");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @CsvSource(
@@ -34,7 +34,7 @@ class MetricsPrefixesTest {
       })
   void metricsExposeOnlyListedPrefixesWhenAuthIsEnabled(String flag, String named)
       throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, flag, "--bcrypt-cost=4");
+    try (EmbeddedRowan server = SingleServer.start(directory, flag, "--bcrypt-cost=4");
         HttpClient client = HttpClient.newHttpClient()) {
       for (String key : List.of("/registry/pods/a/b", "/acme/a", "globex/a")) {
         String encoded = Base64.getEncoder().encodeToString(key.getBytes(UTF_8));

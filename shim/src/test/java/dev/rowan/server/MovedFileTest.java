@@ -20,18 +20,18 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a running store whose SQLite file is moved to another path. */
 @Suite.Ci
 class MovedFileTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void serverIsNotReadyUntilFileIsMovedBack() throws Exception {
-    List<String> flags = List.of("--data-dir=" + folder);
+    List<String> flags = List.of("--data-dir=" + directory);
     ServerConfig config = ((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config();
-    Path file = folder.resolve("rowan.db");
+    Path file = directory.resolve("rowan.db");
     try (LocalStore server = LocalStore.open(new DatabaseMode(config, List::of), config)) {
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.local().channel());
       var _ = kv.put(SmallStore.request("a", "1").build());
 
-      Path moved = Files.move(file, folder.resolve("moved"));
+      Path moved = Files.move(file, directory.resolve("moved"));
       assertThatThrownBy(() -> kv.put(SmallStore.request("a", "2").build()))
           .hasMessageContaining("request timed out");
       await().until(() -> !server.isReady());

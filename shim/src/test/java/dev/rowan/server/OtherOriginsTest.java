@@ -18,18 +18,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 class OtherOriginsTest {
   private static final String OTHER = "Origin: https://other.example\r\n";
 
-  private static EmbeddedRowan listing;
+  private static EmbeddedRowan serverWithCors;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @BeforeAll
   static void start(@TempDir Path shared) throws Exception {
-    listing = SingleServer.start(shared, "--cors=https://Pages.example:443");
+    serverWithCors = SingleServer.start(shared, "--cors=https://Pages.example:443");
   }
 
   @AfterAll
   static void stop() {
-    listing.close();
+    serverWithCors.close();
   }
 
   @ParameterizedTest
@@ -60,14 +60,14 @@ class OtherOriginsTest {
             + (site == null ? "" : "Sec-Fetch-Site: " + site + "\r\n");
 
     for (String path : new String[] {"/v3/kv/range", "/v3beta/kv/range", "/%763/kv/range"}) {
-      assertThat(post(listing, path, headers)).contains(allowed ? " 200 " : " 403 ");
-      assertThat(upgrade(listing, path, headers)).contains(allowed ? " 101 " : " 403 ");
+      assertThat(post(serverWithCors, path, headers)).contains(allowed ? " 200 " : " 403 ");
+      assertThat(upgrade(serverWithCors, path, headers)).contains(allowed ? " 101 " : " 403 ");
     }
   }
 
   @Test
   void everyOriginIsAllowedByDefaultAsInEtcd() throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder)) {
+    try (EmbeddedRowan server = SingleServer.start(directory)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" 200 ", "allow-origin: *");
     }
   }
@@ -76,7 +76,7 @@ class OtherOriginsTest {
   @CsvSource({"--name=default, 403", "--cors=, 403", "--cors=*, 200"})
   void enablingConsoleBlocksOtherOriginsUnlessCorsAllowsThem(String flag, int status)
       throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, "--enable-console", flag)) {
+    try (EmbeddedRowan server = SingleServer.start(directory, "--enable-console", flag)) {
       assertThat(post(server, "/v3/kv/range", OTHER)).contains(" " + status + " ");
       assertThat(send(server, "GET /metrics", OTHER + "\r\n").contains("allow-origin"))
           .isEqualTo(status == 200);

@@ -3,16 +3,16 @@ package dev.rowan.server;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.DatabaseLog;
-import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
-import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.SharedLog;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,15 +59,15 @@ final class PagedLog implements SharedLog, DatabaseLog {
   }
 
   @Override
-  public Filling fillAfter(Head base) throws LogException {
-    return log.fillAfter(base);
+  public BulkLoad beginBulkLoadAfter(Head base) throws LogException {
+    return log.beginBulkLoadAfter(base);
   }
 
   @Override
   public Changes changesSince(Head known, int rowsMax) throws LogException {
-    Semaphore leave = pages;
-    if (leave != null) {
-      leave.acquireUninterruptibly();
+    Semaphore permits = pages;
+    if (permits != null) {
+      permits.acquireUninterruptibly();
     }
     return log.changesSince(known, Math.min(rowsMax, pageRows));
   }
@@ -99,8 +99,8 @@ final class PagedLog implements SharedLog, DatabaseLog {
 
   @Override
   public long awaitAppend(Duration atMost) throws InterruptedException {
-    boolean told = new Semaphore(0).tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
-    return told ? 1 : NO_NOTIFICATION;
+    boolean notified = new Semaphore(0).tryAcquire(atMost.toNanos(), TimeUnit.NANOSECONDS);
+    return notified ? 1 : NO_NOTIFICATION;
   }
 
   @Override
@@ -123,9 +123,9 @@ final class PagedLog implements SharedLog, DatabaseLog {
   }
 
   @Override
-  public void markFollower(boolean follows) throws LogException {
+  public void markMirror(boolean follows) throws LogException {
     synchronized (log) {
-      log.markFollower(follows);
+      log.markMirror(follows);
     }
   }
 

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
  * (CL-1).
  */
 class PeerUrlsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private String members(String... flags) throws Exception {
-    try (EmbeddedRowan server = SingleServer.start(folder, flags);
+    try (EmbeddedRowan server = SingleServer.start(directory, flags);
         HttpClient client = HttpClient.newHttpClient()) {
       URI list = server.clientUrl().resolve("/v3/cluster/member/list");
       HttpRequest request =

@@ -54,9 +54,9 @@ class QuorumStoreTest {
   private static final RaftConfig.Limits LIMITS =
       new RaftConfig.Limits(1 << 20, 1000, 8 << 20, 20, 5, 16 << 10);
 
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<Integer> ports = new ArrayList<>();
   private final Map<Integer, String> moved = new ConcurrentHashMap<>();
   private final List<Member> members = new ArrayList<>();
@@ -128,7 +128,7 @@ class QuorumStoreTest {
     List<String> flags =
         List.of(
             "--name=m" + id,
-            "--data-dir=" + folder.resolve("member" + id),
+            "--data-dir=" + directory.resolve("member" + id),
             "--listen-peer-urls=" + moved.getOrDefault(id, url(id)),
             "--initial-advertise-peer-urls=" + url(id),
             "--initial-cluster=" + cluster,
@@ -146,7 +146,7 @@ class QuorumStoreTest {
   }
 
   private static QuorumConfig withShortLog(QuorumConfig given) {
-    return LocalServer.with(given, given.timing(), LIMITS);
+    return LocalServer.withTimingAndLimits(given, given.timing(), LIMITS);
   }
 
   @BeforeEach
@@ -170,20 +170,20 @@ class QuorumStoreTest {
     }
 
     await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(members.stream().map(Member::hash).distinct()).hasSize(1));
   }
 
-  private void sameEverywhere() {
+  private void awaitEqualHashes() {
     await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(members.stream().map(Member::hash).distinct()).hasSize(1));
   }
 
   /** Transfers leadership to the given member. */
   private void lead(Member next) {
     await()
-        .atMost(SOON)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
         .until(() -> {
           for (Member member : members) {
@@ -222,12 +222,12 @@ class QuorumStoreTest {
     }
 
     assertThat(members.getFirst().version("k")).isEqualTo(writes * 4L * members.size());
-    sameEverywhere();
+    awaitEqualHashes();
   }
 
   @Test
   void movedMemberCanUpdateItsOwnPeerUrlsAndServeWrites() throws Exception {
-    String socket = "unix://" + folder.resolve("peer.sock");
+    String socket = "unix://" + directory.resolve("peer.sock");
     members.get(2).close();
     moved.put(3, socket);
     members.set(2, open(3));
@@ -255,7 +255,7 @@ class QuorumStoreTest {
     members.set(2, open(3));
 
     assertThat(members.get(2).get("k")).containsExactly("meanwhile");
-    sameEverywhere();
+    awaitEqualHashes();
   }
 
   @Test
@@ -271,7 +271,7 @@ class QuorumStoreTest {
     assertThat(members.get(2).log().installs()).isPositive();
     assertThat(members.get(2).get("k199")).containsExactly(value + 199);
     assertThat(members.get(2).put("k0", "again")).isEqualTo(202);
-    sameEverywhere();
+    awaitEqualHashes();
   }
 
   @Test
@@ -285,6 +285,6 @@ class QuorumStoreTest {
     members.addAll(open(1, 2, 3));
 
     assertThat(members.get(1).get("k")).containsExactly("v49");
-    sameEverywhere();
+    awaitEqualHashes();
   }
 }

@@ -27,11 +27,11 @@ final class QuotaLimitsTest {
   private KVGrpc.KVBlockingStub kv;
 
   @BeforeEach
-  void start(@TempDir Path folder) throws Exception {
+  void start(@TempDir Path directory) throws Exception {
     server =
         LocalServer.single(
             List.of(
-                "--data-dir=" + folder,
+                "--data-dir=" + directory,
                 "--unsafe-no-fsync",
                 "--quota-policy=fair",
                 "--quota-backend-bytes=-1",

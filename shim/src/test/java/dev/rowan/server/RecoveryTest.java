@@ -57,7 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests data recovery after a single server has grown into a quorum and then lost its majority. */
 class RecoveryTest {
-  private static final Duration SOON = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final List<Consumer<MaintenanceGrpc.MaintenanceBlockingStub>> MAINTENANCE =
       List.of(
@@ -66,7 +66,7 @@ class RecoveryTest {
           stub -> stub.hashKV(HashKVRequest.getDefaultInstance()),
           stub -> stub.defragment(DefragmentRequest.getDefaultInstance()));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Map<String, String> peers =
       Map.of("a", "http://127.0.0.1:" + Ports.free(), "b", "http://127.0.0.1:" + Ports.free());
   private final List<Running> running = new ArrayList<>();
@@ -95,10 +95,10 @@ class RecoveryTest {
     String alone = "--initial-cluster=a=" + peers.get("a");
     Running a = start("a", alone);
     var cluster = ClusterGrpc.newBlockingStub(as("root", a));
-    await().atMost(SOON).ignoreExceptions().until(() -> cluster.memberAdd(add).hasMember());
+    await().atMost(TIMEOUT).ignoreExceptions().until(() -> cluster.memberAdd(add).hasMember());
     Running b = start("b", alone + ",b=" + peers.get("b"), "--initial-cluster-state=existing");
 
-    Channel atB = await().atMost(SOON).ignoreExceptions().until(() -> as("root", b), _ -> true);
+    Channel atB = await().atMost(TIMEOUT).ignoreExceptions().until(() -> as("root", b), _ -> true);
     assertThat(get(atB, 0).getKvsList()).isEqualTo(before.getKvsList());
     assertThat(get(atB, 0).getHeader().getClusterId()).isEqualTo(before.getHeader().getClusterId());
     assertThat(get(atB, 2).getKvs(0).getValue().toStringUtf8()).isEqualTo("old");
@@ -111,9 +111,9 @@ class RecoveryTest {
     var status = MaintenanceGrpc.newBlockingStub(root);
     // A successful leadership transfer proves that the new member is a voter. Stopping it then
     // leaves the cluster without a majority.
-    await().atMost(SOON).ignoreExceptions().until(() -> lead(root, atB));
+    await().atMost(TIMEOUT).ignoreExceptions().until(() -> lead(root, atB));
     stop(b);
-    await().atMost(SOON).until(() -> leader(status) == 0);
+    await().atMost(TIMEOUT).until(() -> leader(status) == 0);
 
     for (var call : MAINTENANCE) {
       call.accept(MaintenanceGrpc.newBlockingStub(root));
@@ -129,8 +129,8 @@ class RecoveryTest {
     Running first = start("a", "--initial-cluster=a=" + peers.get("a"));
     put(first.channel, "old");
     stop(first);
-    Path file = folder.resolve("a/rowan.db");
-    Path old = Files.copy(file, folder.resolve("old.db"));
+    Path file = directory.resolve("a/rowan.db");
+    Path old = Files.copy(file, directory.resolve("old.db"));
     Running again = start("a");
     put(again.channel, "new");
     assertThat(
@@ -141,20 +141,20 @@ class RecoveryTest {
         .containsExactly(peers.get("a"));
     stop(again);
     Files.copy(old, file, StandardCopyOption.REPLACE_EXISTING);
-    String snapshot = folder.resolve("s.db").toString();
+    String snapshot = directory.resolve("s.db").toString();
 
     assertThat(run("export", snapshot, data("a"))).contains("exported", "one member's copy");
 
     assertThat(run("restore", snapshot, data("restored"))).contains("restored");
     assertThat(run("show", "k", data("restored"))).isEqualTo("new\n");
     assertThat(run("show", "k", data("a"))).isEqualTo("old\n");
-    try (Stream<Path> files = Files.walk(folder.resolve("a/raft"))) {
+    try (Stream<Path> files = Files.walk(directory.resolve("a/raft"))) {
       for (Path segment : files.filter(each -> each.toString().contains("/log_")).toList()) {
         Files.writeString(segment, "damaged by a disk");
       }
     }
     assertThat(run("export", snapshot + "2", data("a"))).contains("damaged");
-    assertThat(folder).isDirectoryNotContaining("glob:**/rowan-member-*");
+    assertThat(directory).isDirectoryNotContaining("glob:**/rowan-member-*");
   }
 
   private static long leader(MaintenanceGrpc.MaintenanceBlockingStub at) {
@@ -210,7 +210,7 @@ class RecoveryTest {
   }
 
   private String data(String name) {
-    return "--data-dir=" + folder.resolve(name);
+    return "--data-dir=" + directory.resolve(name);
   }
 
   private Running start(String name, String... flags) throws Exception {

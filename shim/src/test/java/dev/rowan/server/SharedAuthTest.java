@@ -1,6 +1,5 @@
 package dev.rowan.server;
 
-import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -8,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.net.grpc.TestCall;
 import dev.rowan.proto.authpb.Permission;
@@ -67,7 +66,7 @@ class SharedAuthTest {
   private static final String DENIED = "PERMISSION_DENIED: etcdserver: permission denied";
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private DatabaseLog log;
   private PagedLog othersLog;
   private Opened one;
@@ -101,7 +100,7 @@ class SharedAuthTest {
   }
 
   private ServerConfig config(String... flags) throws UsageException {
-    List<String> all = new ArrayList<>(List.of("--data-dir=" + folder, "--bcrypt-cost=4"));
+    List<String> all = new ArrayList<>(List.of("--data-dir=" + directory, "--bcrypt-cost=4"));
     all.addAll(List.of(flags));
     return ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
   }
@@ -162,7 +161,7 @@ class SharedAuthTest {
    * Returns a user's channel to the other instance, after that instance has caught up with all
    * changes so far.
    */
-  private Channel known(String name) {
+  private Channel caughtUpChannel(String name) {
     Channel channel = other.as(login(name));
     var _ = MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
     return channel;
@@ -171,7 +170,7 @@ class SharedAuthTest {
   @Test
   void maintenanceCallsAreCheckedAgainstLatestPermissions() {
     grantRole(root, "alice", "root");
-    var maintenance = MaintenanceGrpc.newBlockingStub(known("alice"));
+    var maintenance = MaintenanceGrpc.newBlockingStub(caughtUpChannel("alice"));
     List<ThrowingCallable> calls =
         List.of(
             () -> maintenance.hash(HashRequest.getDefaultInstance()),
@@ -193,7 +192,7 @@ class SharedAuthTest {
 
   @Test
   void callIsNotDeniedBecauseOfStalePermissions() {
-    var cluster = ClusterGrpc.newBlockingStub(known("alice"));
+    var cluster = ClusterGrpc.newBlockingStub(caughtUpChannel("alice"));
 
     grantRole(root, "alice", "root");
 
@@ -205,7 +204,7 @@ class SharedAuthTest {
 
   @Test
   void watchIsCheckedAgainstLatestPermissions() throws Exception {
-    Channel alice = known("alice");
+    Channel alice = caughtUpChannel("alice");
     assertThat(watch(alice).getCanceled()).isFalse();
 
     revokeRole("alice", "part");
@@ -233,7 +232,7 @@ class SharedAuthTest {
   @Test
   void newRowsAreNeverServedUnderStalePermissions() throws Exception {
     put("k", "known");
-    var alice = KVGrpc.newFutureStub(known("alice"));
+    var alice = KVGrpc.newFutureStub(caughtUpChannel("alice"));
     RangeRequest stale = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
     assertThat(value(alice.range(stale).get(20, TimeUnit.SECONDS))).isEqualTo("known");
     othersLog.pageRows = 2;
@@ -260,7 +259,7 @@ class SharedAuthTest {
   /** The instance has read only some of the rows when another instance prunes the rest. */
   @Test
   void pendingReadCompletesAfterFullReloadOfLog() throws Exception {
-    var reader = KVGrpc.newFutureStub(known("root"));
+    var reader = KVGrpc.newFutureStub(caughtUpChannel("root"));
     othersLog.pageRows = 2;
     othersLog.pages = pages;
     long first = put("k", "0");

@@ -35,13 +35,13 @@ final class SharedPortTest {
 
   private static final int ATTEMPT_MILLIS_MAX = 20_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void serverWaitingForItsDatabaseAcceptsNoConnections() throws Exception {
     int monitors = freePort();
     var stop = new CompletableFuture<Void>();
-    try (Server serving = Server.start(config("--data-dir=" + folder, 0, monitors));
+    try (Server serving = Server.start(config("--data-dir=" + directory, 0, monitors));
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       int clients = serving.clientUrls().getFirst().getPort();
       Future<Server> waiting;

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.ChangesPage;
 import dev.rowan.dialects.CommitLog.Changes;
-import dev.rowan.dialects.Continuity;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.ContinuityCheck;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
@@ -17,10 +17,10 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.RewindableLog;
-import dev.rowan.dialects.failover.Span;
 import dev.rowan.dialects.failover.Timeline;
 import dev.rowan.store.model.RevisionSkip;
 import java.io.IOException;
@@ -51,7 +51,7 @@ final class SimulatedDatabase {
   private static final long CLUSTER_ID = 7;
 
   private final AtomicLong servers = new AtomicLong();
-  private final Map<Log, InstanceRow> living = new ConcurrentHashMap<>();
+  private final Map<Log, InstanceRow> liveInstances = new ConcurrentHashMap<>();
 
   /** The server that the endpoint currently points to, or null during an outage. */
   volatile @Nullable Server primary = new Server(List.of(Tables.fresh()), "a", null, false);
@@ -198,7 +198,7 @@ final class SimulatedDatabase {
     volatile boolean killed;
 
     /** Whether the response to the next append is lost, along with all connections. */
-    volatile boolean losesAnswer;
+    volatile boolean losesResponse;
 
     /** Whether to drop all connections in the middle of the next read that spans several pages. */
     volatile boolean losesNextPage;
@@ -256,7 +256,7 @@ final class SimulatedDatabase {
       }
     }
 
-    private void append(Span span, long expected, long pruned) throws LogException {
+    private void append(BatchRange span, long expected, long pruned) throws LogException {
       Head first = span.heads().getFirst();
       change(
           expected,
@@ -279,23 +279,23 @@ final class SimulatedDatabase {
           });
     }
 
-    private static Span span(Batch batch) {
-      return Span.of(
+    private static BatchRange span(Batch batch) {
+      return BatchRange.of(
           new Head(batch.expectedPosition(), 0, 0, batch.expectedToken(), CLUSTER_ID), batch);
     }
 
     @Override
     public void append(Batch batch) throws LogException {
       append(span(batch), fingerprint, 0);
-      if (losesAnswer) {
-        losesAnswer = false;
+      if (losesResponse) {
+        losesResponse = false;
         cutOff = true;
         throw new LogException.UnknownOutcome("the connection was lost", new IOException());
       }
     }
 
     @Override
-    public boolean append(Span batches, long timeMillis, Primary on) throws LogException {
+    public boolean append(BatchRange batches, long timeMillis, Primary on) throws LogException {
       append(batches, on.fingerprint(), 0);
       replays.addAndGet(batches.rows().isEmpty() ? 0 : 1);
       if (appendsUntilKill.decrementAndGet() == 0) {
@@ -357,7 +357,7 @@ final class SimulatedDatabase {
     public Head load(LoadVisitor visitor) throws LogException {
       Tables tables = tables();
       tables.liveMeta().forEach(visitor::meta);
-      Continuity continuity = new Continuity(Math.max(1, tables.prunedRevision));
+      ContinuityCheck continuity = new ContinuityCheck(Math.max(1, tables.prunedRevision));
       for (LogRow row : tables.rows.values()) {
         continuity.next(row.id());
         visitor.row(
@@ -421,8 +421,8 @@ final class SimulatedDatabase {
     public List<InstanceRow> announce(InstanceRow self) throws LogException {
       instanceId = self.id();
       var _ = tables();
-      living.put(this, self);
-      return living.entrySet().stream()
+      liveInstances.put(this, self);
+      return liveInstances.entrySet().stream()
           .filter(each -> !each.getKey().killed)
           .map(Map.Entry::getValue)
           .sorted(Comparator.comparingLong(InstanceRow::id))
@@ -451,7 +451,7 @@ final class SimulatedDatabase {
     }
 
     @Override
-    public Filling fillAfter(Head base) {
+    public BulkLoad beginBulkLoadAfter(Head base) {
       throw new UnsupportedOperationException();
     }
 
@@ -476,7 +476,7 @@ final class SimulatedDatabase {
     }
 
     @Override
-    public void markFollower(boolean follows) {}
+    public void markMirror(boolean follows) {}
 
     @Override
     public void interrupt() {}

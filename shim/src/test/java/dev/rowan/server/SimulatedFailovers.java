@@ -100,7 +100,7 @@ final class SimulatedFailovers implements AutoCloseable {
    * @param seen collects the faults and outcomes that have occurred
    * @param recovers see {@link SupervisedServer}
    */
-  SimulatedFailovers(long seed, Path folder, Set<String> seen, boolean recovers)
+  SimulatedFailovers(long seed, Path directory, Set<String> seen, boolean recovers)
       throws UsageException {
     random = new Random(new SplittableRandom(seed).nextLong());
     this.seen = seen;
@@ -113,7 +113,7 @@ final class SimulatedFailovers implements AutoCloseable {
       List<String> flags = List.of("--name=" + i, "--endpoint=postgres://simulated/rowan");
       ServerConfig config =
           Options.server(Flags.read(Flags.arguments(flags), Map.of()), Map.of(), false);
-      Path record = random.nextBoolean() ? folder.resolve("record-" + i) : null;
+      Path record = random.nextBoolean() ? directory.resolve("record-" + i) : null;
       servers.add(new SupervisedServer(database, config, limits, record, recovers));
     }
   }
@@ -174,9 +174,10 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   void run() {
-    List<Fault> drawn = Stream.generate(() -> pick(List.of(Fault.values()))).limit(FAULTS).toList();
+    List<Fault> randomFaults =
+        Stream.generate(() -> pick(List.of(Fault.values()))).limit(FAULTS).toList();
     settle();
-    for (Fault fault : drawn) {
+    for (Fault fault : randomFaults) {
       faults.add(fault);
       seen.add(fault.name());
       work();
@@ -202,7 +203,7 @@ final class SimulatedFailovers implements AutoCloseable {
   /** Runs bursts of requests. The last burst is still in flight when the method returns. */
   private void work() {
     for (int burst = random.nextInt(1, 5); burst > 0; burst--) {
-      until(clients::haveAnswers);
+      until(clients::allCallsDone);
       nanos.addAndGet(History.TIME_PRECISION.toNanos());
       if (random.nextInt(3) == 0 && clients.cachedRevision() > 0) {
         clients.compact(channel(pick(servers)), clients.cachedRevision());
@@ -221,8 +222,8 @@ final class SimulatedFailovers implements AutoCloseable {
       case PROMOTION_WITH_LOST_ANSWER -> {
         // Let earlier requests finish, so that the next batch contains only one write. A longer
         // batch can't be replayed if another server has read only part of it.
-        until(clients::haveAnswers);
-        victim.log().losesAnswer = true;
+        until(clients::allCallsDone);
+        victim.log().losesResponse = true;
         clients.create(channel(victim));
         until(() -> victim.log().cutOff);
         promoteSafely(lag);
@@ -318,7 +319,7 @@ final class SimulatedFailovers implements AutoCloseable {
       reader.log().cutOff = true;
       for (int i = 0; i < 6; i++) {
         clients.create(channel(writer));
-        until(clients::haveAnswers);
+        until(clients::allCallsDone);
       }
       reader.log().losesNextPage = true;
       reader.log().cutOff = false;
@@ -357,17 +358,17 @@ final class SimulatedFailovers implements AutoCloseable {
    * servers continue without that server, which reconnects later.
    */
   private void promoteWithout(SupervisedServer victim, int lag) {
-    until(clients::haveAnswers);
+    until(clients::allCallsDone);
     servers.forEach(server -> server.log().cutOff = !server.equals(victim));
     clients.create(channel(victim));
-    until(clients::haveAnswers);
+    until(clients::allCallsDone);
     Server old = fail();
     servers.forEach(server -> server.log().cutOff = server.equals(victim));
     database.primary = old.promoted(sinceRegistration(old, lag + 1));
     servers.stream()
         .filter(server -> !server.equals(victim))
         .forEach(server -> clients.create(channel(server)));
-    until(clients::haveAnswers);
+    until(clients::allCallsDone);
     replace(primary());
   }
 
@@ -433,7 +434,7 @@ final class SimulatedFailovers implements AutoCloseable {
 
   private boolean isSettled() {
     Head head = primary().head();
-    return clients.haveAnswers()
+    return clients.allCallsDone()
         && servers.stream().allMatch(server -> isAt(server, head))
         && clients.cachedRevision() == head.revision()
         && head.equals(primary().head());
@@ -452,7 +453,7 @@ final class SimulatedFailovers implements AutoCloseable {
    * cache and advances the clock.
    */
   private void until(BooleanSupplier condition) {
-    var waits = new Waits();
+    var idleDetector = new IdleDetector();
     await()
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
@@ -465,13 +466,13 @@ final class SimulatedFailovers implements AutoCloseable {
           if (any != null) {
             clients.watch(any.local().channel());
           }
-          waits.advanceIfAllWait();
+          idleDetector.advanceIfAllWait();
           return condition.getAsBoolean();
         });
   }
 
   /** Advances the clock when every server that can reach the database is waiting for the others. */
-  private final class Waits {
+  private final class IdleDetector {
     private final Map<SimulatedDatabase.Log, Integer> inspections = new HashMap<>();
     private int commits;
 

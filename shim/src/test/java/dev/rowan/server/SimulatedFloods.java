@@ -53,10 +53,10 @@ final class SimulatedFloods implements AutoCloseable {
     ENCRYPTED("/registry/secrets/team-a/ "),
     MANY_RESOURCES("keys outside of the larger resources ");
 
-    final String named;
+    final String expectedOwner;
 
-    Flood(String named) {
-      this.named = named;
+    Flood(String expectedOwner) {
+      this.expectedOwner = expectedOwner;
     }
 
     String key(int number) {
@@ -86,13 +86,13 @@ final class SimulatedFloods implements AutoCloseable {
   private LocalServer server;
   private int floodWrites;
 
-  SimulatedFloods(long seed, Path folder, String policy) throws Exception {
+  SimulatedFloods(long seed, Path directory, String policy) throws Exception {
     random = new Random(seed);
     flood = Flood.values()[Math.floorMod(seed, Flood.values().length)];
     floodBytes = 6_000 + random.nextInt(12_000);
     flags =
         List.of(
-            "--data-dir=" + folder,
+            "--data-dir=" + directory,
             "--unsafe-no-fsync",
             "--quota-backend-bytes=" + QUOTA_BYTES,
             "--quota-policy=" + policy);
@@ -137,7 +137,7 @@ final class SimulatedFloods implements AutoCloseable {
       } catch (StatusRuntimeException e) {
         assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         assertThat(e.getStatus().getDescription())
-            .startsWith("etcdserver: mvcc: database space exceeded: " + flood.named);
+            .startsWith("etcdserver: mvcc: database space exceeded: " + flood.expectedOwner);
         assertThat(server.store().alarms()).isEmpty();
         assertThat((double) server.store().bytesInUse() / QUOTA_BYTES).isBetween(0.78, 0.9);
         return;

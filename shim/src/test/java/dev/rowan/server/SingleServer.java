@@ -10,11 +10,11 @@ final class SingleServer {
   private SingleServer() {}
 
   /** Starts a server on a free port, with its data in the given directory. */
-  static EmbeddedRowan start(Path folder, String... flags) {
+  static EmbeddedRowan start(Path directory, String... flags) {
     List<String> all =
         new ArrayList<>(
             List.of(
-                "--data-dir=" + folder.resolve("data"),
+                "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--unsafe-no-fsync"));
     all.addAll(List.of(flags));

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Suite.Ci
 class StalledLeaderTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<Integer> ports = Stream.generate(Ports::free).limit(3).toList();
   private final CountDownLatch disk = new CountDownLatch(1);
   private List<LocalStore> members = List.of();
@@ -48,7 +48,7 @@ class StalledLeaderTest {
     List<String> flags =
         List.of(
             "--name=m" + port,
-            "--data-dir=" + folder.resolve("m" + port),
+            "--data-dir=" + directory.resolve("m" + port),
             "--listen-peer-urls=http://127.0.0.1:" + port,
             "--initial-cluster=" + cluster);
     ServerConfig config = ((Invocation.Serve) CommandLine.parse(flags, Map.of(), false)).config();
@@ -85,7 +85,8 @@ class StalledLeaderTest {
     LocalStore leader =
         await()
             .until(
-                () -> members.stream().filter(each -> each.store().leadership().leads()).findAny(),
+                () ->
+                    members.stream().filter(each -> each.store().leadership().isLeader()).findAny(),
                 Optional::isPresent)
             .orElseThrow();
     LocalStore other = members.get((members.indexOf(leader) + 1) % members.size());

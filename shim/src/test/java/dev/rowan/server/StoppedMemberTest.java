@@ -24,10 +24,10 @@ class StoppedMemberTest {
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
   private static final Instant NOON = Instant.parse("2025-06-01T12:00:00Z");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private MemberFile open() throws LogException {
-    return MemberFile.open(folder.resolve("rowan.db"), 7);
+    return MemberFile.open(directory.resolve("rowan.db"), 7);
   }
 
   /**
@@ -56,7 +56,7 @@ class StoppedMemberTest {
   }
 
   private String url(String file) {
-    return "sqlite://" + folder.resolve(file);
+    return "sqlite://" + directory.resolve(file);
   }
 
   @Test
@@ -69,9 +69,9 @@ class StoppedMemberTest {
 
   @Test
   void exportAtEarlierRevisionContainsOldValue() {
-    String file = folder.resolve("backup.db").toString();
+    String file = directory.resolve("backup.db").toString();
 
-    assertThat(run("export", file, "--at=2", "--data-dir=" + folder)).startsWith("exported");
+    assertThat(run("export", file, "--at=2", "--data-dir=" + directory)).startsWith("exported");
 
     assertThat(run("restore", file, "--endpoint=" + url("copy.db"))).contains("restored");
     assertThat(run("show", "greeting", "--endpoint=" + url("copy.db"))).isEqualTo("hello\n");
@@ -79,7 +79,7 @@ class StoppedMemberTest {
 
   @Test
   void historyCommandShowsCompactedChanges() {
-    assertThat(run("history", "greeting", "--data-dir=" + folder))
+    assertThat(run("history", "greeting", "--data-dir=" + directory))
         .contains("2025-06-01T12:00:00Z  revision 2  created, 5 bytes");
   }
 
@@ -90,7 +90,7 @@ class StoppedMemberTest {
 
     assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=4")).contains(end);
     assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=1h")).contains(end);
-    assertThat(run("deleted", "--since=1h", "--data-dir=" + folder)).contains(end);
+    assertThat(run("deleted", "--since=1h", "--data-dir=" + directory)).contains(end);
     assertThat(run("copy", url("rowan.db"), url("copy.db")))
         .contains("or name an earlier point in time with --at");
   }
@@ -99,7 +99,7 @@ class StoppedMemberTest {
   void commandsRejectFileOfRunningMember() throws Exception {
     try (MemberFile _ = open()) {
       assertThat(run("copy", url("rowan.db"), url("copy.db"), "--at=2")).contains("is in use by");
-      assertThat(run("history", "greeting", "--data-dir=" + folder)).contains("is in use by");
+      assertThat(run("history", "greeting", "--data-dir=" + directory)).contains("is in use by");
     }
   }
 }

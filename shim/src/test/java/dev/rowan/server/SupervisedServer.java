@@ -9,7 +9,7 @@ import dev.rowan.server.start.LastServedWriter;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
-import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.host.MemoryBudget;
@@ -105,7 +105,7 @@ final class SupervisedServer implements AutoCloseable {
       LastServed last = record == null ? null : LastServed.read(record);
       if (lostWrites != null) {
         lostWrites.recover(
-            last == null ? null : last.about(config.endpoint(), store.head(), record));
+            last == null ? null : last.knownStateFor(config.endpoint(), store.head(), record));
         writer =
             record == null
                 ? null
@@ -119,7 +119,7 @@ final class SupervisedServer implements AutoCloseable {
   }
 
   private static RevisionLog withoutRecovery(SharedLog log) {
-    return ChangedLog.shared((method, arguments) -> method.invoke(log, arguments));
+    return InterceptedLog.shared((method, arguments) -> method.invoke(log, arguments));
   }
 
   /** Returns the server's store, or null if the server hasn't finished starting or has exited. */
@@ -138,14 +138,14 @@ final class SupervisedServer implements AutoCloseable {
    */
   void kill() {
     log.killed = true;
-    end(false);
+    terminate(false);
   }
 
   void stop() {
-    end(true);
+    terminate(true);
   }
 
-  private void end(boolean graceful) {
+  private void terminate(boolean graceful) {
     Running running = process == null ? null : process.exceptionally(_ -> null).join();
     if (running != null) {
       running.local.local().close();

@@ -7,8 +7,8 @@ import dev.rowan.cli.CommandLine;
 import dev.rowan.cli.Invocation;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.net.grpc.LocalChannel;
-import dev.rowan.quorum.forward.Carrier;
 import dev.rowan.quorum.forward.CommandRelay;
+import dev.rowan.quorum.forward.PeerClient;
 import dev.rowan.raft.RaftException;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.config.UsageException;
@@ -35,20 +35,20 @@ import java.util.concurrent.atomic.AtomicInteger;
  * to each other. The test decides which instance is the leader.
  */
 final class TwoMembers implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final List<String> flags;
   private final RevisionLog file;
-  private final ToldLog told;
+  private final NotifyingLog sharedLog;
   private final Map<Long, Member> members = new HashMap<>();
   final Member one;
   final Member other;
   private long term = 1;
 
-  TwoMembers(Path folder, String... flags) throws Exception {
-    this.folder = folder;
+  TwoMembers(Path directory, String... flags) throws Exception {
+    this.directory = directory;
     this.flags = List.of(flags);
     file = config().endpoint().open(true);
-    told = new ToldLog(file);
+    sharedLog = new NotifyingLog(file);
     one = new Member("one");
     other = new Member("other");
     await().atMost(Duration.ofSeconds(30)).until(this::settled);
@@ -61,12 +61,12 @@ final class TwoMembers implements AutoCloseable {
   private boolean settled() {
     return one.access.appends.get() >= 1
         && other.access.appends.get() >= 1
-        && one.instance.view().position() == told.position()
-        && other.instance.view().position() == told.position();
+        && one.instance.view().position() == sharedLog.position()
+        && other.instance.view().position() == sharedLog.position();
   }
 
   private ServerConfig config(String... more) throws UsageException {
-    List<String> all = new ArrayList<>(List.of("--data-dir=" + folder, "--bcrypt-cost=4"));
+    List<String> all = new ArrayList<>(List.of("--data-dir=" + directory, "--bcrypt-cost=4"));
     all.addAll(flags);
     all.addAll(List.of(more));
     return ((Invocation.Serve) CommandLine.parse(all, Map.of(), false)).config();
@@ -88,18 +88,18 @@ final class TwoMembers implements AutoCloseable {
   }
 
   /** How the simulated network treats a member's outgoing calls. */
-  enum Way {
+  enum Delivery {
     CARRIES,
     /** Every call is lost, and the sender knows that the call wasn't delivered. */
     LOSES_CALLS,
     /** Every call is delivered, but its reply is lost. */
     LOSES_REPLIES,
-    /** Every call is held back until {@link Member#letGo} is called. */
+    /** Every call is held back until {@link Member#releaseHeldCalls} is called. */
     HOLDS
   }
 
-  final class Member implements Carrier {
-    final ToldLog.Access access = told.new Access();
+  final class Member implements PeerClient {
+    final NotifyingLog.Access access = sharedLog.new Access();
     final Store instance;
     final CommandRelay relay;
 
@@ -109,7 +109,7 @@ final class TwoMembers implements AutoCloseable {
     private final LinkedBlockingQueue<Runnable> held = new LinkedBlockingQueue<>();
     private final LocalChannel local;
     private final Duration requestTimeout;
-    volatile Way way = Way.CARRIES;
+    volatile Delivery delivery = Delivery.CARRIES;
 
     Member(String name) throws Exception {
       ServerConfig config = config("--name=" + name);
@@ -126,7 +126,7 @@ final class TwoMembers implements AutoCloseable {
       serve(this);
     }
 
-    void serve(Carrier carrier) {
+    void serve(PeerClient carrier) {
       relay.serve(StoreInternals.sequencer(instance), instance.identity(), carrier, requestTimeout);
     }
 
@@ -149,7 +149,7 @@ final class TwoMembers implements AutoCloseable {
     public CompletableFuture<ByteString> carry(long memberId, ByteString call, Duration atMost) {
       calls.incrementAndGet();
       CommandRelay to = Objects.requireNonNull(members.get(memberId)).relay;
-      return switch (way) {
+      return switch (delivery) {
         case CARRIES -> to.call(id(), call);
         case LOSES_CALLS -> CompletableFuture.failedFuture(new RaftException.NotSent("never sent"));
         case LOSES_REPLIES ->
@@ -178,8 +178,8 @@ final class TwoMembers implements AutoCloseable {
     }
 
     /** Delivers all held calls, and stops holding back new ones. */
-    void letGo() {
-      way = Way.CARRIES;
+    void releaseHeldCalls() {
+      delivery = Delivery.CARRIES;
       List<Runnable> all = new ArrayList<>();
       held.drainTo(all);
       all.forEach(Runnable::run);

@@ -25,12 +25,12 @@ import org.junit.jupiter.api.io.TempDir;
 class SlowStartTest {
   private static final long TTL_SECONDS = 600;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final AtomicLong nanos = new AtomicLong();
   private final Host host = SmallStore.host().withClock(nanos::get);
 
   private RevisionLog log() throws LogException {
-    return Endpoint.parse("", folder).open(true);
+    return Endpoint.parse("", directory).open(true);
   }
 
   private static long secondsLeft(Store store) {

@@ -65,7 +65,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class StoreTest {
   private static final int STORES = 100;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Map<Integer, Throwable> failures = new ConcurrentHashMap<>();
   private final List<Store> stores = new ArrayList<>();
@@ -78,7 +78,7 @@ final class StoreTest {
   private Store open(Host host) throws LogException {
     Store store =
         Store.open(
-            Endpoint.parse("", folder.resolve("store" + stores.size())).open(true),
+            Endpoint.parse("", directory.resolve("store" + stores.size())).open(true),
             StoreConfig.DEFAULTS,
             host);
     stores.add(store);
@@ -97,13 +97,13 @@ final class StoreTest {
     return response;
   }
 
-  private static <R> R answer(Consumer<StreamObserver<R>> operation) {
+  private static <R> R awaitResponse(Consumer<StreamObserver<R>> operation) {
     return SmallStore.await(call(operation));
   }
 
   private static long put(Store store, String key) {
     var request = SmallStore.request(key, "value").build();
-    PutResponse response = answer(reply -> store.put(request, Credentials.NONE, reply));
+    PutResponse response = awaitResponse(reply -> store.put(request, Credentials.NONE, reply));
     return response.getHeader().getRevision();
   }
 
@@ -128,7 +128,7 @@ final class StoreTest {
     int damaged = 42;
     try (Connection file =
             DriverManager.getConnection(
-                "jdbc:sqlite:" + folder.resolve("store" + damaged).resolve("rowan.db"));
+                "jdbc:sqlite:" + directory.resolve("store" + damaged).resolve("rowan.db"));
         Statement statement = file.createStatement()) {
       statement.execute("PRAGMA busy_timeout = 30000");
       statement.execute("DELETE FROM head");
@@ -172,9 +172,9 @@ final class StoreTest {
                 Assertions::fail));
       }
 
-      RangeResponse range = answer(reply -> store.range(get, Credentials.NONE, reply));
+      RangeResponse range = awaitResponse(reply -> store.range(get, Credentials.NONE, reply));
       var txn = TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(get));
-      TxnResponse read = answer(reply -> store.txn(txn.build(), Credentials.NONE, reply));
+      TxnResponse read = awaitResponse(reply -> store.txn(txn.build(), Credentials.NONE, reply));
 
       assertThat(range.getKvs(0).getModRevision()).isEqualTo(revision);
       assertThat(read.getResponses(0).getResponseRange().getKvsList())
@@ -235,16 +235,18 @@ final class StoreTest {
   void keyIsDeletedWhenItsLeaseIsRevoked() throws Exception {
     Store store = open();
     var grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
-    LeaseGrantResponse lease = answer(reply -> store.leaseGrant(grant, Credentials.NONE, reply));
+    LeaseGrantResponse lease =
+        awaitResponse(reply -> store.leaseGrant(grant, Credentials.NONE, reply));
     var put = SmallStore.request("a", "value").setLease(lease.getID()).build();
-    PutResponse _ = answer(reply -> store.put(put, Credentials.NONE, reply));
+    PutResponse _ = awaitResponse(reply -> store.put(put, Credentials.NONE, reply));
     var range = RangeRequest.newBuilder().setKey(put.getKey()).build();
-    RangeResponse before = answer(reply -> store.range(range, Credentials.NONE, reply));
+    RangeResponse before = awaitResponse(reply -> store.range(range, Credentials.NONE, reply));
 
     var revoke = LeaseRevokeRequest.newBuilder().setID(lease.getID()).build();
-    LeaseRevokeResponse _ = answer(reply -> store.leaseRevoke(revoke, Credentials.NONE, reply));
+    LeaseRevokeResponse _ =
+        awaitResponse(reply -> store.leaseRevoke(revoke, Credentials.NONE, reply));
 
-    RangeResponse after = answer(reply -> store.range(range, Credentials.NONE, reply));
+    RangeResponse after = awaitResponse(reply -> store.range(range, Credentials.NONE, reply));
     assertThat(before.getKvs(0).getValue()).isEqualTo(put.getValue());
     assertThat(after.getCount()).isZero();
   }

@@ -22,7 +22,7 @@ public final class Der {
   private Der() {}
 
   /** Returns whether the next element in the buffer has the given tag. */
-  static boolean follows(ByteBuffer from, int tag) {
+  static boolean nextHasTag(ByteBuffer from, int tag) {
     return from.hasRemaining() && from.get(from.position()) == (byte) tag;
   }
 

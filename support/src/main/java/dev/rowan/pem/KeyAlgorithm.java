@@ -82,14 +82,14 @@ public enum KeyAlgorithm {
     if (key == null) {
       throw new GeneralSecurityException("no public key of algorithm " + jdkName + " in it");
     }
-    return framed(NO_UNUSED_BITS, key);
+    return wrapInX509(NO_UNUSED_BITS, key);
   }
 
   /**
    * Wraps a public key in the X.509 structure. The key's bit string is the concatenation of the
    * arguments.
    */
-  private PublicKey framed(byte[]... bits) throws GeneralSecurityException {
+  private PublicKey wrapInX509(byte[]... bits) throws GeneralSecurityException {
     byte[] x509 = Der.element(Der.SEQUENCE, identifier(), Der.element(Der.BITS, bits));
     return KeyFactory.getInstance(jdkName).generatePublic(new X509EncodedKeySpec(x509));
   }
@@ -115,8 +115,8 @@ public enum KeyAlgorithm {
       case RSAPrivateCrtKey rsa ->
           KeyFactory.getInstance(jdkName)
               .generatePublic(new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent()));
-      case EdECPrivateKey ed -> generated(ed.getBytes().orElseThrow());
-      default -> storedIn(key.getEncoded());
+      case EdECPrivateKey ed -> publicKeyFromSeed(ed.getBytes().orElseThrow());
+      default -> embeddedPublicKey(key.getEncoded());
     };
   }
 
@@ -124,7 +124,7 @@ public enum KeyAlgorithm {
    * Regenerates the key pair and returns its public key. This works because an Ed25519 private key
    * is the random seed from which the pair was generated.
    */
-  private PublicKey generated(byte[] seed) throws GeneralSecurityException {
+  private PublicKey publicKeyFromSeed(byte[] seed) throws GeneralSecurityException {
     KeyPairGenerator generator = KeyPairGenerator.getInstance(jdkName);
     generator.initialize(
         NamedParameterSpec.ED25519,
@@ -141,7 +141,7 @@ public enum KeyAlgorithm {
    * Reads the public key from a PKCS#8 private key. PKCS#8 wraps a SEC1 key, whose last field is
    * the public key.
    */
-  private PublicKey storedIn(byte[] pkcs8) throws GeneralSecurityException {
+  private PublicKey embeddedPublicKey(byte[] pkcs8) throws GeneralSecurityException {
     try {
       ByteBuffer frame = Der.next(ByteBuffer.wrap(pkcs8), Der.SEQUENCE);
       var _ = Der.next(frame, Der.INTEGER);
@@ -149,10 +149,10 @@ public enum KeyAlgorithm {
       ByteBuffer key = Der.next(Der.next(frame, Der.OCTETS), Der.SEQUENCE);
       var _ = Der.next(key, Der.INTEGER);
       var _ = Der.next(key, Der.OCTETS);
-      if (Der.follows(key, PemKey.CURVE)) {
+      if (Der.nextHasTag(key, PemKey.CURVE)) {
         var _ = Der.next(key, PemKey.CURVE);
       }
-      return framed(Der.bytes(Der.next(Der.next(key, PUBLIC_KEY), Der.BITS)));
+      return wrapInX509(Der.bytes(Der.next(Der.next(key, PUBLIC_KEY), Der.BITS)));
     } catch (IllegalArgumentException | InvalidKeySpecException e) {
       throw new GeneralSecurityException("the private key does not contain the public key", e);
     }

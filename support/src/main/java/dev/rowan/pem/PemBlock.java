@@ -37,7 +37,7 @@ record PemBlock(String label, String body) {
   /**
    * Counts the BEGIN lines that have one of the given labels, whether or not the block is complete.
    */
-  static long begun(byte[] file, String labels) {
+  static long countBeginLines(byte[] file, String labels) {
     return Pattern.compile(LINE_START + BEGIN + "(?:" + labels + ")-----", Pattern.MULTILINE)
         .matcher(text(file))
         .results()

@@ -48,7 +48,7 @@ public final class PemFiles {
   private static final String CERTIFICATES = "[A-Z0-9. ]*CERTIFICATE|PKCS7";
 
   /** The labels of blocks that contain revocation lists. */
-  private static final String LISTS = "[A-Z0-9. ]*CRL|PKCS7";
+  private static final String REVOCATION_LISTS = "[A-Z0-9. ]*CRL|PKCS7";
 
   private PemFiles() {}
 
@@ -90,7 +90,7 @@ public final class PemFiles {
     if (found.isEmpty()) {
       throw new CertificateException(file + " is not a PEM certificate file, or is damaged");
     }
-    if (blocks.size() < PemBlock.begun(content, CERTIFICATES)) {
+    if (blocks.size() < PemBlock.countBeginLines(content, CERTIFICATES)) {
       LOG.atWarn().addKeyValue("file", file).log("skipped a damaged or truncated certificate");
     }
     return List.copyOf(found);
@@ -124,14 +124,14 @@ public final class PemFiles {
   public static List<X509CRL> revocationLists(Path file)
       throws IOException, GeneralSecurityException {
     byte[] content = read(file);
-    long begun = PemBlock.begun(content, LISTS);
-    List<byte[]> blocks = decoded(content, LISTS);
+    long beginLines = PemBlock.countBeginLines(content, REVOCATION_LISTS);
+    List<byte[]> blocks = decoded(content, REVOCATION_LISTS);
     List<CRL> found = new ArrayList<>();
     try {
-      if (blocks.size() < begun) {
+      if (blocks.size() < beginLines) {
         throw new CRLException("a block is damaged or truncated");
       }
-      for (byte[] block : begun == 0 ? List.of(content) : blocks) {
+      for (byte[] block : beginLines == 0 ? List.of(content) : blocks) {
         found.addAll(
             CertificateFactory.getInstance("X.509").generateCRLs(new ByteArrayInputStream(block)));
       }
@@ -151,7 +151,7 @@ public final class PemFiles {
    *
    * @param file the CA certificates, or null to use Java's default root certificates
    */
-  public static X509ExtendedTrustManager issuers(@Nullable Path file)
+  public static X509ExtendedTrustManager trustManager(@Nullable Path file)
       throws IOException, GeneralSecurityException {
     var factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init(file == null ? null : roots(file));

@@ -67,7 +67,7 @@ public final class PemKey {
       }
       try {
         if (block.label().endsWith("PRIVATE KEY")) {
-          return framed(block.der(), curve);
+          return toPkcs8(block.der(), curve);
         }
         if (block.label().equals("EC PARAMETERS")) {
           curve = block.der();
@@ -83,13 +83,13 @@ public final class PemKey {
    * Converts a key to PKCS#8. As in Go, the format is detected from the content, regardless of the
    * label.
    */
-  private static byte[] framed(byte[] key, byte[] curve) {
+  private static byte[] toPkcs8(byte[] key, byte[] curve) {
     ByteBuffer fields = Der.next(ByteBuffer.wrap(key), Der.SEQUENCE);
     var _ = Der.next(fields, Der.INTEGER);
-    if (Der.follows(fields, Der.INTEGER)) {
+    if (Der.nextHasTag(fields, Der.INTEGER)) {
       return pkcs8(KeyAlgorithm.RSA.identifier(), key);
     }
-    return Der.follows(fields, Der.OCTETS)
+    return Der.nextHasTag(fields, Der.OCTETS)
         ? pkcs8(Der.element(Der.SEQUENCE, EC, curve(key, curve)), key)
         : key;
   }
@@ -106,6 +106,6 @@ public final class PemKey {
     ByteBuffer key = Der.next(ByteBuffer.wrap(sec1), Der.SEQUENCE);
     var _ = Der.next(key, Der.INTEGER);
     var _ = Der.next(key, Der.OCTETS);
-    return Der.follows(key, CURVE) ? Der.bytes(Der.next(key, CURVE)) : otherwise;
+    return Der.nextHasTag(key, CURVE) ? Der.bytes(Der.next(key, CURVE)) : otherwise;
   }
 }

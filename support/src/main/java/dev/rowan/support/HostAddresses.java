@@ -47,10 +47,10 @@ public final class HostAddresses {
     return new InetSocketAddress(host, port);
   }
 
-  /** Returns the address to connect to. See {@link #answering(List, int, Duration)}. */
-  public static InetSocketAddress answering(String host, int port, Duration atMost)
+  /** Returns the address to connect to. See {@link #reachable(List, int, Duration)}. */
+  public static InetSocketAddress reachable(String host, int port, Duration atMost)
       throws IOException {
-    return answering(List.of(InetAddress.getAllByName(host)), port, atMost);
+    return reachable(List.of(InetAddress.getAllByName(host)), port, atMost);
   }
 
   /**
@@ -58,14 +58,14 @@ public final class HostAddresses {
    * respond is preferred to one that refused. The caller therefore gets "connection refused" only
    * if no address has a listener.
    */
-  static InetSocketAddress answering(List<InetAddress> addresses, int port, Duration atMost)
+  static InetSocketAddress reachable(List<InetAddress> addresses, int port, Duration atMost)
       throws IOException {
     List<InetSocketAddress> all =
         addresses.stream().map(address -> new InetSocketAddress(address, port)).toList();
     if (all.size() == 1) {
       return all.getFirst();
     }
-    List<InetSocketAddress> silent = new ArrayList<>();
+    List<InetSocketAddress> pending = new ArrayList<>();
     List<SocketChannel> probes = new ArrayList<>();
     long end = System.nanoTime() + atMost.toNanos();
     try (Selector selector = Selector.open()) {
@@ -78,18 +78,19 @@ public final class HostAddresses {
             return address;
           }
           probe.register(selector, SelectionKey.OP_CONNECT, address);
-          silent.add(address);
+          pending.add(address);
         } catch (IOException | UnsupportedOperationException | IllegalArgumentException e) {
           // This host has no route to the address, or doesn't support IPv6.
         }
         boolean last = address.equals(all.getLast());
         InetSocketAddress found =
-            accepted(selector, silent, last ? end : System.nanoTime() + HEAD_START.toNanos());
+            awaitConnection(
+                selector, pending, last ? end : System.nanoTime() + HEAD_START.toNanos());
         if (found != null) {
           return found;
         }
       }
-      return silent.isEmpty() ? all.getFirst() : silent.getFirst();
+      return pending.isEmpty() ? all.getFirst() : pending.getFirst();
     } finally {
       for (SocketChannel probe : probes) {
         probe.close();
@@ -101,9 +102,9 @@ public final class HostAddresses {
    * Waits until an address accepts the connection. Returns null if all attempts fail or the
    * deadline passes.
    */
-  private static @Nullable InetSocketAddress accepted(
-      Selector selector, List<InetSocketAddress> silent, long endNanos) throws IOException {
-    while (!silent.isEmpty()) {
+  private static @Nullable InetSocketAddress awaitConnection(
+      Selector selector, List<InetSocketAddress> pending, long endNanos) throws IOException {
+    while (!pending.isEmpty()) {
       long millis = TimeUnit.NANOSECONDS.toMillis(endNanos - System.nanoTime());
       if (selector.select(Math.max(1, millis)) == 0 && millis <= 1) {
         return null;
@@ -115,7 +116,7 @@ public final class HostAddresses {
             return address;
           }
         } catch (IOException e) {
-          silent.remove(address);
+          pending.remove(address);
         }
       }
       selector.selectedKeys().clear();

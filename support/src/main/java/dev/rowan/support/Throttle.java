@@ -12,22 +12,22 @@ public final class Throttle {
   private final LongSupplier nanoTime;
   private final AtomicLong next;
 
-  public Throttle(Duration between) {
-    this(between, System::nanoTime);
+  public Throttle(Duration interval) {
+    this(interval, System::nanoTime);
   }
 
   /**
    * Creates a throttle that allows the action immediately, and then once per interval of the given
    * clock.
    */
-  public Throttle(Duration between, LongSupplier nanoTime) {
-    nanos = between.toNanos();
+  public Throttle(Duration interval, LongSupplier nanoTime) {
+    nanos = interval.toNanos();
     this.nanoTime = nanoTime;
     next = new AtomicLong(nanoTime.getAsLong());
   }
 
   /** Returns whether the action is allowed now. If it is, a new interval starts. */
-  public boolean passes() {
+  public boolean tryAcquire() {
     long now = nanoTime.getAsLong();
     long from = next.get();
     return now - from >= 0 && next.compareAndSet(from, now + nanos);

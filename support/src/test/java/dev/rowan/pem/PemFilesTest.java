@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PemFilesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private X509Bundle root;
 
   @BeforeEach
@@ -41,7 +41,7 @@ class PemFilesTest {
   }
 
   private Path file(String name, String text) throws Exception {
-    return Files.writeString(folder.resolve(name), text);
+    return Files.writeString(directory.resolve(name), text);
   }
 
   @Test
@@ -50,8 +50,8 @@ class PemFilesTest {
     Path strangers = file("strangers.pem", authority("stranger").getCertificatePEM());
     var chain = issued().getCertificatePath();
 
-    PemFiles.issuers(both).checkServerTrusted(chain, "ECDHE_ECDSA");
-    X509ExtendedTrustManager distrusting = PemFiles.issuers(strangers);
+    PemFiles.trustManager(both).checkServerTrusted(chain, "ECDHE_ECDSA");
+    X509ExtendedTrustManager distrusting = PemFiles.trustManager(strangers);
     assertThatThrownBy(() -> distrusting.checkServerTrusted(chain, "ECDHE_ECDSA"))
         .isInstanceOf(CertificateException.class);
   }
@@ -90,12 +90,12 @@ class PemFilesTest {
 
     assertThat(pair.chain()).containsExactly(server.getCertificate(), root.getCertificate());
     assertThat(pair.key()).isEqualTo(server.getKeyPair().getPrivate());
-    PemFiles.issuers(both).checkServerTrusted(server.getCertificatePath(), "ECDHE_ECDSA");
+    PemFiles.trustManager(both).checkServerTrusted(server.getCertificatePath(), "ECDHE_ECDSA");
   }
 
   @Test
   void derEncodedCertificateIsRead() throws Exception {
-    Path der = Files.write(folder.resolve("c.der"), root.getCertificate().getEncoded());
+    Path der = Files.write(directory.resolve("c.der"), root.getCertificate().getEncoded());
 
     assertThat(PemFiles.certificates(der)).containsExactly(root.getCertificate());
   }
@@ -135,7 +135,7 @@ class PemFilesTest {
     Path others = file("k.pem", root.getPrivateKeyPEM());
     Path text = file("text.pem", "text");
     Path empty = file("empty.pem", "");
-    Path missing = folder.resolve("missing.pem");
+    Path missing = directory.resolve("missing.pem");
 
     assertThatThrownBy(() -> PemFiles.keyPair(certificate, others))
         .hasMessage("the key in " + others + " does not match the certificate in " + certificate);
@@ -143,7 +143,9 @@ class PemFilesTest {
         .hasMessage(text + " is not a PEM certificate file, or is damaged");
     assertThatThrownBy(() -> PemFiles.certificates(empty))
         .hasMessage(empty + " contains no certificate");
-    assertThatThrownBy(() -> PemFiles.issuers(missing)).hasMessage("there is no file " + missing);
-    assertThatThrownBy(() -> PemFiles.read(folder)).hasMessageStartingWith("cannot read " + folder);
+    assertThatThrownBy(() -> PemFiles.trustManager(missing))
+        .hasMessage("there is no file " + missing);
+    assertThatThrownBy(() -> PemFiles.read(directory))
+        .hasMessageStartingWith("cannot read " + directory);
   }
 }

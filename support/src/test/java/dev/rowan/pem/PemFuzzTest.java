@@ -16,7 +16,7 @@ class PemFuzzTest extends FileFuzzContract {
   /**
    * An error message must not quote a line of key material that has this many characters or more.
    */
-  private static final int SECRET_LETTERS = 16;
+  private static final int MIN_SECRET_LENGTH = 16;
 
   @Override
   protected List<byte[]> samples() throws Exception {
@@ -47,7 +47,7 @@ class PemFuzzTest extends FileFuzzContract {
       String message = String.valueOf(e.getMessage());
       assertThat(message).contains(file.toString());
       text.lines()
-          .filter(line -> line.length() >= SECRET_LETTERS && !line.startsWith("-----"))
+          .filter(line -> line.length() >= MIN_SECRET_LENGTH && !line.startsWith("-----"))
           .forEach(line -> assertThat(message).doesNotContain(line));
     }
   }

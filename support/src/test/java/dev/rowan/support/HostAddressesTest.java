@@ -27,7 +27,7 @@ class HostAddressesTest {
 
   private static InetAddress chosen(ServerSocket server, InetAddress... addresses)
       throws IOException {
-    return HostAddresses.answering(List.of(addresses), server.getLocalPort(), Duration.ofMinutes(1))
+    return HostAddresses.reachable(List.of(addresses), server.getLocalPort(), Duration.ofMinutes(1))
         .getAddress();
   }
 }

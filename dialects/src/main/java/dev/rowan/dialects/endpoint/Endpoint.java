@@ -1,15 +1,14 @@
 package dev.rowan.dialects.endpoint;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.TextFile;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.mysql.MysqlDatabase;
 import dev.rowan.dialects.postgres.PostgresDatabase;
 import dev.rowan.dialects.server.ServerDatabase;
@@ -123,7 +122,7 @@ public sealed interface Endpoint {
    * Opens a log as {@link #openExisting} does, in order to read past revisions. The log {@linkplain
    * LogScans#mayBeBehind may be out of date}.
    */
-  default RevisionLog openPast() throws LogException {
+  default RevisionLog openForHistory() throws LogException {
     return openExisting();
   }
 
@@ -147,7 +146,7 @@ public sealed interface Endpoint {
    * Returns the directory for temporary files that may be as large as the store. If the store is a
    * file, this is the directory that contains it.
    */
-  Path spoolFolder();
+  Path spoolDirectory();
 
   record Sqlite(Path file) implements Endpoint {
     @Override
@@ -161,7 +160,7 @@ public sealed interface Endpoint {
     }
 
     @Override
-    public RevisionLog openPast() throws LogException {
+    public RevisionLog openForHistory() throws LogException {
       return ExistingFile.openAny(file);
     }
 
@@ -186,9 +185,9 @@ public sealed interface Endpoint {
     }
 
     @Override
-    public Path spoolFolder() {
-      Path folder = file.toAbsolutePath().getParent();
-      return folder == null ? TEMPORARY : folder;
+    public Path spoolDirectory() {
+      Path directory = file.toAbsolutePath().getParent();
+      return directory == null ? TEMPORARY : directory;
     }
 
     @Override
@@ -220,9 +219,9 @@ public sealed interface Endpoint {
 
     /**
      * Returns whether the store is known to be in one of the alternative locations ({@link
-     * OtherPlaces}).
+     * LegacyLocations}).
      */
-    default boolean isElsewhere() {
+    default boolean isInAlternativeLocation() {
       try {
         return !store().equals(this);
       } catch (LogException e) {
@@ -281,7 +280,7 @@ public sealed interface Endpoint {
     }
 
     @Override
-    default Path spoolFolder() {
+    default Path spoolDirectory() {
       return TEMPORARY;
     }
   }
@@ -299,7 +298,7 @@ public sealed interface Endpoint {
       String database,
       Map<String, String> properties,
       List<String> warnings,
-      OtherPlaces others)
+      LegacyLocations alternatives)
       implements Server {
     public Postgres {
       properties = Map.copyOf(properties);
@@ -307,20 +306,25 @@ public sealed interface Endpoint {
     }
 
     public Postgres(String hosts, String database, Map<String, String> properties) {
-      this(hosts, database, properties, List.of(), new OtherPlaces(List.of()));
+      this(hosts, database, properties, List.of(), new LegacyLocations(List.of()));
     }
 
-    Postgres in(String other) {
-      return new Postgres(hosts, other, properties, warnings, new OtherPlaces(others.in(other)));
+    Postgres withDatabase(String other) {
+      return new Postgres(
+          hosts,
+          other,
+          properties,
+          warnings,
+          new LegacyLocations(alternatives.withDatabase(other)));
     }
 
-    Postgres or(List<OtherPlaces.Place> places) {
-      return new Postgres(hosts, database, properties, warnings, new OtherPlaces(places));
+    Postgres withAlternatives(List<LegacyLocations.Location> places) {
+      return new Postgres(hosts, database, properties, warnings, new LegacyLocations(places));
     }
 
     Postgres warning(String warning) {
       List<String> all = Stream.concat(warnings.stream(), Stream.of(warning)).toList();
-      return new Postgres(hosts, database, properties, all, others);
+      return new Postgres(hosts, database, properties, all, alternatives);
     }
 
     @Override
@@ -334,7 +338,7 @@ public sealed interface Endpoint {
 
     @Override
     public Server store() throws LogException {
-      return others.choose(this);
+      return alternatives.choose(this);
     }
 
     @Override

@@ -21,7 +21,7 @@ public final class KineEndpoint {
   public static final Map<String, String> OPTIONS = Map.of("dbname", PostgresUrl.DEFAULT_DATABASE);
 
   /** Matches a MySQL endpoint that explicitly names Rowan's default database. */
-  private static final Pattern NAMED = Pattern.compile("[^/]/rowan([?&]|$)");
+  private static final Pattern EXPLICIT_DEFAULT_DATABASE = Pattern.compile("[^/]/rowan([?&]|$)");
 
   private static final String SQLITE = "sqlite://";
 
@@ -87,12 +87,13 @@ public final class KineEndpoint {
     String text = endpoint.strip();
     return switch (parsed) {
       case Endpoint.Mysql(var hosts, var database, var properties, var warnings)
-          when database.equals(MysqlUrl.DEFAULT_DATABASE) && !NAMED.matcher(text).find() ->
+          when database.equals(MysqlUrl.DEFAULT_DATABASE)
+              && !EXPLICIT_DEFAULT_DATABASE.matcher(text).find() ->
           new Endpoint.Mysql(hosts, DEFAULT_DATABASE, properties, warnings);
       case Endpoint.Postgres postgres -> {
         PostgresUrl url = new PostgresUrl(text.substring(text.indexOf("://") + "://".length()));
         String database = Objects.requireNonNullElse(url.databaseOfKine(), DEFAULT_DATABASE);
-        yield database.equals(postgres.database()) ? postgres : postgres.in(database);
+        yield database.equals(postgres.database()) ? postgres : postgres.withDatabase(database);
       }
       case Endpoint.Sqlite _ when text.startsWith(SQLITE) -> {
         Path file = SqliteUrl.fileOfKine(text.substring(SQLITE.length()));

@@ -20,7 +20,7 @@ final class MysqlTlsOptions {
   private static final String TRUST = "trust";
 
   /** The authentication plugins that the driver supports. */
-  private static final List<String> LOGINS =
+  private static final List<String> AUTH_PLUGINS =
       List.of(
           "caching_sha2_password",
           "sha256_password",
@@ -33,7 +33,7 @@ final class MysqlTlsOptions {
 
   private final Map<String, String> properties;
   private final List<String> warnings;
-  private final List<String> logins = new ArrayList<>(LOGINS);
+  private final List<String> authPlugins = new ArrayList<>(AUTH_PLUGINS);
   private @Nullable String flagsMode;
   private @Nullable Setting mode;
   private boolean fallback;
@@ -46,7 +46,7 @@ final class MysqlTlsOptions {
   /** Applies an option that comes from one of kine's flags. */
   void flag(String name, String value) {
     if (name.equals("sslmode")) {
-      flagsMode = driversMode(Setting.ofUrl(name, value));
+      flagsMode = toDriverMode(Setting.ofUrl(name, value));
       properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
     } else {
       var _ = option(name, value);
@@ -92,12 +92,12 @@ final class MysqlTlsOptions {
 
   private void permit(Setting setting, List<String> plugins) {
     if (!isOn(setting)) {
-      logins.removeAll(plugins);
+      authPlugins.removeAll(plugins);
     }
   }
 
   private void mode(Setting next) {
-    if (isOptional(driversMode(next)) && mode != null && !isOptional(driversMode(mode))) {
+    if (isOptional(toDriverMode(next)) && mode != null && !isOptional(toDriverMode(mode))) {
       throw next.rejected("contradicts " + mode + ", which requires TLS; remove one of them");
     }
     mode = next;
@@ -107,7 +107,7 @@ final class MysqlTlsOptions {
     return mode.equals(DISABLE) || mode.equals(ALLOW);
   }
 
-  private static String driversMode(Setting setting) {
+  private static String toDriverMode(Setting setting) {
     return switch (setting.value().toLowerCase(Locale.ROOT).replace('_', '-')) {
       case DISABLE, "disabled", "false", "0" -> DISABLE;
       case "prefer", "preferred", ALLOW -> ALLOW;
@@ -138,10 +138,11 @@ final class MysqlTlsOptions {
     if (mode == null) {
       properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
     }
-    if (logins.size() < LOGINS.size()) {
+    if (authPlugins.size() < AUTH_PLUGINS.size()) {
       String own = properties.get("restrictedAuth");
-      logins.retainAll(own == null ? LOGINS : List.of(own.split(",", -1)));
-      properties.put("restrictedAuth", logins.isEmpty() ? "none" : String.join(",", logins));
+      authPlugins.retainAll(own == null ? AUTH_PLUGINS : List.of(own.split(",", -1)));
+      properties.put(
+          "restrictedAuth", authPlugins.isEmpty() ? "none" : String.join(",", authPlugins));
     }
   }
 
@@ -153,33 +154,33 @@ final class MysqlTlsOptions {
   }
 
   private String resultingMode() {
-    boolean authority =
+    boolean hasCa =
         properties.containsKey(MysqlTls.ROOT)
             || properties.containsKey("serverSslCert")
             || properties.containsKey("trustStore");
-    String own = mode == null ? null : driversMode(mode);
+    String own = mode == null ? null : toDriverMode(mode);
     // As in kine, the URL can't disable TLS if a flag requires it.
     String result = flagsMode != null && (own == null || isOptional(own)) ? flagsMode : own;
     // As in MySQL's clients and libpq, the server's certificate is verified if a CA is configured.
-    if (authority && (result == null || result.equals(TRUST))) {
+    if (hasCa && (result == null || result.equals(TRUST))) {
       result = "verify-ca";
     }
     if (result == null) {
       return ALLOW;
     }
-    if (authority && isOptional(result)) {
+    if (hasCa && isOptional(result)) {
       warnings.add(
           mode + " does not verify the server and allows unencrypted connections; use verify-full");
     }
-    return fallback && !isOptional(result) ? withFallback(result, authority) : result;
+    return fallback && !isOptional(result) ? withFallback(result, hasCa) : result;
   }
 
   /**
    * Emulates the Go driver's plaintext fallback: a server without TLS is accepted, but a server
    * with TLS is still verified.
    */
-  private String withFallback(String result, boolean authority) {
-    if (flagsMode != null || authority || result.equals("verify-ca")) {
+  private String withFallback(String result, boolean hasCa) {
+    if (flagsMode != null || hasCa || result.equals("verify-ca")) {
       warnings.add(
           "the endpoint's allowFallbackToPlaintext has no effect: other settings require TLS");
       return result;

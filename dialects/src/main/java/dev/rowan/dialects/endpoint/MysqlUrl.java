@@ -50,7 +50,7 @@ final class MysqlUrl {
    * Options of the Go driver that Rowan ignores, because it already sets an equivalent or doesn't
    * need them.
    */
-  private static final Set<String> HARMLESS =
+  private static final Set<String> IGNORED_OPTIONS =
       Set.of(
           "parseTime",
           "charset",
@@ -68,7 +68,7 @@ final class MysqlUrl {
           "writeTimeout");
 
   /** Driver options that an endpoint can't set, because Rowan depends on their values. */
-  private static final Set<String> OWN =
+  private static final Set<String> RESERVED_OPTIONS =
       Set.of(
           "allowMultiQueries",
           "transactionIsolation",
@@ -90,7 +90,7 @@ final class MysqlUrl {
   private final MysqlVariables variables = new MysqlVariables(warnings);
 
   /** Whether it is safe to quote option names in error messages. */
-  private boolean named;
+  private boolean mayQuoteNames;
 
   private String hosts = "";
   private String database = "";
@@ -100,7 +100,7 @@ final class MysqlUrl {
   static Endpoint.Mysql parse(String rest, Map<String, String> options) {
     MysqlUrl url = new MysqlUrl();
     options.forEach(url::flag);
-    url.named = !LOGIN.matcher(rest).find();
+    url.mayQuoteNames = !LOGIN.matcher(rest).find();
     Matcher dsn = DSN.matcher(rest);
     if (dsn.matches()) {
       url.dsn(dsn);
@@ -149,10 +149,10 @@ final class MysqlUrl {
     if (at >= 0) {
       login(location.substring(0, at), true);
     }
-    String behind = location.substring(at + 1);
-    int slash = behind.indexOf('/');
-    hosts = Query.decode(slash < 0 ? behind : behind.substring(0, slash));
-    database = slash < 0 ? "" : Query.decode(behind.substring(slash + 1));
+    String afterLogin = location.substring(at + 1);
+    int slash = afterLogin.indexOf('/');
+    hosts = Query.decode(slash < 0 ? afterLogin : afterLogin.substring(0, slash));
+    database = slash < 0 ? "" : Query.decode(afterLogin.substring(slash + 1));
   }
 
   private void login(String login, boolean encoded) {
@@ -186,7 +186,7 @@ final class MysqlUrl {
       case "transactionReplay", "useAffectedRows" ->
           warnings.add(setting + " has no effect: changing it would break Rowan's guarantees");
       default -> {
-        if (tls.option(name, value) || HARMLESS.contains(name)) {
+        if (tls.option(name, value) || IGNORED_OPTIONS.contains(name)) {
           return;
         }
         if (MysqlVariables.isName(name)) {
@@ -234,16 +234,16 @@ final class MysqlUrl {
   }
 
   private void driverOption(String name, String value) {
-    if (OWN.contains(name)) {
+    if (RESERVED_OPTIONS.contains(name)) {
       throw new IllegalArgumentException(
           "the endpoint's option " + name + " is not supported: Rowan sets it itself");
     }
     if (Arrays.stream(driverOptions()).noneMatch(known -> known.name.equals(name))) {
       throw new IllegalArgumentException(
           "the endpoint's option "
-              + (named ? name + " " : "")
+              + (mayQuoteNames ? name + " " : "")
               + "is not known, or the driver does not support it"
-              + (named ? "" : "; in a password, write & as %26"));
+              + (mayQuoteNames ? "" : "; in a password, write & as %26"));
     }
     properties.put(name, value);
   }

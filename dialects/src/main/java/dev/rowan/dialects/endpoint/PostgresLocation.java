@@ -27,7 +27,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
    * The default Unix socket directories: one for PostgreSQL packages and one for builds from
    * source.
    */
-  private static final List<String> SOCKET_FOLDERS = List.of("/var/run/postgresql", "/tmp");
+  private static final List<String> SOCKET_DIRECTORIES = List.of("/var/run/postgresql", "/tmp");
 
   /**
    * Combines the three lists into a location.
@@ -88,10 +88,10 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
     List<PostgresHost> hosts = new ArrayList<>(List.of(new PostgresHost("localhost", port)));
     // Any user can create a socket in /tmp. As in kine, /tmp is therefore used only if the first
     // directory doesn't exist.
-    SOCKET_FOLDERS.stream()
-        .filter(folder -> Files.exists(Path.of(folder)))
+    SOCKET_DIRECTORIES.stream()
+        .filter(directory -> Files.exists(Path.of(directory)))
         .limit(1)
-        .map(folder -> new PostgresHost(folder, port))
+        .map(directory -> new PostgresHost(directory, port))
         .filter(host -> socket && Files.exists(Path.of(host.socket())))
         .forEach(hosts::add);
     return new PostgresLocation(hosts, List.of());
@@ -113,7 +113,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
   static void check(PostgresHost host) {
     if (!host.isSocket() && !HOST.matcher(host.toString()).matches()) {
       throw new IllegalArgumentException(
-          "the endpoint's port is not a number; " + PostgresUrl.ENCODE);
+          "the endpoint's port is not a number; " + PostgresUrl.ENCODING_HINT);
     }
   }
 

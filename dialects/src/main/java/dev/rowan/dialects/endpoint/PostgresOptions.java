@@ -18,7 +18,7 @@ import org.postgresql.PGProperty;
  */
 final class PostgresOptions {
   /** Maps libpq parameters to their direct equivalents in pgjdbc. */
-  private static final Map<String, PGProperty> SAME =
+  private static final Map<String, PGProperty> EQUIVALENTS =
       Map.of(
           "user", PGProperty.USER,
           "password", PGProperty.PASSWORD,
@@ -35,7 +35,7 @@ final class PostgresOptions {
    * Parameters that {@link #parameter} skips, because other methods handle them or they need no
    * handling.
    */
-  private static final Set<String> ELSEWHERE =
+  private static final Set<String> HANDLED_ELSEWHERE =
       Set.of(
           "host",
           "hostaddr",
@@ -65,11 +65,11 @@ final class PostgresOptions {
   private final Map<String, String> properties = new LinkedHashMap<>();
   private final List<String> warnings = new ArrayList<>();
   private final PostgresVariables variables = new PostgresVariables(warnings);
-  private final boolean named;
+  private final boolean mayQuoteNames;
 
-  private PostgresOptions(Map<String, Setting> settings, boolean named) {
+  private PostgresOptions(Map<String, Setting> settings, boolean mayQuoteNames) {
     this.settings = settings;
-    this.named = named;
+    this.mayQuoteNames = mayQuoteNames;
   }
 
   /**
@@ -77,7 +77,7 @@ final class PostgresOptions {
    * differently.
    */
   static String libpqName(String name) {
-    for (Map.Entry<String, PGProperty> same : SAME.entrySet()) {
+    for (Map.Entry<String, PGProperty> same : EQUIVALENTS.entrySet()) {
       if (same.getValue().getName().equals(name)) {
         return same.getKey();
       }
@@ -92,8 +92,8 @@ final class PostgresOptions {
 
   /** Returns whether a name is known to be a driver parameter. */
   static boolean isKnown(String name) {
-    return SAME.containsKey(name)
-        || ELSEWHERE.contains(name)
+    return EQUIVALENTS.containsKey(name)
+        || HANDLED_ELSEWHERE.contains(name)
         || name.equals(PasswordFile.OPTION)
         || name.equals("fallback_application_name")
         || PGProperty.forName(name) != null;
@@ -103,12 +103,13 @@ final class PostgresOptions {
    * Builds an endpoint from the merged settings.
    *
    * @param settings the settings, keyed by libpq's parameter names
-   * @param named whether it is safe to quote the names of unknown parameters in error messages
+   * @param mayQuoteNames whether it is safe to quote the names of unknown parameters in error
+   *     messages
    * @param jdbc whether the URL has pgjdbc's scheme
    */
   static Endpoint.Postgres endpoint(
-      Map<String, Setting> settings, Libpq libpq, boolean named, boolean jdbc) {
-    PostgresOptions options = new PostgresOptions(settings, named);
+      Map<String, Setting> settings, Libpq libpq, boolean mayQuoteNames, boolean jdbc) {
+    PostgresOptions options = new PostgresOptions(settings, mayQuoteNames);
     settings.forEach(options::parameter);
     options.variables.addTo(options.properties);
     options.password(libpq);
@@ -129,12 +130,12 @@ final class PostgresOptions {
             : database.value(),
         options.properties,
         options.warnings,
-        new OtherPlaces(List.of()));
+        new LegacyLocations(List.of()));
   }
 
   private void parameter(String name, Setting setting) {
     String value = setting.value();
-    if (ELSEWHERE.contains(name) || PostgresTlsOptions.NAMES.contains(name)) {
+    if (HANDLED_ELSEWHERE.contains(name) || PostgresTlsOptions.NAMES.contains(name)) {
       return;
     }
     switch (name) {
@@ -161,7 +162,7 @@ final class PostgresOptions {
   }
 
   private void other(String name, Setting setting) {
-    PGProperty property = SAME.getOrDefault(name, PGProperty.forName(name));
+    PGProperty property = EQUIVALENTS.getOrDefault(name, PGProperty.forName(name));
     if (property != null) {
       properties.put(property.getName(), setting.value());
     } else if (WITHOUT_EFFECT.contains(name)) {
@@ -173,9 +174,9 @@ final class PostgresOptions {
     } else {
       throw new IllegalArgumentException(
           "the endpoint's parameter "
-              + (named ? name + " " : "")
+              + (mayQuoteNames ? name + " " : "")
               + "is not known, or the driver does not support it"
-              + (named ? "" : "; in a password, write & as %26 and ? as %3F"));
+              + (mayQuoteNames ? "" : "; in a password, write & as %26 and ? as %3F"));
     }
   }
 

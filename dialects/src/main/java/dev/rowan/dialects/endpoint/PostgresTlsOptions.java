@@ -33,7 +33,7 @@ final class PostgresTlsOptions {
           VERSION_MIN,
           VERSION_MAX,
           PostgresTls.CRL,
-          PostgresTls.CRL_FOLDER,
+          PostgresTls.CRL_DIRECTORY,
           PostgresTls.SNI,
           "sslcertmode",
           "requiressl");
@@ -66,7 +66,7 @@ final class PostgresTlsOptions {
   private final @Nullable Setting mode;
 
   /** A setting that only {@link PostgresTls} can apply, or null if there is none. */
-  private @Nullable Setting special;
+  private @Nullable Setting needsRowanFactory;
 
   /**
    * Determines the effective sslmode from the given settings.
@@ -118,12 +118,12 @@ final class PostgresTlsOptions {
     if (mode != null) {
       var _ = mode.oneOf(MODES);
     }
-    boolean open = mode == null || mode.inherited();
-    if (open && (is("ssl", "true") || is("ssl", ""))) {
+    boolean overridable = mode == null || mode.inherited();
+    if (overridable && (is("ssl", "true") || is("ssl", ""))) {
       // With ssl=true, pgjdbc verifies the server, whereas libpq treats it as sslmode=require.
       mode = atLeast(mode, jdbc || root != null || factory != null ? VERIFY_FULL : REQUIRE, "ssl");
     }
-    if (is("requiressl", "1") && (mode == null || mode.value().equals("prefer") || open)) {
+    if (is("requiressl", "1") && (mode == null || mode.value().equals("prefer") || overridable)) {
       mode = atLeast(mode, REQUIRE, "requiressl");
     }
     if (root != null && root.value().equals(PostgresTls.SYSTEM)) {
@@ -176,7 +176,7 @@ final class PostgresTlsOptions {
       return;
     }
     revocationLists();
-    authorities();
+    applyRootCertificates();
     if (rank(mode) > 0) {
       handshake();
       chooseFactory();
@@ -197,9 +197,9 @@ final class PostgresTlsOptions {
       properties.remove("gssEncMode");
     }
     properties.remove("requireAuth", "");
-    Setting shown = given("sslcertmode");
-    if (shown != null && shown.oneOf(List.of("disable", "allow", REQUIRE)).equals(REQUIRE)) {
-      throw shown.rejected(
+    Setting certMode = given("sslcertmode");
+    if (certMode != null && certMode.oneOf(List.of("disable", "allow", REQUIRE)).equals(REQUIRE)) {
+      throw certMode.rejected(
           "is not supported; use allow, and clientcert=verify-full in the server's pg_hba.conf");
     }
   }
@@ -217,7 +217,7 @@ final class PostgresTlsOptions {
     }
   }
 
-  private void authorities() {
+  private void applyRootCertificates() {
     if (factory != null && factory.value().endsWith(".NonValidatingFactory")) {
       Setting demanded = given(MODE);
       if (demanded != null && demanded.value().startsWith("verify-")) {
@@ -229,7 +229,7 @@ final class PostgresTlsOptions {
       return;
     }
     if (root.value().equals(PostgresTls.SYSTEM)) {
-      special = root;
+      needsRowanFactory = root;
     } else if ((verifies() || !root.inherited()) && !isReadable(Path.of(root.value()))) {
       throw root.rejected("is not a readable file");
     }
@@ -248,11 +248,13 @@ final class PostgresTlsOptions {
   }
 
   private void revocationLists() {
-    Setting folder = given(PostgresTls.CRL_FOLDER);
+    Setting directory = given(PostgresTls.CRL_DIRECTORY);
     Setting file =
-        verifies() && folder == null ? file(PostgresTls.CRL, "root.crl") : given(PostgresTls.CRL);
+        verifies() && directory == null
+            ? file(PostgresTls.CRL, "root.crl")
+            : given(PostgresTls.CRL);
     revocationList(PostgresTls.CRL, file);
-    revocationList(PostgresTls.CRL_FOLDER, folder);
+    revocationList(PostgresTls.CRL_DIRECTORY, directory);
   }
 
   private void revocationList(String name, @Nullable Setting setting) {
@@ -264,7 +266,7 @@ final class PostgresTlsOptions {
           "needs sslmode=verify-full or verify-ca; set one of these modes, or remove the "
               + "revocation list");
     }
-    special = setting;
+    needsRowanFactory = setting;
     properties.put(name, setting.value());
     try {
       var _ = PostgresTls.revocationLists(asProperties());
@@ -276,7 +278,7 @@ final class PostgresTlsOptions {
   private void handshake() {
     Setting name = given(PostgresTls.SNI);
     if (name != null && name.oneOf(List.of("0", "1")).equals("0")) {
-      special = name;
+      needsRowanFactory = name;
       properties.put(PostgresTls.SNI, "0");
     }
     Setting min = given(VERSION_MIN);
@@ -287,7 +289,7 @@ final class PostgresTlsOptions {
       throw max.rejected("is too old; use " + VERSIONS.get(first) + " or newer");
     }
     if (first == last) {
-      special = first > 2 ? min : max;
+      needsRowanFactory = first > 2 ? min : max;
       properties.put(PostgresTls.VERSIONS, VERSIONS.get(first));
     }
   }
@@ -308,17 +310,18 @@ final class PostgresTlsOptions {
   private void chooseFactory() {
     boolean driversKey = false;
     if (is("sslcertmode", "disable")) {
-      special = settings.get("sslcertmode");
+      needsRowanFactory = settings.get("sslcertmode");
     } else {
       driversKey = clientKey();
     }
     // Without a CA file, kine trusts the system's CAs.
-    if (special == null && (root != null || !verifies() || factory != null || driversKey)) {
+    if (needsRowanFactory == null
+        && (root != null || !verifies() || factory != null || driversKey)) {
       return;
     }
     if (factory != null) {
       throw new IllegalArgumentException(
-          "the endpoint's sslfactory contradicts " + special + "; remove one of them");
+          "the endpoint's sslfactory contradicts " + needsRowanFactory + "; remove one of them");
     }
     ClientKey.checkBoth(properties.get(CERTIFICATE), properties.get(KEY));
     try {
@@ -348,7 +351,7 @@ final class PostgresTlsOptions {
     if (!ClientKey.isPem(key.value())) {
       return true;
     }
-    special = key;
+    needsRowanFactory = key;
     return false;
   }
 

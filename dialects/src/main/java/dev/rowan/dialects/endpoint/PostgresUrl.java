@@ -26,7 +26,7 @@ final class PostgresUrl {
    * A hint for endpoints that can't be parsed. Error messages don't quote such an endpoint, because
    * the text may be part of a password.
    */
-  static final String ENCODE =
+  static final String ENCODING_HINT =
       "in a user name or password, write / as %2F, ? as %3F, # as %23 and @ as %40";
 
   /** Matches an endpoint in which part of a password could be mistaken for an option name. */
@@ -41,25 +41,26 @@ final class PostgresUrl {
   /** The parameters that select the server, and the credentials for that server. */
   private static final Set<String> SERVER = Set.of("host", "hostaddr", "port", "user", "password");
 
-  private final Map<String, Setting> own = new LinkedHashMap<>();
-  private final boolean named;
+  private final Map<String, Setting> urlSettings = new LinkedHashMap<>();
+  private final boolean mayQuoteNames;
   private final String path;
   private final @Nullable String databaseParameter;
 
   PostgresUrl(String rest) {
-    named = !LOGIN.matcher(rest).find();
+    mayQuoteNames = !LOGIN.matcher(rest).find();
     int question = rest.indexOf('?');
     String location = question < 0 ? rest : rest.substring(0, question);
     int slash = location.indexOf('/');
     if (slash >= 0 && location.indexOf('@', slash) >= 0) {
-      throw new IllegalArgumentException("the endpoint has an @ after its first /; " + ENCODE);
+      throw new IllegalArgumentException(
+          "the endpoint has an @ after its first /; " + ENCODING_HINT);
     }
     path = slash < 0 ? "" : Query.decode(location.substring(slash + 1));
     Query.parse(question < 0 ? "" : rest.substring(question + 1))
         .forEach((name, value) -> parameter(name, value, location.contains("@") || slash >= 0));
-    Setting database = own.get("dbname");
+    Setting database = urlSettings.get("dbname");
     databaseParameter = database == null ? null : database.value();
-    fill("dbname", path);
+    setIfAbsent("dbname", path);
     authority(slash < 0 ? location : location.substring(0, slash));
   }
 
@@ -72,38 +73,39 @@ final class PostgresUrl {
   private void parameter(String name, String value, boolean located) {
     String known = PostgresOptions.libpqName(name);
     if (!located && value.contains("@") && !PostgresOptions.isKnown(known)) {
-      throw new IllegalArgumentException("the endpoint has an @ after its ?; " + ENCODE);
+      throw new IllegalArgumentException("the endpoint has an @ after its ?; " + ENCODING_HINT);
     }
-    own.put(known, Setting.ofUrl(name, value));
+    urlSettings.put(known, Setting.ofUrl(name, value));
   }
 
   /** Sets a parameter unless the URL's query has already set it. */
-  private void fill(String name, String value) {
+  private void setIfAbsent(String name, String value) {
     if (!value.isEmpty()) {
-      own.putIfAbsent(name, Setting.ofUrl(name, value));
+      urlSettings.putIfAbsent(name, Setting.ofUrl(name, value));
     }
   }
 
   private void authority(String authority) {
     int at = authority.lastIndexOf('@');
     String[] login = authority.substring(0, Math.max(0, at)).split(":", 2);
-    fill("user", Query.decode(login[0]));
-    fill("password", login.length < 2 ? "" : Query.decode(login[1]));
+    setIfAbsent("user", Query.decode(login[0]));
+    setIfAbsent("password", login.length < 2 ? "" : Query.decode(login[1]));
     List<PostgresHost> hosts =
         Stream.of(Query.decode(authority.substring(at + 1)).split(",", -1))
             .map(PostgresHost::parse)
             .toList();
     hosts.forEach(PostgresLocation::check);
     String ports = hosts.stream().map(PostgresHost::port).collect(Collectors.joining(","));
-    Setting replacing = own.get("host");
+    Setting replacing = urlSettings.get("host");
     if (replacing == null) {
-      fill("host", hosts.stream().map(PostgresHost::name).collect(Collectors.joining(",")));
-      fill("port", ports);
+      setIfAbsent("host", hosts.stream().map(PostgresHost::name).collect(Collectors.joining(",")));
+      setIfAbsent("port", ports);
     } else if (hosts.size() == 1 && !ports.isEmpty()) {
       // Earlier releases ignored the URL's port if the host= parameter was set, so a store may
       // exist at the default port.
       boolean moves = !replacing.value().startsWith("/");
-      own.putIfAbsent("port", new Setting(ports, "the URL's port (used with host=)", moves));
+      urlSettings.putIfAbsent(
+          "port", new Setting(ports, "the URL's port (used with host=)", moves));
     }
   }
 
@@ -124,18 +126,18 @@ final class PostgresUrl {
    */
   Endpoint.Postgres endpoint(Map<String, String> options, Map<String, String> env, boolean jdbc) {
     Libpq libpq = new Libpq(env);
-    Map<String, Setting> all = libpq.settings(own);
+    Map<String, Setting> all = libpq.settings(urlSettings);
     options.forEach(
         (name, value) -> all.merge(name, Setting.ofUrl(name, value), PostgresUrl::flag));
-    own.forEach((name, setting) -> {
+    urlSettings.forEach((name, setting) -> {
       // The URL's parameters are applied last, so that they win even if two names refer to the same
       // setting.
       Setting before = all.remove(name);
       boolean open = setting.value().isEmpty() && (name.equals("user") || name.equals("password"));
       all.put(name, open && before != null ? before : setting);
     });
-    Endpoint.Postgres endpoint = PostgresOptions.endpoint(all, libpq, named, jdbc);
-    Map<List<String>, OtherPlaces.Place> others = new LinkedHashMap<>();
+    Endpoint.Postgres endpoint = PostgresOptions.endpoint(all, libpq, mayQuoteNames, jdbc);
+    Map<List<String>, LegacyLocations.Location> others = new LinkedHashMap<>();
     Map<String, Setting> fewer = new LinkedHashMap<>(all);
     for (Set<String> names : List.of(WITHIN_SERVER, SERVER)) {
       fewer.entrySet().removeIf(each -> locates(each.getKey(), each.getValue(), names));
@@ -144,13 +146,13 @@ final class PostgresUrl {
               .filter(name -> !fewer.containsKey(name) && !name.equals("password"))
               .map(name -> String.valueOf(all.get(name)))
               .collect(Collectors.joining(", "));
-      Endpoint.Postgres other = without.isEmpty() ? null : usable(fewer, libpq, jdbc);
+      Endpoint.Postgres other = without.isEmpty() ? null : endpointIfValid(fewer, libpq, jdbc);
       if (other != null) {
-        others.putIfAbsent(place(other), new OtherPlaces.Place(other, without));
+        others.putIfAbsent(storeIdentity(other), new LegacyLocations.Location(other, without));
       }
     }
-    others.remove(place(endpoint));
-    return endpoint.or(new ArrayList<>(others.values()));
+    others.remove(storeIdentity(endpoint));
+    return endpoint.withAlternatives(new ArrayList<>(others.values()));
   }
 
   /**
@@ -172,17 +174,17 @@ final class PostgresUrl {
    * Returns the endpoint for the settings. Returns null if they are invalid, because no store can
    * exist at an invalid endpoint.
    */
-  private Endpoint.@Nullable Postgres usable(
+  private Endpoint.@Nullable Postgres endpointIfValid(
       Map<String, Setting> settings, Libpq libpq, boolean jdbc) {
     try {
-      return PostgresOptions.endpoint(settings, libpq, named, jdbc);
+      return PostgresOptions.endpoint(settings, libpq, mayQuoteNames, jdbc);
     } catch (IllegalArgumentException e) {
       return null;
     }
   }
 
   /** Returns the parts of an endpoint that determine which store it refers to. */
-  private static List<String> place(Endpoint.Postgres endpoint) {
+  private static List<String> storeIdentity(Endpoint.Postgres endpoint) {
     return Stream.concat(
             Stream.of(endpoint.hosts().replaceAll(":5432(?=,|$)", ""), endpoint.database()),
             Stream.of("user", "currentSchema", "options", PostgresSockets.ADDRESSES)

@@ -18,7 +18,7 @@ final class SqliteUrl {
    * Options of kine's driver that Rowan ignores, because it always sets the same or a stricter
    * value.
    */
-  private static final Set<String> HARMLESS =
+  private static final Set<String> IGNORED_OPTIONS =
       Set.of(
           "_journal",
           "_journal_mode",
@@ -32,7 +32,7 @@ final class SqliteUrl {
           "mode");
 
   /** Options that can be ignored only if they have one of the listed values. */
-  private static final Map<String, List<String>> SERVED =
+  private static final Map<String, List<String>> SUPPORTED_VALUES =
       Map.of(
           "_journal",
           List.of("WAL"),
@@ -102,8 +102,8 @@ final class SqliteUrl {
   }
 
   private static boolean isSupported(String name, String value) {
-    List<String> served = SERVED.get(name);
-    return HARMLESS.contains(name)
+    List<String> served = SUPPORTED_VALUES.get(name);
+    return IGNORED_OPTIONS.contains(name)
         && (served == null || served.stream().anyMatch(value::equalsIgnoreCase));
   }
 

@@ -18,7 +18,7 @@ public record Epoch(long number, Timeline timeline) {
    * Finds the epoch among the rows of {@link RewindableLog#BUCKET}. Returns null if no epoch has
    * been written.
    */
-  public static @Nullable Epoch in(Collection<MetaRow> rows) {
+  public static @Nullable Epoch findIn(Collection<MetaRow> rows) {
     for (MetaRow row : rows) {
       ByteString content = row.blob();
       if (row.id().equals(ID) && content != null) {

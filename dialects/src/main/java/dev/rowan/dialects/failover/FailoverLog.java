@@ -42,7 +42,7 @@ public interface FailoverLog extends RewindableLog, SharedLog {
    * @return false if another instance has already appended them
    * @throws LogException as {@link #skip} does
    */
-  boolean append(Span batches, long timeMillis, Primary primary) throws LogException;
+  boolean append(BatchRange batches, long timeMillis, Primary primary) throws LogException;
 
   /**
    * Returns whether a promoted replica may accept writes while it is still applying earlier ones.

@@ -30,7 +30,7 @@ public record Timeline(String lineage, String branch, String tables) {
    * Returns whether both timelines are on the same server or cluster, even if the tables were
    * rebuilt.
    */
-  public boolean hasServerOf(Timeline other) {
+  public boolean isOnSameServerAs(Timeline other) {
     return lineage.equals(other.lineage) && branch.equals(other.branch);
   }
 

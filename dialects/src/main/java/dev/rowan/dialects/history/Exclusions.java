@@ -1,7 +1,7 @@
 package dev.rowan.dialects.history;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -20,13 +20,13 @@ public final class Exclusions {
    */
   public static void begin(Connection connection, Sql sql, List<ByteString> excluded)
       throws SQLException {
-    sql.update(connection, Rendered.SETTLE_HISTORY);
+    sql.update(connection, RenderedStatement.SETTLE_HISTORY);
     // The history must restart if previously excluded keys are included, because their earlier rows
     // are missing.
     if (excludeMore(stored(connection, sql), excluded)) {
-      sql.update(connection, Rendered.RESTART_HISTORY);
+      sql.update(connection, RenderedStatement.RESTART_HISTORY);
     }
-    try (PreparedStatement update = sql.prepare(connection, Rendered.EXCLUDE)) {
+    try (PreparedStatement update = sql.prepare(connection, RenderedStatement.EXCLUDE)) {
       update.setString(
           1, excluded.stream().map(ByteString::toStringUtf8).collect(Collectors.joining("\n")));
       update.executeUpdate();
@@ -34,7 +34,7 @@ public final class Exclusions {
   }
 
   static List<ByteString> stored(Connection connection, Sql sql) throws SQLException {
-    try (PreparedStatement select = sql.prepare(connection, Rendered.EXCLUDED);
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.EXCLUDED);
         ResultSet result = select.executeQuery()) {
       result.next();
       return parse(result.getString(1));

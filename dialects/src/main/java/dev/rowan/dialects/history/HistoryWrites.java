@@ -76,7 +76,7 @@ public final class HistoryWrites {
 
   private final Sql sql;
   private final Queries queries;
-  private final Throttle otherKeys = new Throttle(Duration.ofHours(1));
+  private final Throttle exclusionWarnings = new Throttle(Duration.ofHours(1));
 
   /** Creates the statement builder, which loads jOOQ. */
   public HistoryWrites(Sql sql) {
@@ -92,13 +92,13 @@ public final class HistoryWrites {
    * The log's pruned and compact revisions, read before a transaction. If the caller passes null
    * instead, the statements use subqueries, which take locks in MySQL.
    */
-  public record Known(long prunedRevision, long compactRevision) {}
+  public record KnownRevisions(long prunedRevision, long compactRevision) {}
 
-  private Field<Long> pruned(@Nullable Known known) {
+  private Field<Long> pruned(@Nullable KnownRevisions known) {
     return known == null ? queries.prunedRevision() : inline(known.prunedRevision);
   }
 
-  private static Field<Long> compacted(@Nullable Known known) {
+  private static Field<Long> compacted(@Nullable KnownRevisions known) {
     return known == null ? Queries.ofHead(HEAD.COMPACT_REVISION) : inline(known.compactRevision);
   }
 
@@ -110,7 +110,7 @@ public final class HistoryWrites {
    * Returns statements that record a gap in the history, for rows that are pruned without being
    * copied. The statements have no effect if another instance has already moved the rows.
    */
-  public List<String> recordGap(@Nullable Known known, long[] ids) {
+  public List<String> recordGap(@Nullable KnownRevisions known, long[] ids) {
     // The first statement waits for any concurrent transaction, so that the second statement sees
     // which rows have been moved.
     return ids.length == 0
@@ -118,7 +118,7 @@ public final class HistoryWrites {
         : inlined(List.of(addBytes(inline(0)), gapUpdate(known, ids)));
   }
 
-  private Query gapUpdate(@Nullable Known known, long[] ids) {
+  private Query gapUpdate(@Nullable KnownRevisions known, long[] ids) {
     return update(HISTORY_STATE)
         .set(HISTORY_STATE.COMPLETE_FROM, greatest(HISTORY_STATE.COMPLETE_FROM, compacted(known)))
         .set(
@@ -215,12 +215,13 @@ public final class HistoryWrites {
    * @param ids the ids of the part's rows
    * @param ends the end revision of each row; 0 for an excluded row
    */
-  public List<String> copyToHistory(@Nullable Known known, long[] ids, long[] ends, Part part) {
+  public List<String> copyToHistory(
+      @Nullable KnownRevisions known, long[] ids, long[] ends, Part part) {
     List<String> statements = new ArrayList<>(recordMove(known, ids, part.lostEnd));
     long[] dropped =
         IntStream.range(0, ids.length).filter(i -> ends[i] == 0).mapToLong(i -> ids[i]).toArray();
     if (part.gap && dropped.length > 0) {
-      if (otherKeys.passes()) {
+      if (exclusionWarnings.tryAcquire()) {
         log.warn(
             "another instance retains keys that this instance excludes, so the history "
                 + "restarts. Start all instances with the same --history-exclude");
@@ -281,9 +282,9 @@ public final class HistoryWrites {
    *
    * @param lostEnd as in {@link Part}
    */
-  public List<String> recordMove(@Nullable Known known, long[] ids, long lostEnd) {
+  public List<String> recordMove(@Nullable KnownRevisions known, long[] ids, long lostEnd) {
     Query settle =
-        Queries.settleHistory(pruned(known), compacted(known), RowId.newestRevision(ids));
+        Queries.recordPruningInHistory(pruned(known), compacted(known), RowId.newestRevision(ids));
     return inlined(lostEnd == 0 ? List.of(settle) : List.of(settle, completeFrom(lostEnd)));
   }
 
@@ -373,7 +374,7 @@ public final class HistoryWrites {
             .orderBy(MOMENT.REVISION)
             .limit(Math.min(timesMax, History.ROWS_MAX)),
         row -> old.add(row.getLong(1)));
-    long future = System.currentTimeMillis() + History.CLOCKS_DIFFER_MAX.toMillis();
+    long future = System.currentTimeMillis() + History.CLOCK_SKEW_MAX.toMillis();
     return new Step(
         old.size(),
         0,

@@ -65,7 +65,7 @@ public abstract class QueriedHistory implements History {
    * The maximum number of rows or timestamps that one query looks up individually. SQLite allows at
    * most 1,000 conditions.
    */
-  private static final int TOGETHER = 250;
+  private static final int LOOKUPS_PER_QUERY = 250;
 
   private final LazyWrites statements;
   private final Throttle noSpace = new Throttle(Duration.ofHours(1));
@@ -84,7 +84,7 @@ public abstract class QueriedHistory implements History {
 
   /** Warns that rows are being deleted because the database has no space for the history. */
   protected final void warnOfNoSpace(LogException.Full e) {
-    if (noSpace.passes()) {
+    if (noSpace.tryAcquire()) {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
           .log("the database has no space left for the history: compacted changes are lost");
@@ -119,7 +119,7 @@ public abstract class QueriedHistory implements History {
 
   @Override
   public Page at(long revision, Keys keys, int rowsMax) throws LogException {
-    Place end = searchEnd(keys, range(HISTORY.KEY, keys.from(), keys.to()), HISTORY.KEY);
+    Cursor end = searchEnd(keys, range(HISTORY.KEY, keys.from(), keys.to()), HISTORY.KEY);
     Condition current =
         range(HISTORY.KEY, keys.from(), end == null ? keys.to() : end.nextKey())
             .and(HISTORY.END_REVISION.gt(revision))
@@ -142,11 +142,11 @@ public abstract class QueriedHistory implements History {
       return page(
           keys, range.and(between(id, afterId, beforeId)).and(kind), id.desc(), rowsMax, null);
     }
-    Place last =
+    Cursor last =
         searchEnd(keys, between(HISTORY.ID, afterId, beforeId).and(kind), HISTORY.ID.desc());
     // The last searched row may be outside the key range, so its key isn't returned to the caller.
     long firstId = last == null ? 0 : RowId.first(RowId.revision(last.id()));
-    Place end = firstId > afterId ? new Place(firstId, ByteString.EMPTY) : null;
+    Cursor end = firstId > afterId ? new Cursor(firstId, ByteString.EMPTY) : null;
     Field<byte[]> key = substring(HISTORY.KEY.coerce(String.class), inline(1)).coerce(HISTORY.KEY);
     Condition rows =
         range(key, keys.from(), keys.to())
@@ -168,9 +168,9 @@ public abstract class QueriedHistory implements History {
    *
    * @return null if the search may scan all rows
    */
-  private @Nullable Place searchEnd(Keys keys, Condition rows, OrderField<?> order)
+  private @Nullable Cursor searchEnd(Keys keys, Condition rows, OrderField<?> order)
       throws LogException {
-    List<Place> found = new ArrayList<>();
+    List<Cursor> found = new ArrayList<>();
     if (!keys.containing().isEmpty()) {
       fetch(
           select(HISTORY.ID, HISTORY.KEY)
@@ -178,8 +178,8 @@ public abstract class QueriedHistory implements History {
               .where(rows)
               .orderBy(order)
               .limit(inline(1))
-              .offset(inline(SEARCHED_MAX - 1)),
-          row -> found.add(new Place(row.getLong(1), ByteString.copyFrom(row.getBytes(2)))));
+              .offset(inline(SEARCH_ROWS_MAX - 1)),
+          row -> found.add(new Cursor(row.getLong(1), ByteString.copyFrom(row.getBytes(2)))));
     }
     return found.isEmpty() ? null : found.getLast();
   }
@@ -190,7 +190,7 @@ public abstract class QueriedHistory implements History {
    * @param end the position at which the search stops; null if no rows follow
    */
   private Page page(
-      Keys keys, Condition rows, OrderField<?> order, int rowsMax, @Nullable Place end)
+      Keys keys, Condition rows, OrderField<?> order, int rowsMax, @Nullable Cursor end)
       throws LogException {
     Field<String> part = val(keys.containing().toByteArray()).coerce(String.class);
     Condition containing =
@@ -207,7 +207,7 @@ public abstract class QueriedHistory implements History {
         });
     return found.size() < rowsMax
         ? new Page(found, end)
-        : new Page(found, new Place(found.getLast().id(), found.getLast().key()));
+        : new Page(found, new Cursor(found.getLast().id(), found.getLast().key()));
   }
 
   private static SelectJoinStep<?> bareRows() {
@@ -232,9 +232,9 @@ public abstract class QueriedHistory implements History {
   public List<@Nullable BareRow> before(List<ByteString> keys, long[] beforeIds)
       throws LogException {
     Map<End, BareRow> rows = new HashMap<>();
-    for (int from = 0; from < beforeIds.length; from += TOGETHER) {
+    for (int from = 0; from < beforeIds.length; from += LOOKUPS_PER_QUERY) {
       List<Condition> replaced = new ArrayList<>();
-      for (int i = from; i < Math.min(beforeIds.length, from + TOGETHER); i++) {
+      for (int i = from; i < Math.min(beforeIds.length, from + LOOKUPS_PER_QUERY); i++) {
         replaced.add(
             HISTORY
                 .KEY
@@ -283,9 +283,9 @@ public abstract class QueriedHistory implements History {
   @Override
   public long[] times(long[] revisions) throws LogException {
     long[] times = new long[revisions.length];
-    for (int from = 0; from < revisions.length; from += TOGETHER) {
+    for (int from = 0; from < revisions.length; from += LOOKUPS_PER_QUERY) {
       int first = from;
-      int count = Math.min(revisions.length - from, TOGETHER);
+      int count = Math.min(revisions.length - from, LOOKUPS_PER_QUERY);
       fetch(
           select(
               Arrays.stream(revisions, from, from + count)

@@ -4,15 +4,15 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.Append;
-import dev.rowan.dialects.server.AppendTime;
+import dev.rowan.dialects.server.AppendConflict;
+import dev.rowan.dialects.server.AppendTimeout;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
-import dev.rowan.dialects.server.Verdict;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -46,25 +46,25 @@ final class MysqlAppend {
    * enforce that setting for privileged users. Depending on the server, the value is a number or a
    * word.
    */
-  private static final String TAKES_WRITES = "CAST(@@global.read_only AS CHAR) IN ('0', 'OFF')";
+  private static final String IS_WRITABLE = "CAST(@@global.read_only AS CHAR) IN ('0', 'OFF')";
 
   private static final String HEAD =
       "INSERT INTO head (position, revision, compact_revision, token)"
           + " SELECT MAX(h.position) + 1, ?, ?, ? FROM head h WHERE h.position = ? AND h.token = ?"
           + (" AND ? IN (0, " + MysqlHosts.FINGERPRINT + ") AND ")
-          + TAKES_WRITES;
+          + IS_WRITABLE;
 
   private static final String VERDICT =
       "SELECT (SELECT token FROM head WHERE position = ?),"
           + " (SELECT token FROM head WHERE position = ?), (SELECT MAX(position) FROM head), "
-          + TAKES_WRITES
+          + IS_WRITABLE
           + ", "
           + MysqlHosts.FINGERPRINT;
 
   /**
    * How long a transaction may be idle in the middle of a batch before the server rolls it back.
    */
-  private static final Duration HELD_MAX = Duration.ofSeconds(2);
+  private static final Duration BATCH_IDLE_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Logger LOG = LoggerFactory.getLogger(MysqlAppend.class);
 
@@ -79,14 +79,14 @@ final class MysqlAppend {
    * one. A transaction may still be open after a false result or an exception.
    *
    * @param withTime whether to store the batch's timestamp
-   * @param doing a description of the operation, for error messages
+   * @param operation a description of the operation, for error messages
    */
   boolean append(
-      Connection connection, Append append, boolean withTime, boolean hasHistory, String doing)
+      Connection connection, Append append, boolean withTime, boolean hasHistory, String operation)
       throws LogException {
     Batch batch = append.batch();
     MysqlPackets packets = new MysqlPackets(database.packetBytesMax());
-    if (AppendTime.isLarge(batch)) {
+    if (AppendTimeout.isLarge(batch)) {
       packets.liftTimeLimit();
     }
     packets.add("START TRANSACTION");
@@ -98,14 +98,14 @@ final class MysqlAppend {
         batch.expectedPosition(),
         batch.expectedToken(),
         append.fingerprint());
-    for (Head head : append.later()) {
+    for (Head head : append.laterHeads()) {
       packets.add(head);
     }
-    if (append.skips()) {
+    if (append.skipsRevisions()) {
       if (hasHistory) {
-        packets.add(database.sql().text(Rendered.SKIP_HISTORY), batch.revision());
+        packets.add(database.sql().text(RenderedStatement.SKIP_HISTORY), batch.revision());
       }
-      packets.add(database.sql().text(Rendered.RAISE_PRUNED), batch.revision());
+      packets.add(database.sql().text(RenderedStatement.RAISE_PRUNED), batch.revision());
     }
     if (withTime) {
       addTime(packets, batch.rows().getFirst().revision(), batch.timeMillis());
@@ -114,29 +114,29 @@ final class MysqlAppend {
       packets.add(row);
     }
     for (MetaRow row : batch.meta()) {
-      packets.add(row, batch.expectedPosition() + 1 + append.later().size());
+      packets.add(row, batch.expectedPosition() + 1 + append.laterHeads().size());
     }
     packets.add("COMMIT");
-    return packets.several()
-        ? appendInSeveral(connection, packets, doing)
-        : send(connection, packets, doing);
+    return packets.needsSeveralPackets()
+        ? appendInSeveralPackets(connection, packets, operation)
+        : send(connection, packets, operation);
   }
 
   /**
    * Appends a batch that spans several packets. Its locks block other instances between packets. A
    * short idle timeout therefore makes the server release them if this process stalls.
    */
-  private boolean appendInSeveral(Connection connection, MysqlPackets packets, String doing)
-      throws LogException {
+  private boolean appendInSeveralPackets(
+      Connection connection, MysqlPackets packets, String operation) throws LogException {
     try {
-      MysqlDatabase.setSilenceMax(connection, HELD_MAX);
+      MysqlDatabase.setIdleTimeout(connection, BATCH_IDLE_TIMEOUT);
     } catch (SQLException e) {
-      throw database.errors().translate(e, doing);
+      throw database.errors().translate(e, operation);
     }
-    boolean appended = send(connection, packets, doing);
+    boolean appended = send(connection, packets, operation);
     // The result is ignored because the batch is committed either way. If the connection was lost,
     // its next user will notice.
-    var _ = restored(connection);
+    var _ = resetAfterBatch(connection);
     return appended;
   }
 
@@ -144,10 +144,10 @@ final class MysqlAppend {
    * Rolls back any open transaction and resets the idle timeout. Returns whether the connection was
    * restored to its original state.
    */
-  static boolean restored(Connection connection) {
+  static boolean resetAfterBatch(Connection connection) {
     try {
       MysqlReads.rollBack(connection);
-      MysqlDatabase.setSilenceMax(connection, MysqlDatabase.SILENCE_MAX);
+      MysqlDatabase.setIdleTimeout(connection, MysqlDatabase.IDLE_TIMEOUT);
       return true;
     } catch (SQLException e) {
       LOG.atDebug().addKeyValue("error", e.getMessage()).log("a connection was lost after a batch");
@@ -155,17 +155,17 @@ final class MysqlAppend {
     }
   }
 
-  private boolean send(Connection connection, MysqlPackets packets, String doing)
+  private boolean send(Connection connection, MysqlPackets packets, String operation)
       throws LogException {
     try {
       packets.sendAllButTheLast(connection);
     } catch (SQLException e) {
-      return rejected(e, database.errors().translate(e, doing));
+      return rejected(e, database.errors().translate(e, operation));
     }
     try {
       packets.sendTheLast(connection);
     } catch (SQLException e) {
-      return rejected(e, database.errors().translateAppend(e, doing));
+      return rejected(e, database.errors().translateAppend(e, operation));
     }
     return true;
   }
@@ -183,7 +183,7 @@ final class MysqlAppend {
    * @throws LogException.Unavailable if the server is read-only, because the next primary may not
    *     have the batch
    */
-  static Verdict verdict(Connection connection, Batch batch)
+  static AppendConflict verdict(Connection connection, Batch batch)
       throws SQLException, LogException.Unavailable {
     try (PreparedStatement select = connection.prepareStatement(VERDICT)) {
       select.setLong(1, batch.expectedPosition());
@@ -193,7 +193,7 @@ final class MysqlAppend {
         if (!result.getBoolean(4)) {
           throw MysqlErrors.readOnly();
         }
-        return new Verdict(
+        return new AppendConflict(
             result.getObject(1, Long.class),
             result.getObject(2, Long.class),
             result.getLong(3),
@@ -204,9 +204,9 @@ final class MysqlAppend {
 
   private void addTime(MysqlPackets packets, long revision, long timeMillis) {
     if (timeMillis == Batch.UNKNOWN_TIME) {
-      packets.add(database.sql().text(Rendered.UNKNOWN_MOMENT), revision);
+      packets.add(database.sql().text(RenderedStatement.UNKNOWN_MOMENT), revision);
     } else {
-      packets.add(database.sql().text(Rendered.MOMENT), revision, timeMillis);
+      packets.add(database.sql().text(RenderedStatement.MOMENT), revision, timeMillis);
     }
   }
 
@@ -219,7 +219,7 @@ final class MysqlAppend {
     long forgotten =
         Math.max(now.forgottenPosition(), now.head().position() - CommitLog.BATCHES_REMEMBERED);
     long pruned = RowId.newestRevision(ids);
-    String limit = " LIMIT " + LogUpkeep.PRUNE_ROWS_MAX;
+    String limit = " LIMIT " + LogMaintenance.PRUNE_ROWS_MAX;
     List<String> statements = new ArrayList<>();
     statements.add(
         "UPDATE store SET pruned_revision = GREATEST(pruned_revision, %d),".formatted(pruned)

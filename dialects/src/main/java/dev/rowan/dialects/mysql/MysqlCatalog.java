@@ -75,7 +75,7 @@ final class MysqlCatalog implements Catalog {
       "SELECT IF(@@lower_case_table_names = 0, table_name, LOWER(table_name)), %s"
           + " FROM information_schema.%s WHERE table_schema = DATABASE() AND table_name IN ("
           + TABLES.stream().map(table -> "'" + table.name() + "', ").collect(Collectors.joining())
-          + ("'" + Schema.RECORD + "')");
+          + ("'" + Schema.MIGRATION_TABLE + "')");
 
   private static final String KINDS = SELECT.formatted("table_type", "tables");
 
@@ -98,16 +98,16 @@ final class MysqlCatalog implements Catalog {
   }
 
   @Override
-  public Map<String, Found> read(Connection connection) throws SQLException {
-    Map<String, Found> found = new HashMap<>();
+  public Map<String, ExistingObject> read(Connection connection) throws SQLException {
+    Map<String, ExistingObject> found = new HashMap<>();
     try (Statement statement = connection.createStatement()) {
       try (ResultSet result = statement.executeQuery(KINDS)) {
         while (result.next()) {
-          found.put(result.getString(1), new Found(kind(result.getString(2))));
+          found.put(result.getString(1), new ExistingObject(kind(result.getString(2))));
         }
       }
-      add(statement, COLUMNS, found, Found::columns);
-      add(statement, INDEXES, found, Found::indexes);
+      add(statement, COLUMNS, found, ExistingObject::columns);
+      add(statement, INDEXES, found, ExistingObject::indexes);
     }
     return found;
   }
@@ -120,11 +120,14 @@ final class MysqlCatalog implements Catalog {
   }
 
   private static void add(
-      Statement statement, String query, Map<String, Found> found, Function<Found, Set<String>> to)
+      Statement statement,
+      String query,
+      Map<String, ExistingObject> found,
+      Function<ExistingObject, Set<String>> to)
       throws SQLException {
     try (ResultSet result = statement.executeQuery(query)) {
       while (result.next()) {
-        Found table = found.get(result.getString(1));
+        ExistingObject table = found.get(result.getString(1));
         if (table != null) {
           to.apply(table).add(result.getString(2));
         }

@@ -22,11 +22,11 @@ final class MysqlConnections extends ServerConnections {
   protected boolean isUsableAfter(LogException failure, Connection connection) {
     // A full disk rejects every append. If each rejection discarded a connection, reads would run
     // out of connections.
-    return failure instanceof LogException.Full && MysqlAppend.restored(connection);
+    return failure instanceof LogException.Full && MysqlAppend.resetAfterBatch(connection);
   }
 
   @Override
   protected void abort(Set<Connection> calls) {
-    calls.forEach(MysqlDatabase::cut);
+    calls.forEach(MysqlDatabase::abortConnection);
   }
 }

@@ -1,9 +1,8 @@
 package dev.rowan.dialects.mysql;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
-import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.Hosts;
@@ -26,10 +25,10 @@ public final class MysqlDatabase extends ServerDatabase {
   private static final Logger LOG = LoggerFactory.getLogger(MysqlDatabase.class);
 
   /** The directory that contains the migrations. */
-  private static final String FOLDER = "mysql";
+  private static final String DIRECTORY = "mysql";
 
   /** The idle time after which the server closes a session and releases its locks. */
-  static final Duration SILENCE_MAX = Duration.ofMinutes(5);
+  static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
 
   /**
    * The settings for every session, regardless of the server's defaults. They prevent truncated
@@ -43,9 +42,9 @@ public final class MysqlDatabase extends ServerDatabase {
           + " SESSION completion_type = 'NO_CHAIN', SESSION autocommit = 1,"
           + " SESSION unique_checks = 1, SESSION max_sort_length = 1024,"
           + " SESSION innodb_lock_wait_timeout = 4, SESSION lock_wait_timeout = 4,"
-          + (" SESSION wait_timeout = " + SILENCE_MAX.toSeconds())
-          + (", SESSION net_read_timeout = " + SILENCE_MAX.toSeconds())
-          + (", SESSION net_write_timeout = " + SILENCE_MAX.toSeconds())
+          + (" SESSION wait_timeout = " + IDLE_TIMEOUT.toSeconds())
+          + (", SESSION net_read_timeout = " + IDLE_TIMEOUT.toSeconds())
+          + (", SESSION net_write_timeout = " + IDLE_TIMEOUT.toSeconds())
           // Only MySQL runs the following versioned comment. Without it, MySQL returns table sizes
           // that are up to a day old.
           + " /*!80003 , SESSION information_schema_stats_expiry = 0 */";
@@ -63,7 +62,7 @@ public final class MysqlDatabase extends ServerDatabase {
   private static final Map<String, String> DEFAULTS =
       Map.of(
           "connectTimeout", "5000",
-          "socketTimeout", Long.toString(SLOW_ANSWER_MAX.toMillis()),
+          "socketTimeout", Long.toString(SLOW_RESPONSE_TIMEOUT.toMillis()),
           "tcpKeepAlive", "true",
           // kine's driver also allows public key retrieval. Disabling it wouldn't help, because
           // only verified TLS protects a password from an active attacker.
@@ -87,10 +86,10 @@ public final class MysqlDatabase extends ServerDatabase {
   private final Sql sql = Sql.mysql();
   private final String database;
   private final Hosts hosts;
-  private final MysqlSource source;
+  private final MysqlDataSource source;
 
   /** Whether the endpoint sets its own response timeout. */
-  private final boolean ownAnswerMax;
+  private final boolean hasSocketTimeout;
 
   private long packetBytesMax;
   private boolean analyzesOnline;
@@ -110,8 +109,8 @@ public final class MysqlDatabase extends ServerDatabase {
         properties);
     this.database = database;
     this.hosts = new Hosts(List.of(hosts.split(",", -1)), new MysqlHosts());
-    this.source = new MysqlSource(this.hosts, database, all(properties));
-    this.ownAnswerMax = properties.containsKey("socketTimeout");
+    this.source = new MysqlDataSource(this.hosts, database, all(properties));
+    this.hasSocketTimeout = properties.containsKey("socketTimeout");
   }
 
   private static Properties all(Map<String, String> properties) {
@@ -167,7 +166,7 @@ public final class MysqlDatabase extends ServerDatabase {
   protected void createIfMissing(SQLException failure) throws SQLException, LogException {
     if (errors().isNotPermitted(failure)) {
       // A user without privileges can't tell whether a database exists.
-      throw noRight(failure);
+      throw permissionDenied(failure);
     }
     if (!errors().isDatabaseMissing(failure)) {
       throw failure;
@@ -178,7 +177,7 @@ public final class MysqlDatabase extends ServerDatabase {
       statement.execute("CREATE DATABASE " + quoted);
     } catch (SQLException e) {
       if (errors().isNotPermitted(e)) {
-        throw noRight(e);
+        throw permissionDenied(e);
       }
       if (MysqlErrors.code(e) != MysqlErrors.DATABASE_EXISTS) {
         throw e;
@@ -187,7 +186,7 @@ public final class MysqlDatabase extends ServerDatabase {
     }
   }
 
-  private LogException noRight(SQLException e) {
+  private LogException permissionDenied(SQLException e) {
     return new LogException.Unavailable(
         "the database "
             + name()
@@ -215,9 +214,9 @@ public final class MysqlDatabase extends ServerDatabase {
     if (again) {
       // The server commits each statement separately, so the record of a failed migration isn't
       // rolled back.
-      Schema.repair(source, FOLDER);
+      Schema.repair(source, DIRECTORY);
     }
-    Schema.migrate(source, FOLDER, version);
+    Schema.migrate(source, DIRECTORY, version);
   }
 
   @Override
@@ -233,18 +232,18 @@ public final class MysqlDatabase extends ServerDatabase {
   }
 
   @Override
-  protected MysqlSource requestSource() {
-    MysqlSource requests = source.with("initSql", SESSION);
-    return ownAnswerMax
+  protected MysqlDataSource requestSource() {
+    MysqlDataSource requests = source.with("initSql", SESSION);
+    return hasSocketTimeout
         ? requests
-        : requests.with("socketTimeout", Long.toString(ANSWER_MAX.toMillis()));
+        : requests.with("socketTimeout", Long.toString(RESPONSE_TIMEOUT.toMillis()));
   }
 
   /**
    * Sets the idle time after which the server closes the session, both between packets and in the
    * middle of a packet.
    */
-  static void setSilenceMax(Connection connection, Duration silence) throws SQLException {
+  static void setIdleTimeout(Connection connection, Duration silence) throws SQLException {
     long seconds = silence.toSeconds();
     try (Statement statement = connection.createStatement()) {
       statement.execute(
@@ -253,7 +252,7 @@ public final class MysqlDatabase extends ServerDatabase {
   }
 
   /** Aborts a connection, even if it is in use. Any thread may call this. */
-  static void cut(Connection connection) {
+  static void abortConnection(Connection connection) {
     try {
       // The driver makes the server kill the running statement.
       connection.abort(Runnable::run);

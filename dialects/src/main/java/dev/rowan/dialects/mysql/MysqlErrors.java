@@ -59,7 +59,9 @@ final class MysqlErrors implements ServerErrors {
     return switch (code(e)) {
       case PACKET_TOO_LARGE, ENTRY_TOO_LARGE -> new LogException.Rejected(message(e, doing), e);
       default ->
-          answered(e) ? translate(e, doing) : new LogException.UnknownOutcome(message(e, doing), e);
+          isDefiniteRejection(e)
+              ? translate(e, doing)
+              : new LogException.UnknownOutcome(message(e, doing), e);
     };
   }
 
@@ -80,7 +82,7 @@ final class MysqlErrors implements ServerErrors {
     return doing + ": " + e.getMessage() + hint;
   }
 
-  private static boolean answered(SQLException e) {
+  private static boolean isDefiniteRejection(SQLException e) {
     return switch (code(e)) {
       // Code 0 is a driver error. The other codes mean a shutdown, a lost or killed connection, or
       // a failed commit.
@@ -105,7 +107,7 @@ final class MysqlErrors implements ServerErrors {
   }
 
   @Override
-  public boolean isLockedOut(SQLException e) {
+  public boolean isLockTimeout(SQLException e) {
     return code(e) == LOCK_WAIT_TIMEOUT;
   }
 

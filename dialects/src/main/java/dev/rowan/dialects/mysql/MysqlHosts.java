@@ -52,8 +52,8 @@ final class MysqlHosts implements Hosts.Dialect {
   }
 
   @Override
-  public boolean takesWrites(Connection connection) throws SQLException {
-    return MysqlSettings.of(connection).takesWrites();
+  public boolean acceptsWrites(Connection connection) throws SQLException {
+    return MysqlSettings.of(connection).acceptsWrites();
   }
 
   @Override

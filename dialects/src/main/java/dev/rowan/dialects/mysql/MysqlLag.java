@@ -11,7 +11,7 @@ import java.time.Duration;
  *
  * <p>For example, suppose that this process has seen position 90 and the server reports 70. Calls
  * fail while the server reports 75, 82 and 88, and succeed once it reaches 90. If it stays at 70
- * for {@link #STANDSTILL_MAX}, the old head is accepted, and the caller detects that the log went
+ * for {@link #STALL_TIMEOUT}, the old head is accepted, and the caller detects that the log went
  * backwards.
  */
 final class MysqlLag {
@@ -19,7 +19,7 @@ final class MysqlLag {
    * How long an outdated head may stay unchanged before it is accepted. A replica that is catching
    * up applies many transactions per second.
    */
-  static final Duration STANDSTILL_MAX = Duration.ofSeconds(10);
+  static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
   /**
    * How long an outdated head may keep advancing before it is accepted. The wait is limited because
@@ -28,7 +28,7 @@ final class MysqlLag {
   static final Duration LAG_MAX = Duration.ofMinutes(5);
 
   /** Both timeouts restart if the interval between two checks exceeds this duration. */
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(5);
+  private static final Duration CHECK_INTERVAL_MAX = Duration.ofSeconds(5);
 
   private long newest;
   private boolean behind;
@@ -73,7 +73,7 @@ final class MysqlLag {
       reached(read);
       return;
     }
-    if (!behind || nanos - checkedNanos > SILENCE_MAX.toNanos()) {
+    if (!behind || nanos - checkedNanos > CHECK_INTERVAL_MAX.toNanos()) {
       behind = true;
       sinceNanos = nanos;
       movedNanos = nanos;
@@ -82,7 +82,7 @@ final class MysqlLag {
     }
     position = read;
     checkedNanos = nanos;
-    if (nanos - movedNanos < STANDSTILL_MAX.toNanos() && nanos - sinceNanos < LAG_MAX.toNanos()) {
+    if (nanos - movedNanos < STALL_TIMEOUT.toNanos() && nanos - sinceNanos < LAG_MAX.toNanos()) {
       String message =
           ("the server is at position %d, but the log had reached %d: the server may still"
                   + " be applying earlier writes")

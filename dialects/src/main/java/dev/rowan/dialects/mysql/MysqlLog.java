@@ -4,14 +4,14 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.server.Append;
-import dev.rowan.dialects.server.ServerFilling;
+import dev.rowan.dialects.server.AppendConflict;
+import dev.rowan.dialects.server.ServerBulkLoad;
 import dev.rowan.dialects.server.ServerLog;
 import dev.rowan.dialects.server.ServerReads;
-import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -62,8 +62,8 @@ final class MysqlLog extends ServerLog {
   }
 
   @Override
-  protected ServerFilling fill(Connection connection, Head base) throws SQLException {
-    return new MysqlFilling(connection, base, database);
+  protected ServerBulkLoad fill(Connection connection, Head base) throws SQLException {
+    return new MysqlBulkLoad(connection, base, database);
   }
 
   @Override
@@ -74,7 +74,7 @@ final class MysqlLog extends ServerLog {
       // accept the batch.
       var _ = head();
     }
-    Verdict rejected = tryToAppend(batch);
+    AppendConflict rejected = tryToAppend(batch);
     if (rejected != null && rejected.expects(batch)) {
       // Retry, because the server was lagging: the expected head was missing during the append, but
       // has since been applied.
@@ -84,18 +84,18 @@ final class MysqlLog extends ServerLog {
       if (rejected.newestPosition() < expected) {
         lag.check(expected, rejected.newestPosition());
       }
-      rejected.decide(batch);
+      rejected.throwUnlessAppended(batch);
     }
     lag.reached(expected + 1);
     space.appended(batch);
   }
 
-  private @Nullable Verdict tryToAppend(Batch batch) throws LogException {
+  private @Nullable AppendConflict tryToAppend(Batch batch) throws LogException {
     return connections
         .call(
             "appending to",
             connection -> {
-              Verdict rejected = tryToAppend(connection, transaction(batch));
+              AppendConflict rejected = tryToAppend(connection, transaction(batch));
               if (rejected == null) {
                 trim(connection, batch.expectedPosition() + 1);
               }
@@ -121,7 +121,8 @@ final class MysqlLog extends ServerLog {
   }
 
   @Override
-  protected Verdict verdict(Connection connection, Batch batch) throws SQLException, LogException {
+  protected AppendConflict verdict(Connection connection, Batch batch)
+      throws SQLException, LogException {
     rollBack(connection);
     return MysqlAppend.verdict(connection, batch);
   }
@@ -132,7 +133,9 @@ final class MysqlLog extends ServerLog {
     ServerReads.Snapshot now = reads.head(connection);
     List<String> all =
         new ArrayList<>(
-            before.of(new HistoryWrites.Known(now.prunedRevision(), now.head().compactRevision())));
+            before.of(
+                new HistoryWrites.KnownRevisions(
+                    now.prunedRevision(), now.head().compactRevision())));
     all.addAll(MysqlAppend.pruning(now, ids));
     transact(connection, all);
     space.pruned();

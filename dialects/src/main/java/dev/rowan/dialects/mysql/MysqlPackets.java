@@ -39,7 +39,7 @@ final class MysqlPackets {
   private static final int ROW_BYTES = 160;
 
   /** The space reserved in each packet for statements without rows. */
-  private static final int PACKET_BYTES = 1024;
+  private static final int PACKET_RESERVE_BYTES = 1024;
 
   /**
    * A prefix that disables MariaDB's statement timeout for one statement. MySQL's timeout applies
@@ -59,11 +59,11 @@ final class MysqlPackets {
    * @param packetBytesMax the size of the largest packet that the server accepts
    */
   MysqlPackets(long packetBytesMax) {
-    this.rowBytesMax = packetBytesMax - PACKET_BYTES;
+    this.rowBytesMax = packetBytesMax - PACKET_RESERVE_BYTES;
   }
 
   /** An INSERT of any number of rows. */
-  private record Insert(String into, String row, String behind) {}
+  private record Insert(String into, String row, String suffix) {}
 
   /**
    * The statements of one packet, and the parameter values that the driver substitutes into their
@@ -126,7 +126,7 @@ final class MysqlPackets {
       throw rejected(rowBytes);
     }
     if (bytes > 0 && bytes + rowBytes > rowBytesMax) {
-      cut();
+      finishPacket();
     }
     if (insert.equals(open)) {
       sql.append(',');
@@ -155,18 +155,18 @@ final class MysqlPackets {
         "a row needs "
             + rowBytes
             + " bytes, but the server's max_allowed_packet is "
-            + (rowBytesMax + PACKET_BYTES);
+            + (rowBytesMax + PACKET_RESERVE_BYTES);
     return new LogException.Rejected(message, new SQLException(message));
   }
 
   private void close() {
     if (open != null) {
-      sql.append(open.behind).append(';');
+      sql.append(open.suffix).append(';');
       open = null;
     }
   }
 
-  private void cut() {
+  private void finishPacket() {
     close();
     if (!sql.isEmpty()) {
       packets.add(new Packet(sql.toString(), values));
@@ -177,13 +177,13 @@ final class MysqlPackets {
   }
 
   /** Completes the last packet, and returns whether there is more than one packet. */
-  boolean several() {
-    cut();
+  boolean needsSeveralPackets() {
+    finishPacket();
     return packets.size() > 1;
   }
 
   void sendAllButTheLast(Connection connection) throws SQLException {
-    cut();
+    finishPacket();
     for (Packet packet : packets.subList(0, packets.size() - 1)) {
       send(packet, connection);
     }
@@ -194,7 +194,7 @@ final class MysqlPackets {
   }
 
   void send(Connection connection) throws SQLException {
-    cut();
+    finishPacket();
     for (Packet packet : packets) {
       send(packet, connection);
     }

@@ -89,7 +89,7 @@ final class MysqlReads extends ServerReads {
           connection.prepareStatement(ROW + " WHERE id IN (" + some + ")")) {
         select.setFetchSize(FETCHED_ROWS);
         try (ResultSet result = select.executeQuery()) {
-          found.take(result);
+          found.addAll(result);
         }
       }
     }

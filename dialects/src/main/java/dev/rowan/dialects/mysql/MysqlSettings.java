@@ -63,7 +63,7 @@ record MysqlSettings(Map<String, String> variables) {
    * Returns whether the server accepts writes, which is false for a replica and for a Galera node
    * that is disconnected from its cluster.
    */
-  boolean takesWrites() {
+  boolean acceptsWrites() {
     return !isOn(variables.get("read_only"))
         && !isOn(variables.get("innodb_read_only"))
         && isOn(variables.getOrDefault("wsrep_ready", "ON"));
@@ -93,14 +93,15 @@ record MysqlSettings(Map<String, String> variables) {
     String level = variables.getOrDefault("group_replication_consistency", "");
     // BEFORE_ON_PRIMARY_FAILOVER is too weak in multi-primary mode, because no primary is ever
     // elected.
-    boolean elects = isOn(variables.getOrDefault("group_replication_single_primary_mode", "ON"));
+    boolean singlePrimary =
+        isOn(variables.getOrDefault("group_replication_single_primary_mode", "ON"));
     boolean weak =
         level.equalsIgnoreCase("EVENTUAL")
-            || (!elects && level.equalsIgnoreCase("BEFORE_ON_PRIMARY_FAILOVER"));
+            || (!singlePrimary && level.equalsIgnoreCase("BEFORE_ON_PRIMARY_FAILOVER"));
     if (!weak) {
       return null;
     }
-    return elects ? "BEFORE_ON_PRIMARY_FAILOVER" : "BEFORE";
+    return singlePrimary ? "BEFORE_ON_PRIMARY_FAILOVER" : "BEFORE";
   }
 
   private static void set(Connection connection, String setting) throws SQLException {

@@ -1,8 +1,8 @@
 package dev.rowan.dialects.mysql;
 
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.LogUpkeep.LogSize;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -27,7 +27,7 @@ final class MysqlSpace {
   private static final long APPENDED_MAX = 32 << 20;
 
   /** The interval between regular refreshes of the statistics while the tables are changing. */
-  private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(30);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(30);
 
   /** The time that the server usually needs to free the pages of deleted rows. */
   private static final Duration PURGE_TIME = Duration.ofSeconds(5);
@@ -51,16 +51,16 @@ final class MysqlSpace {
    * Whether this class may refresh the statistics. False if ANALYZE would block other sessions, in
    * which case the server's own statistics must suffice.
    */
-  private final boolean renewable;
+  private final boolean refreshable;
 
   /** The number of bytes appended since the statistics were last refreshed. */
   private long appendedBytes;
 
   private long changedNanos = System.nanoTime();
-  private long renewedNanos = changedNanos;
+  private long refreshedNanos = changedNanos;
 
-  MysqlSpace(boolean renewable) {
-    this.renewable = renewable;
+  MysqlSpace(boolean refreshable) {
+    this.refreshable = refreshable;
   }
 
   synchronized void appended(Batch batch) {
@@ -75,34 +75,34 @@ final class MysqlSpace {
   }
 
   LogSize size(Connection connection) throws SQLException {
-    if (!renewable) {
+    if (!refreshable) {
       return read(connection);
     }
-    if (renewalIsDue()) {
+    if (refreshIsDue()) {
       long counted = appendedBytes();
       try (Statement statement = connection.createStatement()) {
         statement.execute("ANALYZE NO_WRITE_TO_BINLOG TABLE log");
       }
-      renewed(counted);
+      refreshed(counted);
     }
     LogSize read = read(connection);
     long since = appendedBytes();
     return new LogSize(read.bytes() + since, read.bytesInUse() + since);
   }
 
-  private synchronized boolean renewalIsDue() {
-    boolean changed = renewedNanos - changedNanos < PURGE_TIME.toNanos();
+  private synchronized boolean refreshIsDue() {
+    boolean changed = refreshedNanos - changedNanos < PURGE_TIME.toNanos();
     return appendedBytes >= APPENDED_MAX
-        || (changed && System.nanoTime() - renewedNanos >= RENEWAL_PAUSE.toNanos());
+        || (changed && System.nanoTime() - refreshedNanos >= REFRESH_INTERVAL.toNanos());
   }
 
   private synchronized long appendedBytes() {
     return appendedBytes;
   }
 
-  private synchronized void renewed(long counted) {
+  private synchronized void refreshed(long counted) {
     appendedBytes -= counted;
-    renewedNanos = System.nanoTime();
+    refreshedNanos = System.nanoTime();
   }
 
   private static LogSize read(Connection connection) throws SQLException {
@@ -134,7 +134,7 @@ final class MysqlSpace {
       }
       long counted = appendedBytes();
       statement.execute("ANALYZE TABLE " + String.join(", ", tables));
-      renewed(counted);
+      refreshed(counted);
     }
   }
 }

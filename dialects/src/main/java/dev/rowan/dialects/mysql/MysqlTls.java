@@ -64,7 +64,7 @@ public final class MysqlTls implements TlsSocketPlugin {
       return new DefaultTlsSocketPlugin().getTrustManager(config, exceptions, host);
     }
     try {
-      return new TrustManager[] {PemFiles.issuers(root == null ? null : Path.of(root))};
+      return new TrustManager[] {PemFiles.trustManager(root == null ? null : Path.of(root))};
     } catch (GeneralSecurityException | IOException e) {
       throw new SQLException("the endpoint's sslrootcert: " + e.getMessage(), e);
     }

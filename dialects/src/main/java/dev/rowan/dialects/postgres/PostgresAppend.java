@@ -3,11 +3,11 @@ package dev.rowan.dialects.postgres;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.Append;
+import dev.rowan.dialects.server.AppendConflict;
 import dev.rowan.dialects.server.ServerReads;
-import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -166,7 +166,7 @@ final class PostgresAppend {
             .rows(batch.rows());
     if (!batch.meta().isEmpty()) {
       sql.append(META);
-      parameters.numbers(append.later().size()).meta(batch.meta());
+      parameters.numbers(append.laterHeads().size()).meta(batch.meta());
     }
     if (withTime && batch.timeMillis() == Batch.UNKNOWN_TIME) {
       sql.append(UNKNOWN_TIME);
@@ -175,15 +175,15 @@ final class PostgresAppend {
       sql.append(TIME);
       parameters.numbers(batch.rows().getFirst().revision(), batch.timeMillis());
     }
-    if (!append.later().isEmpty()) {
+    if (!append.laterHeads().isEmpty()) {
       sql.append(LATER_HEADS);
-      parameters.heads(append.later());
+      parameters.heads(append.laterHeads());
     }
-    if (append.skips()) {
+    if (append.skipsRevisions()) {
       sql.append(SKIP);
       parameters.numbers(batch.revision());
     }
-    if (append.skips() && hasHistory) {
+    if (append.skipsRevisions() && hasHistory) {
       sql.append(SKIP_HISTORY);
       parameters.numbers(batch.revision());
     }
@@ -228,7 +228,7 @@ final class PostgresAppend {
     }
   }
 
-  static Verdict verdict(Connection connection, PostgresSchema schema, long position)
+  static AppendConflict verdict(Connection connection, PostgresSchema schema, long position)
       throws SQLException, LogException {
     try (PreparedStatement select = connection.prepareStatement(schema.qualify(VERDICT))) {
       select.setLong(1, position);
@@ -236,7 +236,7 @@ final class PostgresAppend {
         if (!result.next()) {
           throw ServerReads.noHead();
         }
-        return new Verdict(
+        return new AppendConflict(
             null, result.getObject(1, Long.class), result.getLong(2), result.getLong(3));
       }
     }
@@ -248,7 +248,7 @@ final class PostgresAppend {
       new PostgresParameters()
           .numbers(RowId.newestRevision(ids), CommitLog.BATCHES_REMEMBERED)
           .array(ids)
-          .numbers(LogUpkeep.PRUNE_ROWS_MAX, LogUpkeep.PRUNE_ROWS_MAX)
+          .numbers(LogMaintenance.PRUNE_ROWS_MAX, LogMaintenance.PRUNE_ROWS_MAX)
           .bind(prune);
       prune.executeUpdate();
     }
@@ -266,7 +266,7 @@ final class PostgresAppend {
             RowId.newestRevision(ids),
             CommitLog.BATCHES_REMEMBERED,
             "'{" + all + "}'::bigint[]",
-            LogUpkeep.PRUNE_ROWS_MAX,
-            LogUpkeep.PRUNE_ROWS_MAX);
+            LogMaintenance.PRUNE_ROWS_MAX,
+            LogMaintenance.PRUNE_ROWS_MAX);
   }
 }

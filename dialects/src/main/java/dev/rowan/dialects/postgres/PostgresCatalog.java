@@ -95,19 +95,19 @@ final class PostgresCatalog implements Catalog {
   }
 
   @Override
-  public Map<String, Found> read(Connection connection) throws SQLException {
-    List<String> names = new ArrayList<>(List.of(Schema.RECORD));
+  public Map<String, ExistingObject> read(Connection connection) throws SQLException {
+    List<String> names = new ArrayList<>(List.of(Schema.MIGRATION_TABLE));
     for (Table table : TABLES) {
       names.add(table.name());
       names.addAll(table.indexes());
     }
-    Map<String, Found> found = new HashMap<>();
+    Map<String, ExistingObject> found = new HashMap<>();
     try (PreparedStatement select = connection.prepareStatement(OBJECTS)) {
       select.setString(1, schema.name());
       select.setObject(2, names.toArray(String[]::new));
       try (ResultSet result = select.executeQuery()) {
         while (result.next()) {
-          Found object = new Found(result.getString(2));
+          ExistingObject object = new ExistingObject(result.getString(2));
           object.columns().addAll(List.of((String[]) result.getArray(3).getArray()));
           object.indexes().addAll(List.of((String[]) result.getArray(4).getArray()));
           found.put(result.getString(1), object);

@@ -9,7 +9,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.server.ServerReads.Snapshot;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -32,7 +32,7 @@ final class PostgresChanges {
    * The first column identifies the part of the union. The meaning of the other columns depends on
    * the part.
    */
-  private static final String FOLLOWING =
+  private static final String CHANGES_SINCE =
       """
       WITH since AS (%s), empty AS (SELECT NULL::bytea AS bytes, NULL::text AS text)
       SELECT 0 AS part, since.position, since.revision, since.compact_revision, since.token,
@@ -60,7 +60,7 @@ final class PostgresChanges {
               PostgresReads.HEAD_AND_ROLE,
               PostgresReads.TOKEN_AT,
               ChangesPage.BYTES_MAX,
-              Rendered.HEADS);
+              RenderedStatement.HEADS);
 
   private PostgresChanges() {}
 
@@ -68,7 +68,7 @@ final class PostgresChanges {
    * Returns the statement's row limit, which leaves room to complete the last revision of a page.
    */
   private static long limit(int rowsMax) {
-    return (long) rowsMax + Rendered.VALUE_ROWS;
+    return (long) rowsMax + RenderedStatement.VALUE_ROWS;
   }
 
   /** The result of the statement. */
@@ -102,15 +102,15 @@ final class PostgresChanges {
   /**
    * The query for changes, together with any other statements that are sent in the same round trip.
    */
-  static final class Search {
+  static final class ChangesQuery {
     private final String sql;
     private final int resultsBefore;
 
     /**
      * @param before statements without parameters to run before the query
      */
-    Search(String... before) {
-      sql = String.join("; ", before) + (before.length > 0 ? "; " : "") + FOLLOWING;
+    ChangesQuery(String... before) {
+      sql = String.join("; ", before) + (before.length > 0 ? "; " : "") + CHANGES_SINCE;
       resultsBefore = before.length;
     }
 

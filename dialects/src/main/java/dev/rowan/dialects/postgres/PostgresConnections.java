@@ -22,7 +22,7 @@ final class PostgresConnections extends ServerConnections {
   protected void abort(Set<Connection> calls) {
     long end = System.nanoTime() + CANCELLING_MAX.toNanos();
     for (Connection connection : calls) {
-      PostgresDatabase.cut(connection, System.nanoTime() - end < 0);
+      PostgresDatabase.abortConnection(connection, System.nanoTime() - end < 0);
     }
   }
 }

@@ -1,12 +1,11 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
-import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
-import dev.rowan.dialects.postgres.PostgresSource.Use;
+import dev.rowan.dialects.postgres.PostgresDataSource.Purpose;
 import dev.rowan.dialects.server.Catalog;
 import dev.rowan.dialects.server.Hosts;
 import dev.rowan.dialects.server.ServerDatabase;
@@ -72,7 +71,7 @@ public final class PostgresDatabase extends ServerDatabase {
    * statement that is waiting for a lock keeps its session open, and such sessions pile up.
    * PostgreSQL 13 doesn't have this setting.
    */
-  private static final String NOTICE_LOSS =
+  private static final String DETECT_DISCONNECT =
       "SELECT set_config(name, '5s', false) FROM pg_settings"
           + " WHERE name = 'client_connection_check_interval' AND setting = '0'";
 
@@ -106,15 +105,18 @@ public final class PostgresDatabase extends ServerDatabase {
         AND a.grantee <> (SELECT oid FROM pg_roles WHERE rolname = current_user)
       """;
 
-  private static final Use OPENING = new Use(false, SLOW_ANSWER_MAX, List.of(NOTICE_LOSS));
+  private static final Purpose OPENING =
+      new Purpose(false, SLOW_RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT));
 
-  private static final Use REQUESTS = new Use(false, ANSWER_MAX, List.of(NOTICE_LOSS));
+  private static final Purpose REQUESTS =
+      new Purpose(false, RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT));
 
-  private static final Use LONG_WORK =
-      new Use(false, SLOW_ANSWER_MAX, List.of(NOTICE_LOSS, NO_LIMITS_IN_SESSION));
+  private static final Purpose LONG_WORK =
+      new Purpose(false, SLOW_RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT, NO_LIMITS_IN_SESSION));
 
   /** Rowan only reads kine's table, so a standby is acceptable. */
-  private static final Use KINE = new Use(true, SLOW_ANSWER_MAX, List.of(NOTICE_LOSS));
+  private static final Purpose KINE =
+      new Purpose(true, SLOW_RESPONSE_TIMEOUT, List.of(DETECT_DISCONNECT));
 
   /**
    * Matches a search path that consists of a single schema. Rowan creates that schema if it is
@@ -147,7 +149,7 @@ public final class PostgresDatabase extends ServerDatabase {
       Collections.shuffle(ordered);
     }
     String type = properties.get(PGProperty.TARGET_SERVER_TYPE.getName());
-    this.servers = new PostgresHosts(this::findSchema, PostgresSource.PRIMARY.equals(type));
+    this.servers = new PostgresHosts(this::findSchema, PostgresDataSource.PRIMARY.equals(type));
     this.hosts = new Hosts(ordered, servers);
     this.database = database;
     this.properties = Map.copyOf(properties);
@@ -166,7 +168,7 @@ public final class PostgresDatabase extends ServerDatabase {
     }
     PostgresListener listener = new PostgresListener(source(), schema().channel(), !listens());
     return new PostgresLog(
-        this, new PostgresConnections(this, pool, listener::connectAgain), listener);
+        this, new PostgresConnections(this, pool, listener::reconnect), listener);
   }
 
   /**
@@ -221,7 +223,7 @@ public final class PostgresDatabase extends ServerDatabase {
     try (Statement statement = connection.createStatement()) {
       // Behind a pooler, only test the connection, because a session setting would leak to other
       // clients.
-      PostgresSource.set(statement, pooled ? "SELECT 1" : NO_LIMITS_IN_SESSION);
+      PostgresDataSource.set(statement, pooled ? "SELECT 1" : NO_LIMITS_IN_SESSION);
     }
   }
 
@@ -272,7 +274,7 @@ public final class PostgresDatabase extends ServerDatabase {
   @Override
   protected void check(Connection connection) throws SQLException, LogException {
     checkVersion(connection.getMetaData().getDatabaseMajorVersion(), name());
-    warnOfLoss(connection);
+    warnIfNotDurable(connection);
   }
 
   /**
@@ -307,7 +309,7 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   /** Warns about settings that allow the server to lose acknowledged writes. */
-  private static void warnOfLoss(Connection connection) throws SQLException {
+  private static void warnIfNotDurable(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result =
             statement.executeQuery(
@@ -332,7 +334,7 @@ public final class PostgresDatabase extends ServerDatabase {
       // This connection was opened before pooler detection, so the session settings have not been
       // applied to it.
       try (Statement statement = connection.createStatement()) {
-        PostgresSource.set(statement, NOTICE_LOSS);
+        PostgresDataSource.set(statement, DETECT_DISCONNECT);
       }
     }
     schema = findSchema(connection);
@@ -379,7 +381,7 @@ public final class PostgresDatabase extends ServerDatabase {
   }
 
   @Override
-  protected String placeOfItsOwn() {
+  protected String dedicatedLocation() {
     return "its own database or schema (currentSchema=rowan)";
   }
 
@@ -416,15 +418,15 @@ public final class PostgresDatabase extends ServerDatabase {
     }
   }
 
-  private PostgresSource source(String databaseName, Use use) {
-    return new PostgresSource(
+  private PostgresDataSource source(String databaseName, Purpose use) {
+    return new PostgresDataSource(
         hosts, servers, databaseName, driverProperties(use), pooled ? use.withoutSettings() : use);
   }
 
-  private Map<String, String> driverProperties(Use use) {
+  private Map<String, String> driverProperties(Purpose use) {
     Map<String, String> all = new HashMap<>();
     DEFAULTS.forEach((property, value) -> all.put(property.getName(), value));
-    all.put(PGProperty.SOCKET_TIMEOUT.getName(), Long.toString(use.silenceMax().toSeconds()));
+    all.put(PGProperty.SOCKET_TIMEOUT.getName(), Long.toString(use.readTimeout().toSeconds()));
     if (pooled) {
       // Behind a pooler, a prepared statement must not outlive its transaction. The endpoint can
       // override this setting.
@@ -452,7 +454,7 @@ public final class PostgresDatabase extends ServerDatabase {
    *     second. Without cancellation, a busy server notices the closed connection only when it
    *     sends the result
    */
-  static void cut(Connection connection, boolean cancel) {
+  static void abortConnection(Connection connection, boolean cancel) {
     try {
       if (cancel) {
         connection.unwrap(PGConnection.class).cancelQuery();

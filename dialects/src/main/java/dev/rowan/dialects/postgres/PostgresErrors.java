@@ -35,7 +35,7 @@ final class PostgresErrors implements ServerErrors {
    * it loses its server connection or times out waiting for the server. PostgreSQL reports PANIC
    * when it can't flush a commit.
    */
-  private static final Set<String> ENDS_THE_SESSION = Set.of("FATAL", "PANIC");
+  private static final Set<String> FATAL_SEVERITIES = Set.of("FATAL", "PANIC");
 
   /** The tables that are written with ON CONFLICT. */
   private static final Set<String> UPSERTED = Set.of("head", "meta");
@@ -54,7 +54,7 @@ final class PostgresErrors implements ServerErrors {
       // These codes mean that a table or column is missing, a row already exists, or a page or
       // index is corrupt.
       case TABLE_MISSING, "42703", ROW_EXISTS, "XX001", "XX002" ->
-          metInUpsert(e)
+          isUpsertCollision(e)
               ? new LogException.Unavailable(message, e)
               : new LogException.Corrupt(message, e);
       default -> new LogException.Unavailable(message, e);
@@ -70,7 +70,7 @@ final class PostgresErrors implements ServerErrors {
    */
   @Override
   public LogException translateAppend(SQLException e, String doing) {
-    if (answered(e)) {
+    if (isDefiniteFailure(e)) {
       return rejectsContent(e)
           ? new LogException.Rejected(doing + ": " + e.getMessage(), e)
           : translate(e, doing);
@@ -95,7 +95,7 @@ final class PostgresErrors implements ServerErrors {
     return table == null ? "" : table;
   }
 
-  private static boolean answered(SQLException e) {
+  private static boolean isDefiniteFailure(SQLException e) {
     String state = state(e);
     if (state.equals(IDLE_IN_TRANSACTION)) {
       // The server terminated the session before the statement reached it.
@@ -103,7 +103,7 @@ final class PostgresErrors implements ServerErrors {
     }
     return e instanceof PSQLException error
         && error.getServerErrorMessage() != null
-        && !ENDS_THE_SESSION.contains(String.valueOf(error.getServerErrorMessage().getSeverity()))
+        && !FATAL_SEVERITIES.contains(String.valueOf(error.getServerErrorMessage().getSeverity()))
         && !connectionLost(e)
         && !state.startsWith("57P")
         && !state.equals(COMPLETION_UNKNOWN);
@@ -126,7 +126,7 @@ final class PostgresErrors implements ServerErrors {
   public boolean isRetryable(SQLException e) {
     return switch (state(e)) {
       case SERIALIZATION_FAILURE, DEADLOCK -> true;
-      default -> metInUpsert(e);
+      default -> isUpsertCollision(e);
     };
   }
 
@@ -135,7 +135,7 @@ final class PostgresErrors implements ServerErrors {
    * rebuilding an index with REINDEX CONCURRENTLY. Up to PostgreSQL 18, one of the appends may then
    * fail with a duplicate key error.
    */
-  private static boolean metInUpsert(SQLException e) {
+  private static boolean isUpsertCollision(SQLException e) {
     return state(e).equals(ROW_EXISTS) && UPSERTED.contains(table(e));
   }
 

@@ -78,7 +78,7 @@ final class PostgresHosts implements Hosts.Dialect {
    * earlier login.
    */
   @Override
-  public boolean takesWrites(Connection connection) throws SQLException {
+  public boolean acceptsWrites(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result =
             statement.executeQuery(
@@ -101,8 +101,8 @@ final class PostgresHosts implements Hosts.Dialect {
       select.setString(1, schema.sql().table("head"));
       try (ResultSet server = select.executeQuery()) {
         server.next();
-        String lineage = unlessHidden(connection, SYSTEM) + ":" + server.getLong(2);
-        Timeline timeline = new Timeline(lineage, unlessHidden(connection, TIMELINE), "");
+        String lineage = queryIfAvailable(connection, SYSTEM) + ":" + server.getLong(2);
+        Timeline timeline = new Timeline(lineage, queryIfAvailable(connection, TIMELINE), "");
         return new Primary(server.getLong(1), timeline, server.getBoolean(3));
       }
     }
@@ -112,7 +112,7 @@ final class PostgresHosts implements Hosts.Dialect {
    * Returns the query's result, or an empty string if the server doesn't have the function or
    * doesn't let this role call it.
    */
-  private String unlessHidden(Connection connection, String query) throws SQLException {
+  private String queryIfAvailable(Connection connection, String query) throws SQLException {
     try (Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(query)) {
       return result.next() ? Objects.toString(result.getString(1), "") : "";
@@ -124,7 +124,7 @@ final class PostgresHosts implements Hosts.Dialect {
       if (!hidden) {
         throw e;
       }
-      if (!takesWrites(connection)) {
+      if (!acceptsWrites(connection)) {
         throw new SQLException("the server is a standby", PostgresErrors.READ_ONLY, e);
       }
       if (!warned.getAndSet(true)) {
@@ -144,15 +144,15 @@ final class PostgresHosts implements Hosts.Dialect {
    */
   @Override
   public SQLException explain(List<SQLException> failures) {
-    SQLException told = failures.getFirst();
+    SQLException reported = failures.getFirst();
     for (SQLException next : failures.subList(1, failures.size())) {
       boolean answered =
-          !PostgresErrors.state(told).startsWith("08")
+          !PostgresErrors.state(reported).startsWith("08")
               && !new PostgresErrors().isDatabaseMissing(next);
-      SQLException other = answered ? next : told;
-      told = answered ? told : next;
-      told.addSuppressed(other);
+      SQLException other = answered ? next : reported;
+      reported = answered ? reported : next;
+      reported.addSuppressed(other);
     }
-    return told;
+    return reported;
   }
 }

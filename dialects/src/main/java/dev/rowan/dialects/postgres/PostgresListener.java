@@ -48,10 +48,10 @@ final class PostgresListener implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition closing = lock.newCondition();
   private @Nullable Connection connection;
-  private long triedNanos = System.nanoTime() - RETRY_AFTER.toNanos();
-  private long heardNanos;
+  private long lastAttemptNanos = System.nanoTime() - RETRY_AFTER.toNanos();
+  private long lastActivityNanos;
   private volatile boolean closed;
-  private volatile boolean served;
+  private volatile boolean hasListened;
 
   /**
    * @param polls whether the listener must not connect, either because a pooler could hand the
@@ -68,7 +68,7 @@ final class PostgresListener implements AutoCloseable {
    * ever run LISTEN successfully, or deliberately polls instead.
    */
   boolean notifies() {
-    return polls || served;
+    return polls || hasListened;
   }
 
   /** Returns the sender ID, which lets this instance recognize and ignore its own notifications. */
@@ -136,55 +136,55 @@ final class PostgresListener implements AutoCloseable {
 
   private void check(Connection listening, boolean heard) throws SQLException {
     long now = System.nanoTime();
-    if (!heard && now - heardNanos <= CHECK_AFTER.toNanos()) {
+    if (!heard && now - lastActivityNanos <= CHECK_AFTER.toNanos()) {
       return;
     }
     if (!heard && !listening.isValid(CHECK_SECONDS)) {
       throw new SQLException("no response");
     }
-    heardNanos = now;
+    lastActivityNanos = now;
   }
 
   private @Nullable Connection connected() {
     lock.lock();
     try {
       long now = System.nanoTime();
-      if (polls || closed || connection != null || now - triedNanos < RETRY_AFTER.toNanos()) {
+      if (polls || closed || connection != null || now - lastAttemptNanos < RETRY_AFTER.toNanos()) {
         return connection;
       }
-      triedNanos = now;
+      lastAttemptNanos = now;
     } finally {
       lock.unlock();
     }
-    Connection made = listen();
+    Connection opened = listen();
     lock.lock();
     try {
       if (!closed) {
-        connection = made;
-        return made;
+        connection = opened;
+        return opened;
       }
     } finally {
       lock.unlock();
     }
-    close(made);
+    close(opened);
     return null;
   }
 
   private @Nullable Connection listen() {
-    Connection made = null;
+    Connection opened = null;
     try {
-      made = source.getConnection();
-      try (Statement statement = made.createStatement()) {
+      opened = source.getConnection();
+      try (Statement statement = opened.createStatement()) {
         statement.execute("LISTEN " + channel);
       }
-      heardNanos = System.nanoTime();
-      served = true;
-      return made;
+      lastActivityNanos = System.nanoTime();
+      hasListened = true;
+      return opened;
     } catch (SQLException e) {
       LOG.atDebug()
           .addKeyValue("error", e.getMessage())
           .log("cannot listen for notifications; polling the log instead");
-      close(made);
+      close(opened);
       return null;
     }
   }
@@ -193,7 +193,7 @@ final class PostgresListener implements AutoCloseable {
    * Closes the connection because a different server may have become the primary. The next call to
    * {@link #await} reconnects.
    */
-  void connectAgain() {
+  void reconnect() {
     lock.lock();
     try {
       close(connection);
@@ -226,7 +226,7 @@ final class PostgresListener implements AutoCloseable {
 
   private static void close(@Nullable Connection connection) {
     if (connection != null) {
-      PostgresDatabase.cut(connection, false);
+      PostgresDatabase.abortConnection(connection, false);
     }
   }
 

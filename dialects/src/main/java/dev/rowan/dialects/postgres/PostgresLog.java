@@ -5,12 +5,12 @@ import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.server.Append;
-import dev.rowan.dialects.server.AppendTime;
-import dev.rowan.dialects.server.ServerFilling;
+import dev.rowan.dialects.server.AppendConflict;
+import dev.rowan.dialects.server.AppendTimeout;
+import dev.rowan.dialects.server.ServerBulkLoad;
 import dev.rowan.dialects.server.ServerLog;
-import dev.rowan.dialects.server.Verdict;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -35,10 +35,10 @@ final class PostgresLog extends ServerLog {
   private final PostgresReads reads;
   private final PostgresListener listener;
   private final PostgresNotifier notifier;
-  private final PostgresTurn turn;
+  private final PostgresWriteLock writeLock;
 
   /** Whether any other instance was alive when this instance last announced itself. */
-  private volatile boolean others = true;
+  private volatile boolean hasOtherInstances = true;
 
   /** Creates the log. The database must already be open. */
   PostgresLog(
@@ -52,27 +52,27 @@ final class PostgresLog extends ServerLog {
     this.listener = listener;
     this.notifier =
         new PostgresNotifier(connections, schema.channel(), Long.toString(listener.sender()));
-    this.turn = new PostgresTurn(connections, schema);
+    this.writeLock = new PostgresWriteLock(connections, schema);
   }
 
   @Override
-  protected ServerFilling fill(Connection connection, Head base) throws SQLException {
-    return new PostgresFilling(connection, base, database);
+  protected ServerBulkLoad fill(Connection connection, Head base) throws SQLException {
+    return new PostgresBulkLoad(connection, base, database);
   }
 
   @Override
   public void append(Batch batch) throws LogException {
-    Connection inTurn = turn.claim();
+    Connection inTurn = writeLock.claim();
     connections.call(
         inTurn == null ? connections.take("appending to") : inTurn,
         "appending to",
         connection -> {
-          Verdict rejected = tryToAppend(connection, transaction(batch));
+          AppendConflict rejected = tryToAppend(connection, transaction(batch));
           if (rejected != null) {
-            rejected.decide(batch);
+            rejected.throwUnlessAppended(batch);
           }
           long position = batch.expectedPosition() + 1;
-          if (others && listener.notifies()) {
+          if (hasOtherInstances && listener.notifies()) {
             notifier.appended(position);
           }
           trim(connection, position);
@@ -83,7 +83,7 @@ final class PostgresLog extends ServerLog {
   @Override
   protected boolean insert(Connection connection, Append append, String doing) throws LogException {
     Batch batch = append.batch();
-    if (AppendTime.isLarge(batch)) {
+    if (AppendTimeout.isLarge(batch)) {
       beginWithoutLimits(connection, doing);
     }
     try {
@@ -117,8 +117,10 @@ final class PostgresLog extends ServerLog {
   }
 
   @Override
-  protected Verdict verdict(Connection connection, Batch batch) throws SQLException, LogException {
-    Verdict verdict = PostgresAppend.verdict(connection, schema, batch.expectedPosition() + 1);
+  protected AppendConflict verdict(Connection connection, Batch batch)
+      throws SQLException, LogException {
+    AppendConflict verdict =
+        PostgresAppend.verdict(connection, schema, batch.expectedPosition() + 1);
     if (verdict.has(batch)
         && PostgresAppend.awaitStandbys(connection, schema) != verdict.fingerprint()) {
       throw new SQLException("a pooler switched the connection to a different server");
@@ -142,8 +144,8 @@ final class PostgresLog extends ServerLog {
   }
 
   @Override
-  public @Nullable Changes takeTurn(Head known, int rowsMax) {
-    PostgresChanges.Found found = turn.take(known, rowsMax);
+  public @Nullable Changes acquireWriteLock(Head known, int rowsMax) {
+    PostgresChanges.Found found = writeLock.acquire(known, rowsMax);
     if (found == null) {
       return null;
     }
@@ -154,14 +156,14 @@ final class PostgresLog extends ServerLog {
       LOG.atDebug()
           .addKeyValue("error", e.getMessage())
           .log("cannot read the changes after the known head");
-      turn.end();
+      writeLock.release();
       return null;
     }
   }
 
   @Override
-  public void endTurn() {
-    turn.end();
+  public void releaseWriteLock() {
+    writeLock.release();
   }
 
   @Override
@@ -191,9 +193,9 @@ final class PostgresLog extends ServerLog {
 
   @Override
   public List<InstanceRow> announce(InstanceRow self) throws LogException {
-    List<InstanceRow> living = super.announce(self);
-    others = living.size() > 1;
-    return living;
+    List<InstanceRow> liveInstances = super.announce(self);
+    hasOtherInstances = liveInstances.size() > 1;
+    return liveInstances;
   }
 
   @Override

@@ -51,7 +51,7 @@ final class PostgresLogin {
    * Connects to the address. If the server rejects a password from a file, retries once, because
    * the file may have changed or may contain trailing spaces.
    */
-  Connection at(Hosts.Address address) throws SQLException {
+  Connection connectTo(Hosts.Address address) throws SQLException {
     PostgresHost host = PostgresHost.parse(address.host());
     Password first = password(host);
     try {
@@ -106,11 +106,11 @@ final class PostgresLogin {
     }
     String server = host.isSocket() ? "localhost:" + host.portOrDefault() : host.toString();
     String name = URLEncoder.encode(database, StandardCharsets.UTF_8);
-    Connection made = DRIVER.connect("jdbc:postgresql://" + server + "/" + name, all);
-    if (made == null) {
+    Connection connection = DRIVER.connect("jdbc:postgresql://" + server + "/" + name, all);
+    if (connection == null) {
       throw new PSQLException("the driver rejects the host name", PSQLState.INVALID_NAME);
     }
-    return made;
+    return connection;
   }
 
   /** Returns the argument for {@link PostgresSockets}, or null if the host has no address. */

@@ -37,7 +37,7 @@ final class PostgresReads extends ServerReads {
           + ROWS
           + ") found) counted WHERE coalesce(earlier, 0) <= ?";
 
-  private static final PostgresChanges.Search CHANGES = new PostgresChanges.Search();
+  private static final PostgresChanges.ChangesQuery CHANGES = new PostgresChanges.ChangesQuery();
 
   private final PostgresSchema schema;
 
@@ -124,7 +124,7 @@ final class PostgresReads extends ServerReads {
         select.setLong(2, bytesMax);
       }
       try (ResultSet result = select.executeQuery()) {
-        found.take(result);
+        found.addAll(result);
       }
     }
     return found;

@@ -52,7 +52,7 @@ final class PostgresSchema {
    * Selects the other schemas that contain a store, but only if the given schema contains none.
    * Requires no privileges on those schemas.
    */
-  private static final String ELSEWHERE =
+  private static final String OTHER_STORES =
       """
       WITH stores AS (
         SELECT n.nspname FROM pg_catalog.pg_namespace n
@@ -128,7 +128,7 @@ final class PostgresSchema {
    * user's search path has changed.
    */
   void checkNoStoreElsewhere(Connection connection) throws SQLException {
-    try (PreparedStatement select = connection.prepareStatement(ELSEWHERE)) {
+    try (PreparedStatement select = connection.prepareStatement(OTHER_STORES)) {
       select.setString(1, name);
       try (ResultSet result = select.executeQuery()) {
         String others = result.next() ? result.getString(1) : null;
@@ -169,7 +169,7 @@ final class PostgresSchema {
   }
 
   /** Returns the ID of the advisory lock that serves as the write lock. */
-  long turnLock() {
+  long writeLock() {
     // The number is arbitrary, so that no other application in the database is likely to use the
     // same lock.
     long lock = 0x526f77616e547572L;

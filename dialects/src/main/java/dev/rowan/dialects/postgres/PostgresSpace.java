@@ -1,6 +1,6 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -26,13 +26,13 @@ final class PostgresSpace {
   private static final int ROW_BYTES = 28 + 32 + 24;
 
   /** The size in bytes of one TOAST chunk (four fit in a page) plus its index entry. */
-  private static final int PIECE_BYTES = 2048 + 24;
+  private static final int CHUNK_BYTES = 2048 + 24;
 
   /**
    * The number of data bytes in a TOAST chunk. A longer value is stored in chunks, and leaves an
    * 18-byte pointer in the row.
    */
-  private static final int PIECE_DATA_BYTES = 1996;
+  private static final int CHUNK_DATA_BYTES = 1996;
 
   /** An SQL expression for the percentage of the log's pages to sample. */
   private static final String SAMPLE_PERCENT =
@@ -68,7 +68,7 @@ final class PostgresSpace {
               FROM {log} TABLESAMPLE SYSTEM (%1$s) REPEATABLE (0)) sample) sampled
       WHERE log.oid = '{log}'::regclass
       """
-          .formatted(SAMPLE_PERCENT, PIECE_DATA_BYTES);
+          .formatted(SAMPLE_PERCENT, CHUNK_DATA_BYTES);
 
   private static final String VACUUM = "VACUUM (ANALYZE) {log}, {head}, {meta}, {store}";
 
@@ -97,8 +97,8 @@ final class PostgresSpace {
       double sampled = result.getDouble(6);
       double rows = Math.max(result.getDouble(3), sampled / part);
       double inRow = sampled == 0 ? 0 : result.getDouble(7) / sampled;
-      double pieces = Math.max(result.getDouble(4), result.getDouble(8) / part / PIECE_DATA_BYTES);
-      double used = rows * (inRow + ROW_BYTES) + pieces * PIECE_BYTES;
+      double chunks = Math.max(result.getDouble(4), result.getDouble(8) / part / CHUNK_DATA_BYTES);
+      double used = rows * (inRow + ROW_BYTES) + chunks * CHUNK_BYTES;
       long unused = Math.max(0, log - Math.round(used));
       return new LogSize(bytes, Math.max(1, bytes - unused));
     }

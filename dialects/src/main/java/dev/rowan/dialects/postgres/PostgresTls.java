@@ -49,7 +49,7 @@ public final class PostgresTls extends WrappedFactory {
    * The option that names a directory of certificate revocation lists, with the file names that
    * {@code openssl rehash} creates.
    */
-  public static final String CRL_FOLDER = "sslcrldir";
+  public static final String CRL_DIRECTORY = "sslcrldir";
 
   /** The option that, when set to 0, omits the server name from the handshake. */
   public static final String SNI = "sslsni";
@@ -121,8 +121,8 @@ public final class PostgresTls extends WrappedFactory {
   private static TrustManager[] trusted(Properties info)
       throws IOException, GeneralSecurityException {
     String root = info.getProperty(PGProperty.SSL_ROOT_CERT.getName(), SYSTEM);
-    X509TrustManager issuers = PemFiles.issuers(root.equals(SYSTEM) ? null : Path.of(root));
-    if (info.getProperty(CRL) == null && info.getProperty(CRL_FOLDER) == null) {
+    X509TrustManager issuers = PemFiles.trustManager(root.equals(SYSTEM) ? null : Path.of(root));
+    if (info.getProperty(CRL) == null && info.getProperty(CRL_DIRECTORY) == null) {
       return new TrustManager[] {issuers};
     }
     // As in libpq, once revocation checking is enabled, every CA in the chain must have a current
@@ -150,16 +150,17 @@ public final class PostgresTls extends WrappedFactory {
     if (file != null) {
       lists.addAll(PemFiles.revocationLists(Path.of(file)));
     }
-    String folder = info.getProperty(CRL_FOLDER);
-    if (folder != null) {
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(Path.of(folder), "*.r[0-9]*")) {
+    String directory = info.getProperty(CRL_DIRECTORY);
+    if (directory != null) {
+      try (DirectoryStream<Path> files =
+          Files.newDirectoryStream(Path.of(directory), "*.r[0-9]*")) {
         for (Path each : files) {
           lists.addAll(PemFiles.revocationLists(each));
         }
       }
       if (lists.isEmpty()) {
         throw new IOException(
-            folder + " contains no revocation list; run: openssl rehash " + folder);
+            directory + " contains no revocation list; run: openssl rehash " + directory);
       }
     }
     return lists;

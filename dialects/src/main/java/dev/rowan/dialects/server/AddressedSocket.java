@@ -57,7 +57,9 @@ public final class AddressedSocket extends Socket {
 
   /** Closes all sockets of a group, which aborts any calls that are waiting for the server. */
   static void closeAll(String group) {
-    OPEN.stream().filter(socket -> socket.group.equals(group)).forEach(AddressedSocket::cut);
+    OPEN.stream()
+        .filter(socket -> socket.group.equals(group))
+        .forEach(AddressedSocket::closeQuietly);
   }
 
   @Override
@@ -91,20 +93,20 @@ public final class AddressedSocket extends Socket {
           return;
         }
         for (int sent = 0; sent < length; sent += CHUNK_BYTES) {
-          writeInTime(out, bytes, offset + sent, Math.min(length - sent, CHUNK_BYTES));
+          writeWithTimeout(out, bytes, offset + sent, Math.min(length - sent, CHUNK_BYTES));
         }
       }
     };
   }
 
   /** Writes the bytes, using the socket's read timeout as a write timeout. */
-  private void writeInTime(OutputStream out, byte[] bytes, int offset, int length)
+  private void writeWithTimeout(OutputStream out, byte[] bytes, int offset, int length)
       throws IOException {
     var written = new CompletableFuture<Void>().orTimeout(getSoTimeout(), TimeUnit.MILLISECONDS);
     var _ =
         written.exceptionally(_ -> {
           timedOut = true;
-          cut();
+          closeQuietly();
           return null;
         });
     try {
@@ -128,7 +130,7 @@ public final class AddressedSocket extends Socket {
     }
   }
 
-  private void cut() {
+  private void closeQuietly() {
     try {
       close();
     } catch (IOException e) {

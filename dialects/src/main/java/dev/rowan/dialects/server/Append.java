@@ -2,21 +2,21 @@ package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Head;
+import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Primary;
-import dev.rowan.dialects.failover.Span;
 import java.util.List;
 
 /**
  * A transaction that appends to the log on a database server.
  *
  * @param batch the first new head, together with the rows of all the new heads
- * @param later the heads that follow the batch's head, if this is a replay
- * @param skips whether the batch advances the revision without adding rows
+ * @param laterHeads the heads that follow the batch's head, if this is a replay
+ * @param skipsRevisions whether the batch advances the revision without adding rows
  * @param fingerprint the fingerprint of the only server that may accept the append; see {@link
  *     Primary}
  */
-public record Append(Batch batch, List<Head> later, boolean skips, long fingerprint) {
-  static Append of(Span span, long timeMillis, Primary primary) {
+public record Append(Batch batch, List<Head> laterHeads, boolean skipsRevisions, long fingerprint) {
+  static Append of(BatchRange span, long timeMillis, Primary primary) {
     Head first = span.heads().getFirst();
     Batch batch =
         new Batch(

@@ -6,7 +6,7 @@ import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.dialects.failover.Timeline;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -51,7 +51,7 @@ public record Candidate(
       throws SQLException {
     try {
       LocalDateTime heartbeat = newestHeartbeat(connection, sql);
-      Epoch epoch = Epoch.in(StoreSummary.meta(connection, sql, List.of(RewindableLog.BUCKET)));
+      Epoch epoch = Epoch.findIn(StoreSummary.meta(connection, sql, List.of(RewindableLog.BUCKET)));
       return new Candidate(primary, clusterId(connection, sql), epoch, heartbeat, numbered);
     } catch (SQLException e) {
       if (errors.isTableMissing(e) || errors.isNotPermitted(e)) {
@@ -62,20 +62,20 @@ public record Candidate(
   }
 
   private static long clusterId(Connection connection, Sql sql) throws SQLException {
-    try (PreparedStatement select = sql.prepare(connection, Rendered.CLUSTER_ID);
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.CLUSTER_ID);
         ResultSet result = select.executeQuery()) {
       return result.next() ? result.getLong(1) : 0;
     }
   }
 
   /** Returns whether the server has a store whose cluster ID differs from the known one. */
-  boolean holdsOtherStore(long known) {
+  boolean hasDifferentStore(long known) {
     return known != 0 && clusterId != 0 && clusterId != known;
   }
 
   static @Nullable LocalDateTime newestHeartbeat(Connection connection, Sql sql)
       throws SQLException {
-    try (PreparedStatement select = sql.prepare(connection, Rendered.NEWEST_HEARTBEAT);
+    try (PreparedStatement select = sql.prepare(connection, RenderedStatement.NEWEST_HEARTBEAT);
         ResultSet result = select.executeQuery()) {
       Timestamp heartbeat = result.next() ? result.getTimestamp(1) : null;
       return heartbeat == null ? null : heartbeat.toLocalDateTime();
@@ -94,7 +94,7 @@ public record Candidate(
     if (isSameAs(other)) {
       return Order.EQUAL;
     }
-    if (holdsOtherStore(other.clusterId)) {
+    if (hasDifferentStore(other.clusterId)) {
       // Epochs of different stores aren't comparable, because a restore resets them.
       return Order.UNKNOWN;
     }
@@ -110,18 +110,18 @@ public record Candidate(
     if (epoch == null || other.epoch == null) {
       return epoch != null ? Order.NEWER : other.epoch != null ? Order.OLDER : Order.EQUAL;
     }
-    if (serves() == other.serves()) {
+    if (isEpochOrigin() == other.isEpochOrigin()) {
       return Order.UNKNOWN;
     }
-    if (serves()) {
-      return other.follows(this) ? Order.SOURCE : Order.UNKNOWN;
+    if (isEpochOrigin()) {
+      return other.replicatesFrom(this) ? Order.SOURCE : Order.UNKNOWN;
     }
-    return follows(other) ? Order.REPLICA : Order.UNKNOWN;
+    return replicatesFrom(other) ? Order.REPLICA : Order.UNKNOWN;
   }
 
   /** Returns whether the store's current epoch started on this server. */
-  private boolean serves() {
-    return epoch != null && epoch.timeline().hasServerOf(primary.timeline());
+  private boolean isEpochOrigin() {
+    return epoch != null && epoch.timeline().isOnSameServerAs(primary.timeline());
   }
 
   private static Order order(int comparison) {
@@ -132,9 +132,8 @@ public record Candidate(
    * Returns whether this server still replicates from the source. A promoted replica stops
    * receiving the source's heartbeats. Both timestamps come from the source's clock.
    */
-  private boolean follows(Candidate source) {
+  private boolean replicatesFrom(Candidate source) {
     return source.heartbeat == null
-        || (heartbeat != null
-            && heartbeat.plus(SharedLog.INSTANCE_LIVES).isAfter(source.heartbeat));
+        || (heartbeat != null && heartbeat.plus(SharedLog.INSTANCE_TTL).isAfter(source.heartbeat));
   }
 }

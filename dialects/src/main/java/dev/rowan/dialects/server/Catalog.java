@@ -12,14 +12,14 @@ import java.util.TreeSet;
  * currently exist under those names.
  */
 public interface Catalog {
-  /** The value of {@link Found#kind} for an ordinary table. */
+  /** The value of {@link ExistingObject#kind} for an ordinary table. */
   String TABLE = "table";
 
   /**
    * A table as its migration creates it.
    *
    * @param version the version of that migration
-   * @param columns the columns, in the same format as in {@link Found}
+   * @param columns the columns, in the same format as in {@link ExistingObject}
    * @param indexes the names of the indexes that the migration creates
    */
   record Table(int version, String name, List<String> columns, List<String> indexes) {
@@ -35,9 +35,9 @@ public interface Catalog {
    * @param kind {@link #TABLE}, or a word to use in messages, such as "view"
    * @param columns the columns, each as a name and a type separated by a space
    */
-  record Found(String kind, Set<String> columns, Set<String> indexes) {
+  record ExistingObject(String kind, Set<String> columns, Set<String> indexes) {
     /** Creates an object with empty sets of columns and indexes, for the catalog to fill in. */
-    public Found(String kind) {
+    public ExistingObject(String kind) {
       this(kind, new TreeSet<>(), new TreeSet<>());
     }
   }
@@ -49,7 +49,7 @@ public interface Catalog {
    * Returns the existing objects that have a name required by a migration or by Flyway. The map is
    * keyed by name. Doesn't modify the database.
    */
-  Map<String, Found> read(Connection connection) throws SQLException;
+  Map<String, ExistingObject> read(Connection connection) throws SQLException;
 
   /**
    * Returns whether a migration runs in a single transaction. A non-atomic migration can be

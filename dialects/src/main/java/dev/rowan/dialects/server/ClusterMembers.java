@@ -2,7 +2,7 @@ package dev.rowan.dialects.server;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -38,21 +38,21 @@ public final class ClusterMembers<S> {
    * The check is repeated because Group Replication members apply each other's commits with a short
    * delay.
    */
-  private static final int LOOKS_MAX = 3;
+  private static final int ATTEMPTS_MAX = 3;
 
-  private static final Duration LOOK_PAUSE = Duration.ofMillis(100);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private final Sql sql;
   private final ServerErrors errors;
 
   /** Maps each lagging server to the commits that it must catch up with. */
-  private final Map<S, Newest> lacked = new HashMap<>();
+  private final Map<S, LatestCommits> missingCommits = new HashMap<>();
 
   /**
    * The latest commits of a server. The heartbeat is included because an idle store commits nothing
    * else.
    */
-  private record Newest(long position, long token, @Nullable LocalDateTime heartbeat) {}
+  private record LatestCommits(long position, long token, @Nullable LocalDateTime heartbeat) {}
 
   public ClusterMembers(Sql sql, ServerErrors errors) {
     this.sql = sql;
@@ -64,36 +64,36 @@ public final class ClusterMembers<S> {
    * them.
    */
   public Set<S> behind(Map<S, Connection> servers) throws SQLException {
-    if (servers.size() == 1 && Collections.disjoint(servers.keySet(), lacked.keySet())) {
+    if (servers.size() == 1 && Collections.disjoint(servers.keySet(), missingCommits.keySet())) {
       return Set.of();
     }
-    Map<S, Newest> seen = new HashMap<>();
+    Map<S, LatestCommits> seen = new HashMap<>();
     for (var server : servers.entrySet()) {
       seen.put(server.getKey(), newest(server.getValue()));
     }
     Set<S> behind = new HashSet<>(servers.keySet());
-    for (int look = 1; look <= LOOKS_MAX && !behind.isEmpty(); look++) {
-      LockSupport.parkNanos(look == 1 ? 0 : LOOK_PAUSE.toNanos());
+    for (int attempt = 1; attempt <= ATTEMPTS_MAX && !behind.isEmpty(); attempt++) {
+      LockSupport.parkNanos(attempt == 1 ? 0 : RETRY_DELAY.toNanos());
       for (S server : List.copyOf(behind)) {
-        List<Newest> required = new ArrayList<>(seen.values());
-        Optional.ofNullable(lacked.get(server)).ifPresent(required::add);
+        List<LatestCommits> required = new ArrayList<>(seen.values());
+        Optional.ofNullable(missingCommits.get(server)).ifPresent(required::add);
         if (hasAll(requireNonNull(servers.get(server)), required)) {
           behind.remove(server);
-          lacked.remove(server);
+          missingCommits.remove(server);
         }
       }
     }
     seen.forEach((server, newest) -> {
       if (!behind.contains(server)) {
-        behind.forEach(other -> lacked.put(other, newest));
+        behind.forEach(other -> missingCommits.put(other, newest));
       }
     });
     return behind;
   }
 
-  private boolean hasAll(Connection server, Collection<Newest> others) throws SQLException {
-    Newest own = newest(server);
-    for (Newest other : others) {
+  private boolean hasAll(Connection server, Collection<LatestCommits> others) throws SQLException {
+    LatestCommits own = newest(server);
+    for (LatestCommits other : others) {
       boolean sameHead = own.position == other.position && own.token == other.token;
       if (sameHead ? isOlder(own.heartbeat, other.heartbeat) : !hasEarlier(server, own, other)) {
         return false;
@@ -110,11 +110,13 @@ public final class ClusterMembers<S> {
    * Returns whether the other server's head is one of this server's earlier heads. If this server
    * has already deleted the head at that position, the two are assumed to match.
    */
-  private boolean hasEarlier(Connection server, Newest own, Newest other) throws SQLException {
+  private boolean hasEarlier(Connection server, LatestCommits own, LatestCommits other)
+      throws SQLException {
     if (own.position <= other.position) {
       return false;
     }
-    try (PreparedStatement select = sql.prepare(server, Rendered.HEADS_AFTER, other.position - 1)) {
+    try (PreparedStatement select =
+        sql.prepare(server, RenderedStatement.HEADS_AFTER, other.position - 1)) {
       select.setMaxRows(1);
       try (ResultSet next = select.executeQuery()) {
         return next.next() && (next.getLong(1) > other.position || next.getLong(4) == other.token);
@@ -122,18 +124,19 @@ public final class ClusterMembers<S> {
     }
   }
 
-  private Newest newest(Connection server) throws SQLException {
+  private LatestCommits newest(Connection server) throws SQLException {
     if (server.getCatalog() == null || server.getCatalog().isEmpty()) {
-      return new Newest(0, 0, null);
+      return new LatestCommits(0, 0, null);
     }
-    try (PreparedStatement select = sql.prepare(server, Rendered.NEWEST_HEAD);
+    try (PreparedStatement select = sql.prepare(server, RenderedStatement.NEWEST_HEAD);
         ResultSet head = select.executeQuery()) {
       return head.next()
-          ? new Newest(head.getLong(1), head.getLong(4), Candidate.newestHeartbeat(server, sql))
-          : new Newest(0, 0, null);
+          ? new LatestCommits(
+              head.getLong(1), head.getLong(4), Candidate.newestHeartbeat(server, sql))
+          : new LatestCommits(0, 0, null);
     } catch (SQLException e) {
       if (errors.isTableMissing(e) || errors.isNotPermitted(e)) {
-        return new Newest(0, 0, null);
+        return new LatestCommits(0, 0, null);
       }
       throw e;
     }

@@ -8,7 +8,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -70,8 +70,8 @@ final class CountedRows {
 
   /** Verifies the row counts of a load or scan that read up to the given row ID. */
   void checkThrough(long id) throws SQLException, LogException {
-    compare("meta", metaRows, sql.number(connection, Rendered.COUNT_LIVE_META));
-    compare("log", rows, sql.number(connection, Rendered.COUNT_BETWEEN, -1, id));
+    compare("meta", metaRows, sql.number(connection, RenderedStatement.COUNT_LIVE_META));
+    compare("log", rows, sql.number(connection, RenderedStatement.COUNT_BETWEEN, -1, id));
   }
 
   /** Verifies the row counts of a page of changes after the known head. */
@@ -79,11 +79,11 @@ final class CountedRows {
     long after = RowId.last(known.revision());
     long through = RowId.last(changes.head().revision());
     if (through > after) {
-      long all = sql.number(connection, Rendered.COUNT_BETWEEN, after, through);
+      long all = sql.number(connection, RenderedStatement.COUNT_BETWEEN, after, through);
       compare("log", changes.rows().size(), all);
     }
     if (!changes.more()) {
-      long all = sql.number(connection, Rendered.COUNT_META_AFTER, known.position());
+      long all = sql.number(connection, RenderedStatement.COUNT_META_AFTER, known.position());
       compare("meta", changes.meta().size(), all);
     }
   }

@@ -78,7 +78,7 @@ public final class Hosts implements AutoCloseable {
    * Previously chosen addresses. Long-running calls to them are allowed to continue unless the
    * server has changed.
    */
-  private final Set<Address> left = ConcurrentHashMap.newKeySet();
+  private final Set<Address> previouslyChosen = ConcurrentHashMap.newKeySet();
 
   /**
    * The chosen address. Null before the first election, and while several primaries cannot be
@@ -99,13 +99,13 @@ public final class Hosts implements AutoCloseable {
   private volatile long clusterId;
 
   /** Whether a call to the chosen server has timed out since the last election. */
-  private volatile boolean silent;
+  private volatile boolean callTimedOut;
 
   /** Whether a call that timed out was a commit. */
-  private volatile boolean stalled;
+  private volatile boolean commitTimedOut;
 
   /** Whether a call that timed out was waiting for a lock. */
-  private volatile boolean locked;
+  private volatile boolean lockWaitTimedOut;
 
   private volatile boolean unreachable;
   private volatile long electedNanos = System.nanoTime();
@@ -132,7 +132,7 @@ public final class Hosts implements AutoCloseable {
   }
 
   /** A newly opened connection, and whether its server accepts writes. */
-  public record Session(Connection connection, boolean takesWrites) {}
+  public record Session(Connection connection, boolean acceptsWrites) {}
 
   /** Connects to a single address. Implementations must apply their own timeout. */
   public interface Login {
@@ -144,7 +144,7 @@ public final class Hosts implements AutoCloseable {
     /** Returns the DNS name to resolve for a host, or null for a Unix socket. */
     @Nullable String name(String host);
 
-    boolean takesWrites(Connection connection) throws SQLException;
+    boolean acceptsWrites(Connection connection) throws SQLException;
 
     Candidate examine(Connection connection) throws SQLException;
 
@@ -181,7 +181,7 @@ public final class Hosts implements AutoCloseable {
   public Session connect(Login login) throws SQLException {
     try {
       Session session = connectToChosen(login);
-      unreachable = !session.takesWrites();
+      unreachable = !session.acceptsWrites();
       return session;
     } catch (SQLException e) {
       unreachable = true;
@@ -199,13 +199,13 @@ public final class Hosts implements AutoCloseable {
     Map<Address, CompletableFuture<Session>> attempts = new LinkedHashMap<>();
     CompletableFuture<?> replaced = nextChoice;
     Address current = chosen;
-    if (current != null && !silent && all.contains(current)) {
+    if (current != null && !callTimedOut && all.contains(current)) {
       CompletableFuture<Session> attempt = start(() -> login.at(current));
       // Stop waiting for the login as soon as another server is chosen, because this one may be
       // hanging.
       CompletableFuture.anyOf(attempt, replaced).exceptionally(_ -> current).join();
       if (attempt.state() == Future.State.SUCCESS
-          && attempt.resultNow().takesWrites()
+          && attempt.resultNow().acceptsWrites()
           && !replaced.isDone()) {
         return attempt.resultNow();
       }
@@ -235,24 +235,24 @@ public final class Hosts implements AutoCloseable {
    * the previous server are aborted, because they would prevent the instance from recovering.
    */
   synchronized void serverChanged() {
-    left.stream()
+    previouslyChosen.stream()
         .filter(address -> !address.equals(chosen))
         .forEach(address -> AddressedSocket.closeAll(address.socketGroup()));
-    left.clear();
+    previouslyChosen.clear();
   }
 
   /** Records that the chosen server didn't respond in time. */
   void timedOut(boolean committing) {
-    silent = true;
+    callTimedOut = true;
     if (committing) {
-      stalled = true;
+      commitTimedOut = true;
     }
   }
 
   /** Records that a statement timed out waiting for a lock, such as one held by a backup. */
-  void lockedOut() {
-    silent = true;
-    locked = true;
+  void lockTimedOut() {
+    callTimedOut = true;
+    lockWaitTimedOut = true;
   }
 
   private List<Address> addresses() {
@@ -306,9 +306,9 @@ public final class Hosts implements AutoCloseable {
       kept = sessions.get(winner);
       return requireNonNull(kept);
     } finally {
-      silent = false;
-      stalled = false;
-      locked = false;
+      callTimedOut = false;
+      commitTimedOut = false;
+      lockWaitTimedOut = false;
       electedNanos = System.nanoTime();
       electing.unlock();
       Session used = kept;
@@ -344,10 +344,10 @@ public final class Hosts implements AutoCloseable {
   private static void awaitPrimary(Login login, Map<Address, CompletableFuture<Session>> attempts) {
     var answered = CompletableFuture.allOf(attempts.values().toArray(CompletableFuture[]::new));
     while (!anyTrue(
-            attempts.values().stream().map(each -> each.thenApply(Session::takesWrites)).toList())
+            attempts.values().stream().map(each -> each.thenApply(Session::acceptsWrites)).toList())
         && !answered.isDone()) {
       attempts.replaceAll((address, attempt) -> {
-        if (attempt.state() != Future.State.SUCCESS || attempt.resultNow().takesWrites()) {
+        if (attempt.state() != Future.State.SUCCESS || attempt.resultNow().acceptsWrites()) {
           return attempt;
         }
         closeUnless(null, attempt);
@@ -373,21 +373,23 @@ public final class Hosts implements AutoCloseable {
    */
   private void await(Map<Address, CompletableFuture<Session>> attempts) {
     CompletableFuture<?> writable = new CompletableFuture<Void>();
-    List<CompletableFuture<?>> awaited = new ArrayList<>();
+    List<CompletableFuture<?>> pending = new ArrayList<>();
     attempts.forEach((address, attempt) -> {
-      CompletableFuture<Void> over = new CompletableFuture<>();
-      long waitNanos = (silent && address.equals(chosen) ? STALLED_WAIT : OTHERS_WAIT).toNanos();
-      var _ = writable.thenRun(() -> over.completeOnTimeout(null, waitNanos, TimeUnit.NANOSECONDS));
+      CompletableFuture<Void> finished = new CompletableFuture<>();
+      long waitNanos =
+          (callTimedOut && address.equals(chosen) ? STALLED_WAIT : OTHERS_WAIT).toNanos();
+      var _ =
+          writable.thenRun(() -> finished.completeOnTimeout(null, waitNanos, TimeUnit.NANOSECONDS));
       var _ =
           attempt.whenComplete((session, _) -> {
-            if (session != null && session.takesWrites()) {
+            if (session != null && session.acceptsWrites()) {
               writable.complete(null);
             }
-            over.complete(null);
+            finished.complete(null);
           });
-      awaited.add(over);
+      pending.add(finished);
     });
-    awaited.forEach(CompletableFuture::join);
+    pending.forEach(CompletableFuture::join);
   }
 
   /**
@@ -397,7 +399,10 @@ public final class Hosts implements AutoCloseable {
   private Address winner(Map<Address, Session> sessions, List<SQLException> failures)
       throws SQLException {
     var ranking =
-        new Ranking(dialect, sessions, new Ranking.Incumbent(chosen, stalled, locked, clusterId));
+        new Ranking(
+            dialect,
+            sessions,
+            new Ranking.Incumbent(chosen, commitTimedOut, lockWaitTimedOut, clusterId));
     if (ranking.writable().isEmpty()) {
       return sessions.keySet().stream().findFirst().orElseThrow(() -> dialect.explain(failures));
     }
@@ -436,7 +441,7 @@ public final class Hosts implements AutoCloseable {
             .addKeyValue("host", address)
             .log("switched to another database host that accepts writes");
       }
-      left.add(before);
+      previouslyChosen.add(before);
       Watch watching = watch;
       if (watching != null) {
         watching.changed.run();
@@ -502,15 +507,15 @@ public final class Hosts implements AutoCloseable {
   private boolean probe(Login login, Address address) {
     Connection connection = probes.remove(address);
     try {
-      boolean takesWrites;
+      boolean acceptsWrites;
       if (connection == null) {
         Session session = login.at(address);
         connection = session.connection();
-        takesWrites = session.takesWrites();
+        acceptsWrites = session.acceptsWrites();
       } else {
-        takesWrites = dialect.takesWrites(connection);
+        acceptsWrites = dialect.acceptsWrites(connection);
       }
-      if (!takesWrites) {
+      if (!acceptsWrites) {
         probes.put(address, connection);
         closeProbesIfClosed();
         return false;

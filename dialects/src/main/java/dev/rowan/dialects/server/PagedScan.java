@@ -2,7 +2,7 @@ package dev.rowan.dialects.server;
 
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.LogScans.ScanVisitor;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,7 +32,7 @@ final class PagedScan {
    * bound and including the upper bound.
    *
    * @param lengths selects the ID and the combined length of key and value for the first {@link
-   *     Rendered#LOAD_ROWS} rows
+   *     RenderedStatement#LOAD_ROWS} rows
    * @param rows selects complete rows
    */
   PagedScan(PreparedStatement lengths, PreparedStatement rows, ScanVisitor visitor) {

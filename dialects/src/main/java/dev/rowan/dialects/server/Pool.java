@@ -24,19 +24,19 @@ final class Pool {
   private static final Duration CONNECTION_WAIT = Duration.ofSeconds(3);
 
   /** The timeout for validating an idle connection. */
-  private static final Duration TEST_MAX = Duration.ofSeconds(1);
+  private static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often an idle connection is tested, so that neither a firewall nor the server drops it. */
   private static final Duration KEEPALIVE = Duration.ofMinutes(1);
 
-  /** The system property for {@link #UNTESTED}. HikariCP reads it only once. */
-  private static final String UNTESTED_MILLIS = "com.zaxxer.hikari.aliveBypassWindowMs";
+  /** The system property for {@link #VALIDATION_BYPASS_WINDOW}. HikariCP reads it only once. */
+  private static final String VALIDATION_BYPASS_PROPERTY = "com.zaxxer.hikari.aliveBypassWindowMs";
 
   /**
    * How long a connection may be idle before the pool validates it on checkout. With HikariCP's
    * default of 500 ms, an idle instance would query the server twice as often.
    */
-  private static final Duration UNTESTED = Duration.ofSeconds(5);
+  private static final Duration VALIDATION_BYPASS_WINDOW = Duration.ofSeconds(5);
 
   private Pool() {}
 
@@ -50,7 +50,7 @@ final class Pool {
     // pooler.
     config.setMinimumIdle(0);
     config.setConnectionTimeout(CONNECTION_WAIT.toMillis());
-    config.setValidationTimeout(TEST_MAX.toMillis());
+    config.setValidationTimeout(VALIDATION_TIMEOUT.toMillis());
     config.setKeepaliveTime(KEEPALIVE.toMillis());
     config.setInitializationFailTimeout(-1);
     return start(config);
@@ -61,14 +61,16 @@ final class Pool {
    * configure the setting, but system properties are shared with any application that embeds Rowan.
    */
   private static synchronized HikariDataSource start(HikariConfig config) {
-    String before = System.setProperty(UNTESTED_MILLIS, Long.toString(UNTESTED.toMillis()));
+    String before =
+        System.setProperty(
+            VALIDATION_BYPASS_PROPERTY, Long.toString(VALIDATION_BYPASS_WINDOW.toMillis()));
     try {
       return new HikariDataSource(config);
     } finally {
       if (before == null) {
-        System.clearProperty(UNTESTED_MILLIS);
+        System.clearProperty(VALIDATION_BYPASS_PROPERTY);
       } else {
-        System.setProperty(UNTESTED_MILLIS, before);
+        System.setProperty(VALIDATION_BYPASS_PROPERTY, before);
       }
     }
   }

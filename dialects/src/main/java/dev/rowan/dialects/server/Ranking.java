@@ -64,7 +64,7 @@ final class Ranking {
     this.incumbent = incumbent;
     this.writable =
         sessions.keySet().stream()
-            .filter(address -> requireNonNull(sessions.get(address)).takesWrites())
+            .filter(address -> requireNonNull(sessions.get(address)).acceptsWrites())
             .sorted(Comparator.comparingInt(this::preference))
             .toList();
   }
@@ -77,7 +77,7 @@ final class Ranking {
   /** Ranks the writable servers. There must be at least one. */
   Result decide() throws SQLException {
     if (writable.size() == 1 && incumbent.clusterId == 0) {
-      return new Result(current(writable).getFirst(), Set.of(), 0);
+      return new Result(upToDate(writable).getFirst(), Set.of(), 0);
     }
     Map<Address, Candidate> candidates = examine();
     Set<Address> rivals = new HashSet<>(candidates.keySet());
@@ -88,7 +88,7 @@ final class Ranking {
         candidates.keySet().stream()
             .filter(each -> best.isSameAs(requireNonNull(candidates.get(each))))
             .toList();
-    List<Address> equal = best.primary().fingerprint() == Primary.ANY ? current(same) : same;
+    List<Address> equal = best.primary().fingerprint() == Primary.ANY ? upToDate(same) : same;
     equal.forEach(rivals::remove);
     boolean keeps =
         equal.contains(newest) && !(incumbent.locked && newest.equals(incumbent.address));
@@ -105,7 +105,7 @@ final class Ranking {
   private long removeOtherStores(Map<Address, Candidate> candidates) throws Undecided {
     Candidate used = candidates.get(incumbent.address);
     long own = incumbent.clusterId == 0 && used != null ? used.clusterId() : incumbent.clusterId;
-    if (!candidates.values().removeIf(each -> each.holdsOtherStore(own))) {
+    if (!candidates.values().removeIf(each -> each.hasDifferentStore(own))) {
       return incumbent.clusterId;
     }
     if (candidates.isEmpty()) {
@@ -127,12 +127,12 @@ final class Ranking {
    * of server can be left out, because it could be the latest primary.
    */
   private Map<Address, Candidate> examine() throws SQLException {
-    Map<Address, CompletableFuture<Candidate>> asked = new LinkedHashMap<>();
+    Map<Address, CompletableFuture<Candidate>> pending = new LinkedHashMap<>();
     var clusterFound = new CompletableFuture<Void>();
     for (Address address : writable) {
       Connection connection = connection(address);
       CompletableFuture<Candidate> answer = Hosts.start(() -> dialect.examine(connection));
-      asked.put(address, answer);
+      pending.put(address, answer);
       var _ =
           answer.thenAccept(candidate -> {
             if (candidate.primary().fingerprint() == Primary.ANY) {
@@ -142,17 +142,17 @@ final class Ranking {
             }
           });
     }
-    var all = CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new));
+    var all = CompletableFuture.allOf(pending.values().toArray(CompletableFuture[]::new));
     CompletableFuture.anyOf(all, clusterFound).exceptionally(_ -> all).join();
     Map<Address, Candidate> candidates = new LinkedHashMap<>();
-    asked.forEach((address, answer) -> {
+    pending.forEach((address, answer) -> {
       if (answer.state() == Future.State.SUCCESS) {
         candidates.put(address, answer.resultNow());
       }
     });
     boolean cluster =
         candidates.values().stream().anyMatch(each -> each.primary().fingerprint() == Primary.ANY);
-    for (CompletableFuture<Candidate> answer : asked.values()) {
+    for (CompletableFuture<Candidate> answer : pending.values()) {
       if (!cluster && answer.state() == Future.State.FAILED) {
         throw Hosts.asSqlException(answer.exceptionNow());
       }
@@ -161,7 +161,7 @@ final class Ranking {
   }
 
   /** Returns the cluster members that aren't missing any commits. */
-  private List<Address> current(List<Address> same) throws SQLException {
+  private List<Address> upToDate(List<Address> same) throws SQLException {
     Map<Address, Connection> members = new HashMap<>();
     same.forEach(address -> members.put(address, connection(address)));
     Set<Address> behind = dialect.behind(members);

@@ -59,11 +59,11 @@ public abstract class ServerConnections implements AutoCloseable {
   /**
    * Limits the number of concurrent long calls so that one connection always remains for requests.
    */
-  private final Semaphore longCallsLeft;
+  private final Semaphore longCallPermits;
 
   /** The size that the pool would have without a connection limit. */
   @GuardedBy("this")
-  private int wanted = Pool.CONNECTIONS;
+  private int targetPoolSize = Pool.CONNECTIONS;
 
   /**
    * @param renewal reopens any connections to the server that are outside the pool
@@ -72,7 +72,7 @@ public abstract class ServerConnections implements AutoCloseable {
     this.database = database;
     this.pool = pool;
     this.renewal = renewal;
-    longCallsLeft = new Semaphore(database.poolMax() - 1, true);
+    longCallPermits = new Semaphore(database.poolMax() - 1, true);
     database.hosts().watch(database.login(), this::renew);
   }
 
@@ -98,11 +98,11 @@ public abstract class ServerConnections implements AutoCloseable {
       timedOut |= cause instanceof SocketTimeoutException;
     }
     boolean locked =
-        failure.getCause() instanceof SQLException e && database.errors().isLockedOut(e);
+        failure.getCause() instanceof SQLException e && database.errors().isLockTimeout(e);
     if (timedOut) {
       database.hosts().timedOut(committing);
     } else if (locked) {
-      database.hosts().lockedOut();
+      database.hosts().lockTimedOut();
     }
     if (failure instanceof LogException.ServerChanged) {
       database.hosts().serverChanged();
@@ -185,16 +185,17 @@ public abstract class ServerConnections implements AutoCloseable {
     return call(
         doing,
         connection -> {
-          waitLonger(connection);
+          extendTimeout(connection);
           return call.with(connection);
         });
   }
 
-  private static void waitLonger(Connection connection) throws SQLException {
+  private static void extendTimeout(Connection connection) throws SQLException {
     // Extend only the default timeout, not one that the endpoint sets. The pool restores the
     // timeout afterwards.
-    if (connection.getNetworkTimeout() == ServerDatabase.ANSWER_MAX.toMillis()) {
-      connection.setNetworkTimeout(Runnable::run, (int) ServerDatabase.SLOW_ANSWER_MAX.toMillis());
+    if (connection.getNetworkTimeout() == ServerDatabase.RESPONSE_TIMEOUT.toMillis()) {
+      connection.setNetworkTimeout(
+          Runnable::run, (int) ServerDatabase.SLOW_RESPONSE_TIMEOUT.toMillis());
     }
   }
 
@@ -204,8 +205,8 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   private synchronized void grow(int connections) {
-    wanted += connections;
-    pool.setMaximumPoolSize(Math.min(wanted, database.poolMax()));
+    targetPoolSize += connections;
+    pool.setMaximumPoolSize(Math.min(targetPoolSize, database.poolMax()));
   }
 
   /** Closes the idle connections, to make room for operations that connect outside the pool. */
@@ -245,7 +246,8 @@ public abstract class ServerConnections implements AutoCloseable {
 
   private void awaitLongCalls(String doing) throws LogException {
     try {
-      if (!longCallsLeft.tryAcquire(ServerDatabase.SLOW_ANSWER_MAX.toSeconds(), TimeUnit.SECONDS)) {
+      if (!longCallPermits.tryAcquire(
+          ServerDatabase.SLOW_RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
         throw translate(
             new SQLTransientException(
                 "all connections are in use by other long-running operations; raise "
@@ -266,7 +268,7 @@ public abstract class ServerConnections implements AutoCloseable {
     for (int idle = pool.getHikariPoolMXBean().getIdleConnections(); ; idle--) {
       Connection connection = take(doing);
       try {
-        waitLonger(connection);
+        extendTimeout(connection);
         database.prepareLongWork(connection);
         return connection;
       } catch (SQLException e) {
@@ -289,7 +291,7 @@ public abstract class ServerConnections implements AutoCloseable {
 
   private void endLongCall() {
     grow(-1);
-    longCallsLeft.release();
+    longCallPermits.release();
   }
 
   /** Aborts all long calls, including any that start later. */

@@ -1,15 +1,14 @@
 package dev.rowan.dialects.server;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
-import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.StoreSummary;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -30,10 +29,12 @@ public abstract class ServerDatabase {
    * The read timeout for database calls that serve client requests. A request times out after 7 s,
    * so this leaves time for a retry if the server has become unreachable.
    */
-  public static final Duration ANSWER_MAX = Duration.ofSeconds(5);
+  public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(5);
 
-  /** The equivalent of {@link #ANSWER_MAX} for calls that may keep the server busy for longer. */
-  public static final Duration SLOW_ANSWER_MAX = Duration.ofSeconds(30);
+  /**
+   * The equivalent of {@link #RESPONSE_TIMEOUT} for calls that may keep the server busy for longer.
+   */
+  public static final Duration SLOW_RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * The connection parameter for the maximum number of connections per instance. The name comes
@@ -50,7 +51,7 @@ public abstract class ServerDatabase {
 
   private final String name;
   private final ServerErrors errors;
-  private final String rights;
+  private final String requiredPrivileges;
   private final int connectionsMax;
   private boolean hasHistory;
 
@@ -65,17 +66,17 @@ public abstract class ServerDatabase {
 
   /**
    * @param name the endpoint without user and password, for use in messages
-   * @param rights the privileges that a user needs to create the tables, such as "the CREATE
-   *     privilege"
+   * @param requiredPrivileges the privileges that a user needs to create the tables, such as "the
+   *     CREATE privilege"
    * @param options the endpoint's options
    */
   protected ServerDatabase(
-      String name, ServerErrors errors, String rights, Map<String, String> options) {
+      String name, ServerErrors errors, String requiredPrivileges, Map<String, String> options) {
     String limit = options.get(CONNECTIONS_MAX);
     this.connectionsMax = limit == null ? Integer.MAX_VALUE : Integer.parseInt(limit);
     this.name = name;
     this.errors = errors;
-    this.rights = rights;
+    this.requiredPrivileges = requiredPrivileges;
   }
 
   /** Returns the endpoint without user and password, for use in messages. */
@@ -134,7 +135,7 @@ public abstract class ServerDatabase {
 
   /**
    * Returns the source of the pool's connections, on which calls time out after {@link
-   * #ANSWER_MAX}.
+   * #RESPONSE_TIMEOUT}.
    */
   protected abstract DataSource requestSource();
 
@@ -170,7 +171,7 @@ public abstract class ServerDatabase {
    * Describes a dedicated location for Rowan's tables, such as "its own database", for use in
    * messages.
    */
-  protected String placeOfItsOwn() {
+  protected String dedicatedLocation() {
     return "its own database";
   }
 
@@ -235,8 +236,8 @@ public abstract class ServerDatabase {
    * to Rowan.
    */
   private void examine(Connection connection, int wanted) throws SQLException, LogException {
-    version = Ownership.examine(this, connection, wanted).check();
-    if (wanted == Schema.LOG && !Schema.behind(version, wanted, name)) {
+    version = SchemaCheck.examine(this, connection, wanted).check();
+    if (wanted == Schema.LOG && !Schema.needsMigration(version, wanted, name)) {
       hasHistory = version >= Schema.HISTORY && ownsHistory(connection);
     }
   }
@@ -252,13 +253,13 @@ public abstract class ServerDatabase {
    * Flyway may need the user's entire connection limit.
    */
   private void migrateTo(int wanted) throws SQLException, LogException {
-    for (int attempt = 1; Schema.behind(version, wanted, name); attempt++) {
+    for (int attempt = 1; Schema.needsMigration(version, wanted, name); attempt++) {
       if (attempt > MIGRATION_ATTEMPTS) {
         throw new LogException.Corrupt(
             ("%s: the table %s records migration %d, but the table store doesn't. Restore "
                     + "all of Rowan's tables from the same backup, or drop them all to start with "
                     + "an empty store")
-                .formatted(name, Schema.RECORD, version + 1),
+                .formatted(name, Schema.MIGRATION_TABLE, version + 1),
             null);
       }
       migrate(wanted, attempt);
@@ -275,7 +276,7 @@ public abstract class ServerDatabase {
     if (historyRejected) {
       return false;
     }
-    String rejection = Ownership.examine(this, connection, Schema.HISTORY).rejection();
+    String rejection = SchemaCheck.examine(this, connection, Schema.HISTORY).rejection();
     if (rejection != null) {
       historyRejected = true;
       LOG.atWarn().addKeyValue("reason", rejection).log("the store's history is not used");
@@ -293,9 +294,9 @@ public abstract class ServerDatabase {
   public final void checkNamesWithHistory() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      int _ = Ownership.examine(this, connection, Schema.HISTORY).check();
+      int _ = SchemaCheck.examine(this, connection, Schema.HISTORY).check();
     } catch (SQLException e) {
-      if (!isNothingThere(e)) {
+      if (!meansNoData(e)) {
         throw errors.translate(e, "connecting to " + name);
       }
     }
@@ -310,13 +311,13 @@ public abstract class ServerDatabase {
   final void addHistory() throws LogException {
     try {
       examine(Schema.HISTORY);
-      boolean follower = version < Schema.HISTORY && isFollower();
+      boolean mirror = version < Schema.HISTORY && isMirror();
       migrateTo(Schema.HISTORY);
-      if (follower) {
+      if (mirror) {
         // The migration overwrote the schema version, so the store must be marked as a mirror
         // again.
         try (Connection connection = openingSource().getConnection()) {
-          markFollower(connection, true);
+          markMirror(connection, true);
         }
       }
       historyRejected = false;
@@ -325,23 +326,26 @@ public abstract class ServerDatabase {
     }
   }
 
-  private boolean isFollower() throws SQLException {
+  private boolean isMirror() throws SQLException {
     try (Connection connection = openingSource().getConnection()) {
-      return Schema.isFollower(Math.toIntExact(sql().number(connection, Rendered.SCHEMA_VERSION)));
+      return Schema.isMirror(
+          Math.toIntExact(sql().number(connection, RenderedStatement.SCHEMA_VERSION)));
     }
   }
 
   /**
-   * Marks or unmarks the store as a mirror, by adding or subtracting {@link Schema#FOLLOWER} in the
+   * Marks or unmarks the store as a mirror, by adding or subtracting {@link Schema#MIRROR} in the
    * stored schema version. Does nothing if the store is already in that state.
    */
-  final void markFollower(Connection connection, boolean follows) throws SQLException {
-    int from = follows ? 0 : Schema.FOLLOWER;
-    if ((sql().number(connection, Rendered.SCHEMA_VERSION) >= Schema.FOLLOWER) == follows) {
+  final void markMirror(Connection connection, boolean follows) throws SQLException {
+    int from = follows ? 0 : Schema.MIRROR;
+    if ((sql().number(connection, RenderedStatement.SCHEMA_VERSION) >= Schema.MIRROR) == follows) {
       return;
     }
-    int step = follows ? Schema.FOLLOWER : -Schema.FOLLOWER;
-    sql().update(connection, Rendered.MOVE_SCHEMA_VERSION, step, from, from + Schema.HISTORY);
+    int step = follows ? Schema.MIRROR : -Schema.MIRROR;
+    sql()
+        .update(
+            connection, RenderedStatement.MOVE_SCHEMA_VERSION, step, from, from + Schema.HISTORY);
   }
 
   /**
@@ -372,7 +376,7 @@ public abstract class ServerDatabase {
     }
     return errors.isNotPermitted(error)
         ? new LogException.Unavailable(
-            doing + ": the user needs " + rights + ": " + error.getMessage(), e)
+            doing + ": the user needs " + requiredPrivileges + ": " + error.getMessage(), e)
         : errors.translate(error, doing);
   }
 
@@ -384,7 +388,7 @@ public abstract class ServerDatabase {
   public final void checkExists() throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      if (Ownership.version(this, connection) == 0) {
+      if (SchemaCheck.version(this, connection) == 0) {
         throw new LogException.Unavailable(
             name + " does not contain a Rowan store",
             new SQLException("the table store does not exist"));
@@ -402,11 +406,11 @@ public abstract class ServerDatabase {
   public final @Nullable StoreSummary findStore(List<String> buckets) throws LogException {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      return Ownership.version(this, connection) > 0
+      return SchemaCheck.version(this, connection) > 0
           ? StoreSummary.read(connection, sql(), buckets, 0, false)
           : null;
     } catch (SQLException e) {
-      if (isNothingThere(e)) {
+      if (meansNoData(e)) {
         return null;
       }
       throw errors.translate(e, "looking for a store in " + name);
@@ -417,7 +421,7 @@ public abstract class ServerDatabase {
   public final boolean deniesAccess() {
     try (Connection connection = openingSource().getConnection()) {
       findTables(connection);
-      int _ = Ownership.version(this, connection);
+      int _ = SchemaCheck.version(this, connection);
       return false;
     } catch (SQLException e) {
       return errors.isNotPermitted(e);
@@ -428,7 +432,7 @@ public abstract class ServerDatabase {
   public final long countKeys() throws LogException {
     try (Connection connection = source().getConnection()) {
       findTables(connection);
-      return sql().number(connection, Rendered.COUNT_KEYS);
+      return sql().number(connection, RenderedStatement.COUNT_KEYS);
     } catch (SQLException e) {
       throw errors.translate(e, "counting the keys in " + name);
     }
@@ -449,7 +453,7 @@ public abstract class ServerDatabase {
     try {
       return readKine(kineSource().getConnection());
     } catch (SQLException e) {
-      if (isNothingThere(e)) {
+      if (meansNoData(e)) {
         return null;
       }
       throw errors.translate(e, "looking for kine's table in " + name);
@@ -481,7 +485,7 @@ public abstract class ServerDatabase {
    * Returns whether the error means that this user has no data in the database. This includes
    * permission errors, because a user without privileges can't have written data.
    */
-  private boolean isNothingThere(SQLException e) {
+  private boolean meansNoData(SQLException e) {
     return errors.isTableMissing(e)
         || errors.isDatabaseMissing(e)
         || errors.isNotPermitted(e)

@@ -30,7 +30,7 @@ public interface ServerErrors {
    * Returns whether a statement timed out waiting for a lock that may be local to this cluster
    * member.
    */
-  default boolean isLockedOut(SQLException e) {
+  default boolean isLockTimeout(SQLException e) {
     return false;
   }
 

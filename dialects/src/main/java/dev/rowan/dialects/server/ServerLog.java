@@ -6,27 +6,27 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.CommitLog.Changes;
 import dev.rowan.dialects.CommitLog.LoadVisitor;
-import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
-import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
-import dev.rowan.dialects.failover.Span;
 import dev.rowan.dialects.history.Exclusions;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.history.LazyWrites;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -70,7 +70,7 @@ public abstract class ServerLog implements FailoverLog {
   private final ServerConnections connections;
   private final ServerReads reads;
   private final LazyWrites historyWrites;
-  private final AppendTime appendTime = new AppendTime();
+  private final AppendTimeout appendTime = new AppendTimeout();
 
   /** Null until the history is first used. */
   @GuardedBy("this")
@@ -194,7 +194,7 @@ public abstract class ServerLog implements FailoverLog {
     ServerReads.Snapshot snapshot =
         connections.call("reading", connection -> reads.headOfAnyServer(connection, position));
     reads.checkServer(primary.fingerprint(), snapshot.fingerprint());
-    return snapshot.tokenThere();
+    return snapshot.tokenAtPosition();
   }
 
   @Override
@@ -225,7 +225,8 @@ public abstract class ServerLog implements FailoverLog {
           // Read the head first, because that fails on a replica. A replica might otherwise accept
           // writes from a privileged user.
           var _ = reads.headOfAnyServer(connection, null);
-          try (PreparedStatement put = database.sql().prepare(connection, Rendered.PUT_META)) {
+          try (PreparedStatement put =
+              database.sql().prepare(connection, RenderedStatement.PUT_META)) {
             put.setString(1, row.bucket());
             put.setBytes(2, row.id().toByteArray());
             put.setBytes(3, content);
@@ -236,7 +237,8 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
-  public final boolean append(Span batches, long timeMillis, Primary primary) throws LogException {
+  public final boolean append(BatchRange batches, long timeMillis, Primary primary)
+      throws LogException {
     return appendInRecovery(Append.of(batches, timeMillis, primary));
   }
 
@@ -249,9 +251,9 @@ public abstract class ServerLog implements FailoverLog {
     return connections.call(
         "appending to",
         connection -> {
-          Verdict rejected = tryToAppend(connection, append);
+          AppendConflict rejected = tryToAppend(connection, append);
           if (rejected != null) {
-            rejected.decide(append.batch());
+            rejected.throwUnlessAppended(append.batch());
           }
           return rejected == null;
         });
@@ -274,15 +276,15 @@ public abstract class ServerLog implements FailoverLog {
   protected abstract long awaitNotification(Duration atMost) throws InterruptedException;
 
   @Override
-  public final Filling fillAfter(Head base) throws LogException {
+  public final BulkLoad beginBulkLoadAfter(Head base) throws LogException {
     Connection connection = connections.connect("filling");
     try {
       reads.head(connection).head().checkAt(base);
-      ServerFilling filling = fill(connection, base);
+      ServerBulkLoad bulkLoad = fill(connection, base);
       if (hasHistory() && !base.isFresh()) {
-        filling.continueHistory(database, base.revision() + 1);
+        bulkLoad.continueHistory(database, base.revision() + 1);
       }
-      return filling.closing(() -> connections.release(connection));
+      return bulkLoad.onClose(() -> connections.release(connection));
     } catch (SQLException e) {
       connections.release(connection);
       throw database.errors().translate(e, "bulk loading " + database.name());
@@ -293,22 +295,22 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   /** Starts the transaction for a bulk load. */
-  protected abstract ServerFilling fill(Connection connection, Head base) throws SQLException;
+  protected abstract ServerBulkLoad fill(Connection connection, Head base) throws SQLException;
 
   /**
    * Tries to append a batch.
    *
    * @return null if the batch was appended, otherwise the state of the log at the batch's position
    */
-  protected final @Nullable Verdict tryToAppend(Connection connection, Append append)
+  protected final @Nullable AppendConflict tryToAppend(Connection connection, Append append)
       throws LogException {
-    if (AppendTime.isLarge(append.batch())
-        ? appendedLarge(connection, append)
+    if (AppendTimeout.isLarge(append.batch())
+        ? insertLarge(connection, append)
         : appended(connection, append)) {
       return null;
     }
     try {
-      Verdict verdict = verdict(connection, append.batch());
+      AppendConflict verdict = verdict(connection, append.batch());
       reads.checkServer(append.fingerprint(), verdict.fingerprint());
       return verdict;
     } catch (SQLException e) {
@@ -318,14 +320,14 @@ public abstract class ServerLog implements FailoverLog {
     }
   }
 
-  private boolean appendedLarge(Connection connection, Append append) throws LogException {
+  private boolean insertLarge(Connection connection, Append append) throws LogException {
     Batch batch = append.batch();
     try {
       // The pool restores the timeout when the connection is returned.
       connection.setNetworkTimeout(
           Runnable::run, appendTime.limitMillis(batch, connection.getNetworkTimeout()));
       boolean appended = appended(connection, append);
-      appendTime.answered();
+      appendTime.succeeded();
       return appended;
     } catch (SQLException e) {
       throw database.errors().translate(e, "appending to " + database.name());
@@ -369,7 +371,7 @@ public abstract class ServerLog implements FailoverLog {
   protected abstract void rollBack(Connection connection) throws SQLException;
 
   /** Queries the log to find out why an insert returned false. */
-  protected abstract Verdict verdict(Connection connection, Batch batch)
+  protected abstract AppendConflict verdict(Connection connection, Batch batch)
       throws SQLException, LogException;
 
   /**
@@ -386,13 +388,16 @@ public abstract class ServerLog implements FailoverLog {
     // deleted but not yet vacuumed.
     try {
       connection.setAutoCommit(true);
-      database.sql().update(connection, Rendered.DELETE_HEADS, upTo - TRIM_EVERY, upTo);
-      long noticed = position - NOTICES_KEPT;
+      database.sql().update(connection, RenderedStatement.DELETE_HEADS, upTo - TRIM_EVERY, upTo);
+      long noticesThrough = position - NOTICES_KEPT;
       try (PreparedStatement delete =
           database
               .sql()
               .prepare(
-                  connection, Rendered.DELETE_META_BETWEEN, noticed - NOTICES_TRIMMED, noticed)) {
+                  connection,
+                  RenderedStatement.DELETE_META_BETWEEN,
+                  noticesThrough - NOTICES_TRIMMED,
+                  noticesThrough)) {
         delete.setString(3, NOTICE_BUCKET);
         delete.executeUpdate();
       }
@@ -415,7 +420,7 @@ public abstract class ServerLog implements FailoverLog {
      * @param known the log's pruned and compact revisions, or null to have the statements select
      *     them
      */
-    List<String> of(HistoryWrites.@Nullable Known known);
+    List<String> of(HistoryWrites.@Nullable KnownRevisions known);
   }
 
   final void prune(long[] ids, HistoryStatements toHistory) throws LogException {
@@ -456,7 +461,7 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
-  public final History keepHistory(List<ByteString> without) throws LogException {
+  public final History keepHistory(List<ByteString> excludedPrefixes) throws LogException {
     connections.checkOpen();
     connections.closeIdle();
     database.addHistory();
@@ -465,15 +470,15 @@ public abstract class ServerLog implements FailoverLog {
         connection -> {
           // Reading the head fails on a replica, and also detects the new history tables.
           var _ = reads.head(connection);
-          Exclusions.begin(connection, database.sql(), without);
+          Exclusions.begin(connection, database.sql(), excludedPrefixes);
           return connection;
         });
-    ServerHistory kept = ownHistory();
-    kept.exclude(without);
+    ServerHistory kept = getOrCreateHistory();
+    kept.exclude(excludedPrefixes);
     return kept;
   }
 
-  private synchronized ServerHistory ownHistory() {
+  private synchronized ServerHistory getOrCreateHistory() {
     if (history == null) {
       history = new ServerHistory(historyWrites, connections, this);
     }
@@ -481,18 +486,18 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   @Override
-  public final void markFollower(boolean follows) throws LogException {
+  public final void markMirror(boolean follows) throws LogException {
     connections.call(
         "setting the format of",
         connection -> {
-          database.markFollower(connection, follows);
+          database.markMirror(connection, follows);
           return connection;
         });
   }
 
   @Override
   public final @Nullable History history() {
-    return hasHistory() ? ownHistory() : null;
+    return hasHistory() ? getOrCreateHistory() : null;
   }
 
   @Override
@@ -527,7 +532,10 @@ public abstract class ServerLog implements FailoverLog {
       throws SQLException, LogException {
     rejectOtherServer(connection);
     String all =
-        Stream.of(Rendered.ANNOUNCE, Rendered.FORGET_INSTANCES, Rendered.LIVE_INSTANCES)
+        Stream.of(
+                RenderedStatement.ANNOUNCE,
+                RenderedStatement.FORGET_INSTANCES,
+                RenderedStatement.LIVE_INSTANCES)
             .map(database.sql()::text)
             .collect(Collectors.joining(";"));
     String clientUrls = String.join("\n", self.clientUrls());
@@ -539,15 +547,15 @@ public abstract class ServerLog implements FailoverLog {
       announce.setString(5, clientUrls);
       announce.setLong(6, self.id());
       announce.execute();
-      List<InstanceRow> living = new ArrayList<>();
+      List<InstanceRow> liveInstances = new ArrayList<>();
       while (announce.getMoreResults() || announce.getUpdateCount() != -1) {
         try (ResultSet result = announce.getResultSet()) {
           while (result != null && result.next()) {
-            living.add(Columns.instance(result));
+            liveInstances.add(Columns.instance(result));
           }
         }
       }
-      return living;
+      return liveInstances;
     }
   }
 
@@ -557,7 +565,7 @@ public abstract class ServerLog implements FailoverLog {
         "leaving",
         connection -> {
           rejectOtherServer(connection);
-          database.sql().update(connection, Rendered.LEAVE, self.id());
+          database.sql().update(connection, RenderedStatement.LEAVE, self.id());
           return self;
         });
   }

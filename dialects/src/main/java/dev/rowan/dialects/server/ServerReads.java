@@ -16,7 +16,7 @@ import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.dialects.failover.RewindableLog.Inspected;
 import dev.rowan.dialects.server.ServerLog.HeadCheck;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -61,12 +61,12 @@ public abstract class ServerReads {
   }
 
   /** Throws unless the result came from the bound server. */
-  public final void checkServer(long answered) throws LogException.ServerChanged {
-    checkServer(fingerprint, answered);
+  public final void checkServer(long actual) throws LogException.ServerChanged {
+    checkServer(fingerprint, actual);
   }
 
-  final void checkServer(long expected, long answered) throws LogException.ServerChanged {
-    if (expected != Primary.ANY && expected != answered) {
+  final void checkServer(long expected, long actual) throws LogException.ServerChanged {
+    if (expected != Primary.ANY && expected != actual) {
       throw serverChanged();
     }
   }
@@ -83,7 +83,7 @@ public abstract class ServerReads {
   /** Checks the schema version to detect history tables that another instance has added. */
   protected final void noteVersion(Connection connection, int schemaVersion) throws SQLException {
     if (!hasHistory
-        && Schema.ofTables(schemaVersion) >= Schema.HISTORY
+        && Schema.tableVersion(schemaVersion) >= Schema.HISTORY
         && database.ownsHistory(connection)) {
       hasHistory = true;
     }
@@ -92,22 +92,22 @@ public abstract class ServerReads {
   /**
    * The head of the log, and how far the log has been pruned.
    *
-   * @param tokenThere the token at the requested position, or null if the log doesn't contain that
-   *     position
+   * @param tokenAtPosition the token at the requested position, or null if the log doesn't contain
+   *     that position
    * @param fingerprint the server's fingerprint
    */
   public record Snapshot(
       Head head,
       long prunedRevision,
       long forgottenPosition,
-      @Nullable Long tokenThere,
+      @Nullable Long tokenAtPosition,
       long fingerprint) {
     /**
      * Checks that the log still contains the known head, and starts a page of the changes that
      * follow it.
      */
     public ChangesPage pageAfter(Head known, int rowsMax) throws LogException {
-      ChangesPage.checkContinues(known, head, tokenThere);
+      ChangesPage.checkContinues(known, head, tokenAtPosition);
       return new ChangesPage(known, head, rowsMax, prunedRevision, forgottenPosition);
     }
   }
@@ -117,11 +117,11 @@ public abstract class ServerReads {
    * result.
    */
   protected static Snapshot snapshot(
-      ResultSet result, int first, @Nullable Long tokenThere, long fingerprint)
+      ResultSet result, int first, @Nullable Long tokenAtPosition, long fingerprint)
       throws SQLException {
     Head head = Columns.head(result, first, result.getLong(first + 4));
     return new Snapshot(
-        head, result.getLong(first + 5), result.getLong(first + 6), tokenThere, fingerprint);
+        head, result.getLong(first + 5), result.getLong(first + 6), tokenAtPosition, fingerprint);
   }
 
   public static LogException.Corrupt noHead() {
@@ -199,8 +199,8 @@ public abstract class ServerReads {
       CountedRows counted = new CountedRows(connection, sql);
       ScanVisitor counting = counted.counting(visitor);
       new LogReads(connection, sql).liveMeta(counting::meta);
-      try (PreparedStatement lengths = sql.prepare(connection, Rendered.LENGTHS_BETWEEN);
-          PreparedStatement rows = sql.prepare(connection, Rendered.ROWS_BETWEEN)) {
+      try (PreparedStatement lengths = sql.prepare(connection, RenderedStatement.LENGTHS_BETWEEN);
+          PreparedStatement rows = sql.prepare(connection, RenderedStatement.ROWS_BETWEEN)) {
         new PagedScan(lengths, rows, counting).run(throughId);
       }
       counted.checkThrough(throughId);
@@ -226,7 +226,7 @@ public abstract class ServerReads {
     }
     List<Head> heads = new ArrayList<>();
     try (PreparedStatement select =
-            database.sql().prepare(connection, Rendered.HEADS_AFTER, known.position());
+            database.sql().prepare(connection, RenderedStatement.HEADS_AFTER, known.position());
         ResultSet result = select.executeQuery()) {
       while (result.next()) {
         heads.add(Columns.head(result, 1, newest.clusterId()));

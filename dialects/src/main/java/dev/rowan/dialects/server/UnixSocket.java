@@ -41,7 +41,7 @@ public final class UnixSocket extends Socket {
    * @param peer the user that the server process must run as, or null to accept any user
    */
   public UnixSocket(String path, @Nullable String peer) throws IOException {
-    super(new OverChannel(path, peer));
+    super(new ChannelSocketImpl(path, peer));
   }
 
   /** Connects to the socket's path, ignoring the address that the driver passes. */
@@ -56,7 +56,7 @@ public final class UnixSocket extends Socket {
     return this;
   }
 
-  private static final class OverChannel extends SocketImpl {
+  private static final class ChannelSocketImpl extends SocketImpl {
     /**
      * The maximum number of bytes per read or write, because the channel copies them through direct
      * memory.
@@ -70,7 +70,7 @@ public final class UnixSocket extends Socket {
     private final Selector writable = Selector.open();
     private volatile int timeoutMillis;
 
-    OverChannel(String path, @Nullable String peer) throws IOException {
+    ChannelSocketImpl(String path, @Nullable String peer) throws IOException {
       this.path = path;
       this.peer = peer;
     }
@@ -126,11 +126,11 @@ public final class UnixSocket extends Socket {
 
     private int receive(ByteBuffer buffer) throws IOException {
       long limitMillis = timeoutMillis;
-      long beganNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       int read = channel.read(buffer);
       while (read == 0 && buffer.hasRemaining()) {
         long leftMillis =
-            limitMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
+            limitMillis - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
         if (limitMillis > 0 && leftMillis <= 0) {
           throw new SocketTimeoutException("Read timed out");
         }
@@ -159,13 +159,14 @@ public final class UnixSocket extends Socket {
 
     /** Writes the buffer, and fails if the server accepts no data within the timeout. */
     private void send(ByteBuffer buffer) throws IOException {
-      long movedNanos = System.nanoTime();
+      long lastProgressNanos = System.nanoTime();
       while (buffer.hasRemaining()) {
         int limitMillis = timeoutMillis;
         if (channel.write(buffer) > 0) {
-          movedNanos = System.nanoTime();
+          lastProgressNanos = System.nanoTime();
         } else if (limitMillis > 0
-            && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - movedNanos) >= limitMillis) {
+            && TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastProgressNanos)
+                >= limitMillis) {
           // Close the socket, because only part of a message may have been sent.
           close();
           throw new SocketTimeoutException("Write timed out");

@@ -64,17 +64,17 @@ public final class KineQueries {
    * doesn't make the database sort any values.
    */
   public void newestIds(Connection connection, LongConsumer ids) throws SQLException {
-    queries.fetch(connection, newestOfEach(), row -> ids.accept(row.getLong(1)));
+    queries.fetch(connection, latestIdPerKey(), row -> ids.accept(row.getLong(1)));
   }
 
   /** Counts the IDs that {@link #newestIds} finds. */
   public long keys(Connection connection) throws SQLException {
-    return queries.number(connection, selectCount().from(newestOfEach().asTable("newest")));
+    return queries.number(connection, selectCount().from(latestIdPerKey().asTable("newest")));
   }
 
   /** Counts the keys that aren't deleted. */
   public long liveKeys(Connection connection) throws SQLException {
-    Table<?> newest = newestOfEach().asTable("newest");
+    Table<?> newest = latestIdPerKey().asTable("newest");
     return queries.number(
         connection,
         selectCount()
@@ -84,7 +84,7 @@ public final class KineQueries {
             .where(DELETED.eq(inline(0L)).and(NAME.ne(inline(COMPACT_KEY)))));
   }
 
-  private static Select<?> newestOfEach() {
+  private static Select<?> latestIdPerKey() {
     return select(max(ID).as("id")).from(KINE).groupBy(NAME);
   }
 

@@ -36,7 +36,7 @@ public final class Queries {
 
   /** Receives the rows of a result. */
   public interface RowReader {
-    void take(ResultSet row) throws SQLException;
+    void read(ResultSet row) throws SQLException;
   }
 
   public Queries(Sql sql) {
@@ -75,7 +75,7 @@ public final class Queries {
       }
       try (ResultSet result = select.executeQuery()) {
         while (result.next()) {
-          reader.take(result);
+          reader.read(result);
         }
       }
     }
@@ -119,7 +119,8 @@ public final class Queries {
    *
    * @param pruned the log's pruned revision before this removal
    */
-  public static Query settleHistory(Field<Long> pruned, Field<Long> compacted, long newest) {
+  public static Query recordPruningInHistory(
+      Field<Long> pruned, Field<Long> compacted, long newest) {
     var state = HISTORY_STATE;
     // The pruned revision is set last, because both assignments read it and MySQL evaluates them
     // from left to right.

@@ -16,16 +16,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the {@link Rendered} statements for one database, without loading any jOOQ classes.
- * Thread-safe.
+ * Provides the {@link RenderedStatement} statements for one database, without loading any jOOQ
+ * classes. Thread-safe.
  */
 public final class Sql {
   /** The placeholder for the PostgreSQL schema in rendered statements. */
-  static final String ANY_SCHEMA = "$schema";
+  static final String SCHEMA_PLACEHOLDER = "$schema";
 
   private final Dialect dialect;
   private final @Nullable String schema;
-  private final Map<Rendered, String> statements = new EnumMap<>(Rendered.class);
+  private final Map<RenderedStatement, String> statements = new EnumMap<>(RenderedStatement.class);
 
   /** The supported SQL dialects. MariaDB uses the same statements as MySQL. */
   public enum Dialect {
@@ -52,8 +52,8 @@ public final class Sql {
     List<String> lines = read(dialect.file());
     // Each statement is preceded by a comment line that contains its name.
     for (int i = 0; i < lines.size(); i += 2) {
-      String text = lines.get(i + 1).replace('"' + ANY_SCHEMA + "\".", table(""));
-      statements.put(Rendered.valueOf(lines.get(i).substring("-- ".length())), text);
+      String text = lines.get(i + 1).replace('"' + SCHEMA_PLACEHOLDER + "\".", table(""));
+      statements.put(RenderedStatement.valueOf(lines.get(i).substring("-- ".length())), text);
     }
   }
 
@@ -97,13 +97,13 @@ public final class Sql {
     return schema == null ? name : '"' + schema.replace("\"", "\"\"") + "\"." + name;
   }
 
-  public String text(Rendered statement) {
+  public String text(RenderedStatement statement) {
     return Objects.requireNonNull(statements.get(statement), statement.name());
   }
 
   /** Prepares a statement and binds the given values to its first parameters. */
-  public PreparedStatement prepare(Connection connection, Rendered statement, long... values)
-      throws SQLException {
+  public PreparedStatement prepare(
+      Connection connection, RenderedStatement statement, long... values) throws SQLException {
     PreparedStatement prepared = connection.prepareStatement(text(statement));
     try {
       for (int i = 0; i < values.length; i++) {
@@ -117,7 +117,8 @@ public final class Sql {
   }
 
   /** Runs a query that selects a single number. Returns 0 if the result is empty. */
-  public long number(Connection connection, Rendered query, long... values) throws SQLException {
+  public long number(Connection connection, RenderedStatement query, long... values)
+      throws SQLException {
     try (PreparedStatement select = prepare(connection, query, values);
         ResultSet result = select.executeQuery()) {
       return result.next() ? result.getLong(1) : 0;
@@ -125,7 +126,7 @@ public final class Sql {
   }
 
   /** Runs a statement that modifies data. */
-  public void update(Connection connection, Rendered statement, long... values)
+  public void update(Connection connection, RenderedStatement statement, long... values)
       throws SQLException {
     try (PreparedStatement update = prepare(connection, statement, values)) {
       update.executeUpdate();

@@ -41,7 +41,8 @@ import org.jooq.Table;
 import org.jooq.impl.DSL;
 
 /**
- * Generates the {@link Rendered} statements with jOOQ. It runs during the build, never in a server.
+ * Generates the {@link RenderedStatement} statements with jOOQ. It runs during the build, never in
+ * a server.
  */
 public final class StatementRenderer {
   /**
@@ -50,24 +51,24 @@ public final class StatementRenderer {
    */
   private static final int SMALL_BYTES = 4096;
 
-  private static final Set<Rendered> OF_SERVERS =
-      EnumSet.range(Rendered.NEWEST_POSITION, Rendered.LEAVE);
-  private static final Set<Rendered> OF_SQLITE =
-      EnumSet.range(Rendered.NEWEST_ID, Rendered.DELETE_SMALL_ROWS);
+  private static final Set<RenderedStatement> SERVER_ONLY =
+      EnumSet.range(RenderedStatement.NEWEST_POSITION, RenderedStatement.LEAVE);
+  private static final Set<RenderedStatement> SQLITE_ONLY =
+      EnumSet.range(RenderedStatement.NEWEST_ID, RenderedStatement.DELETE_SMALL_ROWS);
 
   private final Sql.Dialect dialect;
   private final Queries queries;
 
   private StatementRenderer(Sql.Dialect dialect) {
     this.dialect = dialect;
-    queries = new Queries(dialect, dialect == Sql.Dialect.POSTGRES ? Sql.ANY_SCHEMA : null);
+    queries = new Queries(dialect, dialect == Sql.Dialect.POSTGRES ? Sql.SCHEMA_PLACEHOLDER : null);
   }
 
   /** Writes one file per dialect. The argument is the directory of the compiled classes. */
   public static void main(String[] args) throws IOException {
-    Path folder = Path.of(args[0], Sql.class.getPackageName().split("\\.", -1));
+    Path directory = Path.of(args[0], Sql.class.getPackageName().split("\\.", -1));
     for (Sql.Dialect dialect : Sql.Dialect.values()) {
-      Path file = folder.resolve(dialect.file());
+      Path file = directory.resolve(dialect.file());
       String text = new StatementRenderer(dialect).all();
       // Leave an unchanged file alone, because a newer timestamp would make Maven recompile all
       // dependent modules.
@@ -79,8 +80,8 @@ public final class StatementRenderer {
 
   private String all() {
     var text = new StringBuilder();
-    for (Rendered statement : Rendered.values()) {
-      if (!(dialect == Sql.Dialect.SQLITE ? OF_SERVERS : OF_SQLITE).contains(statement)) {
+    for (RenderedStatement statement : RenderedStatement.values()) {
+      if (!(dialect == Sql.Dialect.SQLITE ? SERVER_ONLY : SQLITE_ONLY).contains(statement)) {
         text.append("-- ").append(statement).append('\n');
         text.append(render(statement)).append('\n');
       }
@@ -88,8 +89,8 @@ public final class StatementRenderer {
     return text.toString();
   }
 
-  private String render(Rendered statement) {
-    if ((statement == Rendered.ANNOUNCE || statement == Rendered.PUT_META)
+  private String render(RenderedStatement statement) {
+    if ((statement == RenderedStatement.ANNOUNCE || statement == RenderedStatement.PUT_META)
         && dialect == Sql.Dialect.MYSQL) {
       // Render for MariaDB, because jOOQ's MySQL dialect gives the inserted row an alias. MariaDB
       // rejects that alias, as does MySQL before 8.0.19.
@@ -98,7 +99,7 @@ public final class StatementRenderer {
     return queries.text(query(statement));
   }
 
-  private Query query(Rendered statement) {
+  private Query query(RenderedStatement statement) {
     return switch (statement) {
       case LIVE_META ->
           meta()
@@ -111,12 +112,12 @@ public final class StatementRenderer {
           rows(Queries.bytesOrZero(LOG.VALUE))
               .where(LOG.ID.gt(number()))
               .orderBy(LOG.ID)
-              .limit(inline(Rendered.LOAD_ROWS));
+              .limit(inline(RenderedStatement.LOAD_ROWS));
       case ROWS_AFTER ->
           rows(LOG.VALUE)
               .where(LOG.ID.gt(number()))
               .orderBy(LOG.ID)
-              .limit(inline(Rendered.VALUE_ROWS));
+              .limit(inline(RenderedStatement.VALUE_ROWS));
       case COUNT_BETWEEN -> selectCount().from(LOG).where(between(LOG.ID));
       case COUNT_LIVE_META -> selectCount().from(META).where(liveMeta());
       case COUNT_META_AFTER -> selectCount().from(META).where(META.POSITION.gt(number()));
@@ -126,7 +127,7 @@ public final class StatementRenderer {
               .from(LOG)
               .where(between(LOG.ID))
               .orderBy(LOG.ID)
-              .limit(inline(Rendered.LOAD_ROWS));
+              .limit(inline(RenderedStatement.LOAD_ROWS));
       case BARE_ROWS -> rows(Queries.bytesOrZero(LOG.VALUE)).where(LOG.ID.in(number()));
 
       case NEWEST_HEAD ->
@@ -152,7 +153,7 @@ public final class StatementRenderer {
               .from(HEAD)
               .where(HEAD.POSITION.gt(number()))
               .orderBy(HEAD.POSITION)
-              .limit(inline(Rendered.HEADS));
+              .limit(inline(RenderedStatement.HEADS));
       case DELETE_META_BETWEEN ->
           deleteFrom(META).where(between(META.POSITION)).and(META.BUCKET.eq(val("")));
       case PUT_META ->
@@ -190,7 +191,9 @@ public final class StatementRenderer {
                   Tables.INSTANCE.SEEN.notBetween(
                       ago(Duration.ofDays(1)),
                       localDateTimeAdd(
-                          now(), inline(Rendered.INSTANCE_LIVES.toSeconds()), DatePart.SECOND)));
+                          now(),
+                          inline(RenderedStatement.INSTANCE_TTL.toSeconds()),
+                          DatePart.SECOND)));
       case LIVE_INSTANCES ->
           select(
                   Tables.INSTANCE.ID,
@@ -202,7 +205,7 @@ public final class StatementRenderer {
                   Tables.INSTANCE
                       .ID
                       .eq(number())
-                      .or(Tables.INSTANCE.SEEN.gt(ago(Rendered.INSTANCE_LIVES))))
+                      .or(Tables.INSTANCE.SEEN.gt(ago(RenderedStatement.INSTANCE_TTL))))
               .orderBy(Tables.INSTANCE.JOINED, Tables.INSTANCE.ID);
       case LEAVE -> deleteFrom(Tables.INSTANCE).where(Tables.INSTANCE.ID.eq(number()));
 
@@ -237,7 +240,8 @@ public final class StatementRenderer {
                 .where(newest.field(MOMENT.TIME_MS).gt(inline(0L))));
       }
       case SETTLE_HISTORY ->
-          Queries.settleHistory(queries.prunedRevision(), Queries.ofHead(HEAD.COMPACT_REVISION), 0);
+          Queries.recordPruningInHistory(
+              queries.prunedRevision(), Queries.ofHead(HEAD.COMPACT_REVISION), 0);
       case SKIP_HISTORY ->
           update(HISTORY_STATE)
               .set(HISTORY_STATE.PRUNED_REVISION, number())

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Checkpointer implements AutoCloseable {
   /** The WAL size in pages (16 MB) that triggers a checkpoint. */
-  private static final int PAGES = 4_000;
+  private static final int CHECKPOINT_PAGES = 4_000;
 
   /** The number of pages that a commit can copy in about 5 ms. */
   static final int FEW_PAGES = 250;
@@ -125,7 +125,7 @@ final class Checkpointer implements AutoCloseable {
     scheduled.set(false);
     try {
       Wal wal = Wal.after(statement, "NOOP");
-      if (idle.getAndSet(false) || wal.pages() >= PAGES) {
+      if (idle.getAndSet(false) || wal.pages() >= CHECKPOINT_PAGES) {
         fewPagesRemain.set(copy(wal));
       }
     } catch (ClosedByInterruptException e) {
@@ -162,7 +162,7 @@ final class Checkpointer implements AutoCloseable {
    */
   void failed(Exception e) {
     log.atWarn().addKeyValue("error", e.toString()).log("a checkpoint or sync failed");
-    if (!(e instanceof SQLException error) || SqliteErrors.sync(error)) {
+    if (!(e instanceof SQLException error) || SqliteErrors.isSyncError(error)) {
       syncFailure = e;
     }
   }

@@ -31,7 +31,7 @@ import org.sqlite.SQLiteOpenMode;
  */
 final class DatabaseFile implements AutoCloseable {
   static final Set<PosixFilePermission> FILE_MODE = PosixFilePermissions.fromString("rw-------");
-  private static final Set<PosixFilePermission> FOLDER_MODE =
+  private static final Set<PosixFilePermission> DIRECTORY_MODE =
       PosixFilePermissions.fromString("rwx------");
 
   /** How long a call waits for a lock held by another program, such as a backup tool. */
@@ -72,13 +72,13 @@ final class DatabaseFile implements AutoCloseable {
   private volatile boolean hasHistory;
 
   /** Whether the store is marked as a mirror. */
-  private volatile boolean follower;
+  private volatile boolean mirror;
 
   /**
    * The file key, which identifies the file even if it is renamed, or null if the file system has
    * no such keys.
    */
-  private @Nullable Object served;
+  private @Nullable Object fileKey;
 
   /** Determines when data is synced to disk. */
   enum Sync {
@@ -109,15 +109,15 @@ final class DatabaseFile implements AutoCloseable {
   static DatabaseFile claim(Path name, Sync sync) throws LogException {
     try {
       Path path = realPath(name);
-      NetworkFileSystem.warnOf(path);
+      NetworkFileSystem.warnIfRemote(path);
       FileLock lock = FileLock.take(path);
       try {
         DatabaseFile file = new DatabaseFile(path, lock, sync);
         // Check again, because another process may have created the file before releasing the lock.
-        if (FileOwner.check(path)) {
+        if (SqliteFileCheck.check(path)) {
           file.create();
         }
-        file.served = key(path);
+        file.fileKey = key(path);
         return file;
       } catch (LogException | IOException e) {
         lock.close();
@@ -142,7 +142,7 @@ final class DatabaseFile implements AutoCloseable {
         return claim(name, sync);
       }
       DatabaseFile file = new DatabaseFile(path, lock, sync);
-      file.served = key(path);
+      file.fileKey = key(path);
       return file;
     } catch (IOException e) {
       close();
@@ -159,9 +159,9 @@ final class DatabaseFile implements AutoCloseable {
    * running. Otherwise later writes would be missing at the next startup, and new connections would
    * open the other file.
    */
-  void checkInPlace() throws LogException.Unavailable {
+  void checkNotReplaced() throws LogException.Unavailable {
     try {
-      if (!Objects.equals(served, key(path))) {
+      if (!Objects.equals(fileKey, key(path))) {
         throw new FileSystemException(
             path.toString(), null, "the name now refers to a different file");
       }
@@ -180,12 +180,12 @@ final class DatabaseFile implements AutoCloseable {
     if (Files.exists(absolute)) {
       return absolute.toRealPath();
     }
-    Path folder = absolute.getParent();
-    if (folder == null) {
+    Path directory = absolute.getParent();
+    if (directory == null) {
       throw new IOException("not a file name");
     }
-    Files.createDirectories(folder, PosixFilePermissions.asFileAttribute(FOLDER_MODE));
-    return folder.toRealPath().resolve(absolute.getFileName());
+    Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(DIRECTORY_MODE));
+    return directory.toRealPath().resolve(absolute.getFileName());
   }
 
   /**
@@ -206,9 +206,9 @@ final class DatabaseFile implements AutoCloseable {
       statement.executeUpdate("PRAGMA auto_vacuum = INCREMENTAL");
       statement.executeUpdate("BEGIN IMMEDIATE");
       if (number(statement, "SELECT count(*) FROM sqlite_schema") > 0) {
-        FileOwner.checkApplication(path, number(statement, "PRAGMA application_id"));
+        SqliteFileCheck.checkApplication(path, number(statement, "PRAGMA application_id"));
       }
-      statement.executeUpdate("PRAGMA application_id = " + FileOwner.APPLICATION_ID);
+      statement.executeUpdate("PRAGMA application_id = " + SqliteFileCheck.APPLICATION_ID);
       statement.executeUpdate("COMMIT");
       statement.execute("PRAGMA journal_mode = WAL");
     } catch (SQLException e) {
@@ -231,14 +231,14 @@ final class DatabaseFile implements AutoCloseable {
       // Enable WAL mode, because a copy made with VACUUM INTO doesn't have it.
       statement.execute("PRAGMA journal_mode = WAL");
       int stored = number(statement, "PRAGMA user_version");
-      version = Schema.ofTables(stored);
-      follower = Schema.isFollower(stored);
+      version = Schema.tableVersion(stored);
+      mirror = Schema.isMirror(stored);
       hasHistory = version == Schema.HISTORY;
       if (copied && hasHistory) {
         SqliteHistoryWriter.recount(statement);
       }
     }
-    if (Schema.behind(version, Schema.LOG, path.toString())) {
+    if (Schema.needsMigration(version, Schema.LOG, path.toString())) {
       migrate(version, Schema.LOG, clusterId);
     }
   }
@@ -257,11 +257,11 @@ final class DatabaseFile implements AutoCloseable {
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
         Statement statement = connection.createStatement()) {
       if (wanted == Schema.HISTORY) {
-        FileOwner.checkNamesOfHistory(path, statement);
+        SqliteFileCheck.checkHistoryNames(path, statement);
       }
       for (String name : Schema.MIGRATIONS.subList(found, wanted)) {
         String sql = migration(name).replace("${clusterId}", Long.toString(clusterId));
-        String mark = follower ? "PRAGMA user_version = " + (Schema.FOLLOWER + wanted) + ";" : "";
+        String mark = mirror ? "PRAGMA user_version = " + (Schema.MIRROR + wanted) + ";" : "";
         statement.executeUpdate("BEGIN IMMEDIATE;\n" + sql + "\n" + mark + "COMMIT");
       }
       statement.executeUpdate(KineGuard.VIEW);
@@ -294,23 +294,23 @@ final class DatabaseFile implements AutoCloseable {
    * Marks or unmarks the store as a mirror. Must be called between two of the writer's
    * transactions.
    */
-  void markFollower(boolean follows) throws LogException {
-    if (follows == follower) {
+  void markMirror(boolean follows) throws LogException {
+    if (follows == mirror) {
       return;
     }
-    checkInPlace();
-    int version = (follows ? Schema.FOLLOWER : 0) + (hasHistory ? Schema.HISTORY : Schema.LOG);
+    checkNotReplaced();
+    int version = (follows ? Schema.MIRROR : 0) + (hasHistory ? Schema.HISTORY : Schema.LOG);
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
         Statement statement = connection.createStatement()) {
       statement.executeUpdate("PRAGMA user_version = " + version);
-      follower = follows;
+      mirror = follows;
     } catch (SQLException e) {
       throw SqliteErrors.translateWrite(e, "setting the format of " + path, path);
     }
   }
 
-  boolean isFollower() {
-    return follower;
+  boolean isMirror() {
+    return mirror;
   }
 
   boolean hasHistory() {
@@ -326,7 +326,7 @@ final class DatabaseFile implements AutoCloseable {
    * write lock once the transaction has read data.
    */
   Connection openWriter() throws SQLException, LogException.Unavailable {
-    checkInPlace();
+    checkNotReplaced();
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
     config.setWalAutocheckpoint(0); // Checkpointer runs the checkpoints.
@@ -340,7 +340,7 @@ final class DatabaseFile implements AutoCloseable {
 
   /** Opens a read-only connection in autocommit mode. */
   Connection openReader() throws SQLException, LogException.Unavailable {
-    checkInPlace();
+    checkNotReplaced();
     SQLiteConfig config = config();
     config.setReadOnly(true);
     config.setCacheSize(READER_CACHE_PAGES);
@@ -366,7 +366,7 @@ final class DatabaseFile implements AutoCloseable {
     return path;
   }
 
-  static boolean diskLacksSpace(Path path) {
+  static boolean isDiskNearlyFull(Path path) {
     return path.toFile().getUsableSpace() < FREE_BYTES_MIN;
   }
 
@@ -383,7 +383,7 @@ final class DatabaseFile implements AutoCloseable {
    * Returns whether the whole file should be checked at startup, which is the case if it wasn't
    * closed cleanly and isn't too large.
    */
-  boolean toCheck() {
+  boolean needsIntegrityCheck() {
     return walBytes() > 0 && path.toFile().length() + walBytes() <= CHECK_BYTES_MAX;
   }
 

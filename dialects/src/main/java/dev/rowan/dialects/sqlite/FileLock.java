@@ -59,14 +59,14 @@ final class FileLock implements AutoCloseable {
 
   private static FileLock take(Path database, boolean onlyOwn) throws LogException, IOException {
     if (!OPEN.add(database)) {
-      throw held(database, "this process, pid " + ProcessHandle.current().pid());
+      throw inUse(database, "this process, pid " + ProcessHandle.current().pid());
     }
     FileChannel channel = null;
     try {
       if (onlyOwn) {
-        boolean _ = FileOwner.check(database);
+        boolean _ = SqliteFileCheck.check(database);
       }
-      FileOwner.checkLockFile(database);
+      SqliteFileCheck.checkLockFile(database);
       Path file = database.resolveSibling(database.getFileName() + SUFFIX);
       // Leave the permissions of an existing lock file unchanged, because it may belong to another
       // user and only the owner can change them.
@@ -74,7 +74,7 @@ final class FileLock implements AutoCloseable {
           FileChannel.open(
               file, OPTIONS, PosixFilePermissions.asFileAttribute(DatabaseFile.FILE_MODE));
       if (channel.tryLock() == null) {
-        throw held(database, "the process with pid " + Files.readString(file).strip());
+        throw inUse(database, "the process with pid " + Files.readString(file).strip());
       }
       writePid(channel);
       return new FileLock(database, channel);
@@ -93,7 +93,7 @@ final class FileLock implements AutoCloseable {
     channel.write(ByteBuffer.wrap(pid), 0);
   }
 
-  private static LogException held(Path database, String holder) {
+  private static LogException inUse(Path database, String holder) {
     IllegalStateException cause = new IllegalStateException("the file is locked");
     return new LogException.Unavailable(
         database + " is in use by " + holder + ". A SQLite file can be served by only one process",

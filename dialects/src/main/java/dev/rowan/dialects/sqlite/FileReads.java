@@ -37,7 +37,7 @@ public final class FileReads {
     try {
       return read.of(log);
     } catch (LogException | IllegalStateException e) {
-      if (file.settledLog().equals(log)) {
+      if (file.logAfterReplace().equals(log)) {
         throw e;
       }
       throw new Replaced(e);

@@ -61,7 +61,7 @@ public final class KineFile {
    * An upper bound on the time between two reads by a running kine server, which polls its file
    * every second.
    */
-  private static final Duration KINE_POLLS = Duration.ofMillis(2_500);
+  private static final Duration KINE_POLL_WAIT = Duration.ofMillis(2_500);
 
   /** The maximum number of symbolic links that Linux follows. */
   private static final int LINKS_MAX = 40;
@@ -88,8 +88,8 @@ public final class KineFile {
    */
   KineFile(Path named, Runnable afterStep) {
     this.named = named;
-    this.staging = with(named, STAGING);
-    this.pendingLink = with(staging, ".link");
+    this.staging = withSuffix(named, STAGING);
+    this.pendingLink = withSuffix(staging, ".link");
     this.afterStep = afterStep;
   }
 
@@ -107,7 +107,7 @@ public final class KineFile {
   public static List<Path> withCompanions(Path database) {
     return Stream.concat(
             Stream.of(database),
-            COMPANIONS.stream().map(suffix -> with(database, suffix)).filter(Files::exists))
+            COMPANIONS.stream().map(suffix -> withSuffix(database, suffix)).filter(Files::exists))
         .toList();
   }
 
@@ -121,17 +121,17 @@ public final class KineFile {
   }
 
   /** Returns the latest preserved copy of kine's file, or null if there is none. */
-  public @Nullable Path kept() {
-    int number = newestKept();
-    return number == 0 ? null : kept(number);
+  public @Nullable Path preservedFile() {
+    int number = latestPreservedNumber();
+    return number == 0 ? null : preservedFile(number);
   }
 
   /**
    * Returns the highest number among the preserved files, or 0 if there are none. Files with lower
    * numbers may have been deleted.
    */
-  private int newestKept() {
-    Path first = kept(1);
+  private int latestPreservedNumber() {
+    Path first = preservedFile(1);
     var numbered = Pattern.compile(Pattern.quote(first.getFileName() + ".") + "([0-9]{1,9})");
     String[] names = first.resolveSibling("").toFile().list();
     return Stream.of(names == null ? new String[0] : names)
@@ -142,8 +142,8 @@ public final class KineFile {
         .orElse(Files.exists(first) ? 1 : 0);
   }
 
-  private Path kept(int number) {
-    return with(target(named), number == 1 ? ".kine" : ".kine." + number);
+  private Path preservedFile(int number) {
+    return withSuffix(target(named), number == 1 ? ".kine" : ".kine." + number);
   }
 
   /**
@@ -156,7 +156,7 @@ public final class KineFile {
     checkWal();
     try {
       for (Path file : List.of(target(named), target(staging))) {
-        if (Files.exists(with(file, "-journal")) && !ReadOnlyFile.isMissing(file)) {
+        if (Files.exists(withSuffix(file, "-journal")) && !ReadOnlyFile.isMissing(file)) {
           try (Connection connection = connect(file)) {
             // The first read rolls back an interrupted transaction.
             var _ = ReadOnlyFile.kine(connection);
@@ -178,8 +178,8 @@ public final class KineFile {
    * the WAL, and SQLite would then apply the real WAL to the restored database.
    */
   private void checkWal() throws LogException.Corrupt {
-    Path wal = with(target(named), WAL);
-    Path link = with(staging, WAL);
+    Path wal = withSuffix(target(named), WAL);
+    Path link = withSuffix(staging, WAL);
     if (isLinked()
         && Files.notExists(link, LinkOption.NOFOLLOW_LINKS)
         && wal.toFile().length() > 0) {
@@ -274,7 +274,7 @@ public final class KineFile {
     moveStaging(file);
     publishLink();
     linkWal();
-    Files.deleteIfExists(with(staging, FileLock.SUFFIX));
+    Files.deleteIfExists(withSuffix(staging, FileLock.SUFFIX));
   }
 
   /**
@@ -282,20 +282,20 @@ public final class KineFile {
    * because a bloated file may have filled the disk.
    */
   private void keep(Path file) throws IOException {
-    int number = newestKept() + 1;
-    if (number > 1 && Files.isSameFile(kept(number - 1), file)) {
+    int number = latestPreservedNumber() + 1;
+    if (number > 1 && Files.isSameFile(preservedFile(number - 1), file)) {
       return;
     }
     try {
-      Files.createLink(kept(number), file);
+      Files.createLink(preservedFile(number), file);
       sync(file);
     } catch (FileSystemException | UnsupportedOperationException e) {
-      rename(file, kept(number));
+      rename(file, preservedFile(number));
     }
   }
 
   private void moveStaging(Path file) throws IOException {
-    Path next = with(file, ".new");
+    Path next = withSuffix(file, ".new");
     if (Files.isSymbolicLink(staging)) {
       // The staging file is a symlink, so leave the store on the volume that the operator chose.
       Files.deleteIfExists(next);
@@ -326,12 +326,13 @@ public final class KineFile {
    * tools need it, because they derive the WAL's path from the database's path.
    */
   private void linkWal() throws IOException {
-    Path wal = with(staging, WAL);
+    Path wal = withSuffix(staging, WAL);
     if (!isLinked() && Files.isSymbolicLink(wal)) {
       Files.delete(wal);
     } else if (isLinked() && Files.notExists(wal, LinkOption.NOFOLLOW_LINKS)) {
       Path directory = target(wal).getParent();
-      Files.createSymbolicLink(wal, requireNonNull(directory).relativize(with(target(named), WAL)));
+      Files.createSymbolicLink(
+          wal, requireNonNull(directory).relativize(withSuffix(target(named), WAL)));
     }
   }
 
@@ -349,7 +350,7 @@ public final class KineFile {
       statement.execute("PRAGMA journal_mode = WAL");
     }
     try {
-      Thread.sleep(KINE_POLLS);
+      Thread.sleep(KINE_POLL_WAIT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
@@ -368,7 +369,7 @@ public final class KineFile {
       return connection;
     } catch (SQLException e) {
       connection.close();
-      if (SqliteErrors.primary(e) == SQLiteErrorCode.SQLITE_BUSY.code) {
+      if (SqliteErrors.primaryCode(e) == SQLiteErrorCode.SQLITE_BUSY.code) {
         throw inUse(file, e);
       }
       throw ReadOnlyFile.translate(e, "locking " + file);
@@ -393,7 +394,7 @@ public final class KineFile {
 
   private static void deleteCompanions(Path database) throws IOException {
     for (String suffix : COMPANIONS) {
-      Files.deleteIfExists(with(database, suffix));
+      Files.deleteIfExists(withSuffix(database, suffix));
     }
   }
 
@@ -425,7 +426,7 @@ public final class KineFile {
     }
   }
 
-  private static Path with(Path file, String suffix) {
+  private static Path withSuffix(Path file, String suffix) {
     return file.resolveSibling(file.getFileName() + suffix);
   }
 }

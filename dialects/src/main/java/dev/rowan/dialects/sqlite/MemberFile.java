@@ -3,11 +3,11 @@ package dev.rowan.dialects.sqlite;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.RevisionLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +74,7 @@ public final class MemberFile implements AutoCloseable {
    * @throws LogException.Conflict if the file belongs to another cluster, or to no cluster
    */
   public static MemberFile open(Path path, long clusterId) throws LogException {
-    if (Files.exists(path) && DatabaseFile.diskLacksSpace(path)) {
+    if (Files.exists(path) && DatabaseFile.isDiskNearlyFull(path)) {
       openLog(path, clusterId).close(); // Opening and closing the file frees the WAL's disk space.
     }
     return new MemberFile(path, clusterId, openLog(path, clusterId));
@@ -105,8 +105,8 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /** Returns whether the file belongs to a standalone server that mirrors another store. */
-  public boolean isFollower() {
-    return log.isFollower();
+  public boolean isMirror() {
+    return log.isMirror();
   }
 
   /** Returns the latest head, even if its batch hasn't been written to the file yet. */
@@ -126,7 +126,7 @@ public final class MemberFile implements AutoCloseable {
    * Returns the log like {@link #log}, but first waits for any {@link #replace} in progress to
    * finish.
    */
-  public synchronized RevisionLog settledLog() {
+  public synchronized RevisionLog logAfterReplace() {
     return log;
   }
 
@@ -153,8 +153,8 @@ public final class MemberFile implements AutoCloseable {
    * @param note the note to store with that head
    * @throws LogException.Conflict if the file isn't new and empty
    */
-  public synchronized Filling fill(long token, ByteString note) throws LogException {
-    return log.fill(token, note);
+  public synchronized BulkLoad beginBulkLoad(long token, ByteString note) throws LogException {
+    return log.beginBulkLoad(token, note);
   }
 
   public synchronized void note(ByteString note) throws LogException {
@@ -225,13 +225,13 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Enables the history like {@link LogUpkeep#keepHistory}, both in this file and in any file that
-   * later replaces it.
+   * Enables the history like {@link LogMaintenance#keepHistory}, both in this file and in any file
+   * that later replaces it.
    */
-  public synchronized void keepHistory(List<ByteString> without) throws LogException {
+  public synchronized void keepHistory(List<ByteString> excludedKeys) throws LogException {
     write();
-    History _ = log.keepHistory(without);
-    excluded = without;
+    History _ = log.keepHistory(excludedKeys);
+    excluded = excludedKeys;
   }
 
   /**
@@ -264,14 +264,14 @@ public final class MemberFile implements AutoCloseable {
     log.idle();
   }
 
-  /** Performs one step of {@link LogUpkeep#defragment}. */
+  /** Performs one step of {@link LogMaintenance#defragment}. */
   public synchronized boolean defragment() throws LogException {
     return log.defragment();
   }
 
   /** Returns whether free space is low both on the disk and inside the file itself. */
   public boolean lacksSpace() throws LogException {
-    return DatabaseFile.diskLacksSpace(path)
+    return DatabaseFile.isDiskNearlyFull(path)
         && path.toFile().length() - log.copyBytes() < DatabaseFile.FREE_BYTES_MIN;
   }
 

@@ -39,7 +39,7 @@ public final class MemberHistory extends QueriedHistory {
   }
 
   @Override
-  public boolean lacksSpace() throws LogException {
+  public boolean isLowOnSpace() throws LogException {
     return reads.read(_ -> file.lacksSpace());
   }
 

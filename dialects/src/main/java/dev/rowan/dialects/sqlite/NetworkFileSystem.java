@@ -66,7 +66,7 @@ final class NetworkFileSystem {
    *
    * @param file the file to check, which need not exist as long as its directory does
    */
-  static void warnOf(Path file) {
+  static void warnIfRemote(Path file) {
     String type;
     try {
       type = Files.getFileStore(file.resolveSibling("")).type();
@@ -75,7 +75,7 @@ final class NetworkFileSystem {
       LOG.atDebug().setCause(e).log("cannot determine the type of the file system");
       return;
     }
-    if (is(type)) {
+    if (isNetworkType(type)) {
       LOG.atWarn()
           .addKeyValue("file", file)
           .addKeyValue("type", type)
@@ -89,7 +89,7 @@ final class NetworkFileSystem {
    * Returns whether a file system type, as listed in {@code /proc/mounts}, is a network file
    * system.
    */
-  static boolean is(String type) {
+  static boolean isNetworkType(String type) {
     String name = type.toLowerCase(Locale.ROOT);
     return name.startsWith(FUSE)
         ? FUSE_TYPES.contains(name.substring(FUSE.length()))

@@ -24,7 +24,7 @@ final class OpenFiles {
         .filter(process -> String.valueOf(process.getFileName()).matches("[0-9]+"))
         .filter(process -> !process.endsWith(self))
         .flatMap(process -> list(process.resolve("fd")))
-        .anyMatch(descriptor -> leadsTo(descriptor, file));
+        .anyMatch(descriptor -> refersTo(descriptor, file));
   }
 
   private static Stream<Path> list(Path directory) {
@@ -32,7 +32,7 @@ final class OpenFiles {
     return names == null ? Stream.empty() : Stream.of(names).map(directory::resolve);
   }
 
-  private static boolean leadsTo(Path descriptor, Path file) {
+  private static boolean refersTo(Path descriptor, Path file) {
     try {
       // The name is compared first, because accessing an unrelated file could block on a hung
       // mount.

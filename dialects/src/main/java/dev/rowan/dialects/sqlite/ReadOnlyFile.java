@@ -7,7 +7,7 @@ import dev.rowan.dialects.KineTable;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.StoreSummary;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,18 +52,19 @@ public final class ReadOnlyFile {
   private static @Nullable StoreSummary store(
       Path file, Connection connection, List<String> buckets) throws SQLException, LogException {
     try (Statement statement = connection.createStatement()) {
-      if (DatabaseFile.number(statement, "PRAGMA application_id") != FileOwner.APPLICATION_ID) {
+      if (DatabaseFile.number(statement, "PRAGMA application_id")
+          != SqliteFileCheck.APPLICATION_ID) {
         rejectDump(file, statement);
         return null;
       }
-      int version = Schema.ofTables(DatabaseFile.number(statement, "PRAGMA user_version"));
-      if (Schema.behind(version, Schema.LOG, file.toString())) {
+      int version = Schema.tableVersion(DatabaseFile.number(statement, "PRAGMA user_version"));
+      if (Schema.needsMigration(version, Schema.LOG, file.toString())) {
         return null;
       }
-      boolean ofMember = !SqliteReader.note(statement).isEmpty();
+      boolean belongsToMember = !SqliteReader.note(statement).isEmpty();
       try (ResultSet head = statement.executeQuery("SELECT cluster_id FROM head")) {
         long clusterId = head.next() ? head.getLong(1) : 0;
-        return StoreSummary.read(connection, Sql.sqlite(), buckets, clusterId, ofMember);
+        return StoreSummary.read(connection, Sql.sqlite(), buckets, clusterId, belongsToMember);
       }
     }
   }
@@ -73,7 +74,7 @@ public final class ReadOnlyFile {
    * exception explains how to repair the file.
    */
   static void rejectDump(Path file) throws LogException.Corrupt {
-    try (Connection connection = untouched(file).getConnection();
+    try (Connection connection = sideEffectFreeSource(file).getConnection();
         Statement statement = connection.createStatement()) {
       rejectDump(file, statement);
     } catch (IOException | SQLException e) {
@@ -93,14 +94,17 @@ public final class ReadOnlyFile {
                   + " run: chmod 600 '%2$s' && sqlite3 '%2$s' 'PRAGMA application_id=%3$d;"
                   + " PRAGMA user_version=%4$d; PRAGMA auto_vacuum=INCREMENTAL; VACUUM'")
               .formatted(
-                  file, file.toString().replace("'", "'\\''"), FileOwner.APPLICATION_ID, version),
+                  file,
+                  file.toString().replace("'", "'\\''"),
+                  SqliteFileCheck.APPLICATION_ID,
+                  version),
           null);
     }
   }
 
   /** Counts the live keys of a store. */
   public static long countKeys(Path file) throws LogException {
-    Read<Long> count = connection -> Sql.sqlite().number(connection, Rendered.COUNT_KEYS);
+    Read<Long> count = connection -> Sql.sqlite().number(connection, RenderedStatement.COUNT_KEYS);
     return requireNonNull(read(file, "counting the keys in ", count));
   }
 
@@ -138,14 +142,15 @@ public final class ReadOnlyFile {
     return !Files.isRegularFile(file) || file.toFile().length() == 0;
   }
 
-  private static <T> @Nullable T read(Path file, String doing, Read<T> read) throws LogException {
-    try (Connection connection = untouched(file).getConnection()) {
+  private static <T> @Nullable T read(Path file, String operation, Read<T> read)
+      throws LogException {
+    try (Connection connection = sideEffectFreeSource(file).getConnection()) {
       connection.setAutoCommit(false);
       return read.from(connection);
     } catch (IOException e) {
-      throw new LogException.Unavailable(doing + file + ": " + e, e);
+      throw new LogException.Unavailable(operation + file + ": " + e, e);
     } catch (SQLException e) {
-      throw translate(e, doing + file);
+      throw translate(e, operation + file);
     }
   }
 
@@ -155,7 +160,7 @@ public final class ReadOnlyFile {
    * Immutable mode is safe if there is no journal, because the main file then contains all the
    * data.
    */
-  private static SQLiteDataSource untouched(Path file) throws IOException {
+  private static SQLiteDataSource sideEffectFreeSource(Path file) throws IOException {
     Path real = file.toRealPath();
     SQLiteDataSource source = source(file);
     if (Files.notExists(Path.of(real + "-wal")) && Files.notExists(Path.of(real + "-journal"))) {
@@ -180,10 +185,10 @@ public final class ReadOnlyFile {
    * Translates an error, but never reports it as corruption. The file may belong to another
    * program, so a missing table doesn't imply damage.
    */
-  static LogException translate(SQLException e, String doing) {
-    boolean notOpened = SqliteErrors.primary(e) == SQLiteErrorCode.SQLITE_CANTOPEN.code;
+  static LogException translate(SQLException e, String operation) {
+    boolean notOpened = SqliteErrors.primaryCode(e) == SQLiteErrorCode.SQLITE_CANTOPEN.code;
     return new LogException.Unavailable(
-        doing
+        operation
             + ": "
             + e.getMessage()
             + (notOpened

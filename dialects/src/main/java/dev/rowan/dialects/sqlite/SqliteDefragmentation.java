@@ -2,7 +2,7 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -61,7 +61,7 @@ final class SqliteDefragmentation {
   boolean step(Connection connection, SqliteWriter writer) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       if (packed) {
-        return free(statement);
+        return releaseFreePages(statement);
       }
       // The write lock is acquired before anything is read.
       statement.executeUpdate("BEGIN IMMEDIATE");
@@ -73,9 +73,10 @@ final class SqliteDefragmentation {
 
   private void pack(Connection connection, SqliteWriter writer) throws SQLException {
     if (lastId < 0) {
-      lastId = sql.number(connection, Rendered.NEWEST_ID);
+      lastId = sql.number(connection, RenderedStatement.NEWEST_ID);
     }
-    long through = sql.number(connection, Rendered.LAST_OF_NEXT_IDS, packedId, lastId, STEP_ROWS);
+    long through =
+        sql.number(connection, RenderedStatement.LAST_OF_NEXT_IDS, packedId, lastId, STEP_ROWS);
     if (through == 0) {
       packed = true;
       return;
@@ -84,7 +85,7 @@ final class SqliteDefragmentation {
     if (!smallRows(connection, through, rows)) {
       through = rows.getLast().id();
     }
-    sql.update(connection, Rendered.DELETE_SMALL_ROWS, packedId, through);
+    sql.update(connection, RenderedStatement.DELETE_SMALL_ROWS, packedId, through);
     writer.insertRows(rows);
     packedId = through;
   }
@@ -97,7 +98,7 @@ final class SqliteDefragmentation {
       throws SQLException {
     int bytes = 0;
     try (PreparedStatement select =
-            sql.prepare(connection, Rendered.SMALL_ROWS, packedId, through);
+            sql.prepare(connection, RenderedStatement.SMALL_ROWS, packedId, through);
         ResultSet result = select.executeQuery()) {
       while (result.next()) {
         if (bytes >= STEP_BYTES) {
@@ -115,7 +116,7 @@ final class SqliteDefragmentation {
    * Releases some free pages to the file system. Returns false if no free pages are left, or if
    * other writes free pages as fast as this method releases them.
    */
-  private boolean free(Statement statement) throws SQLException {
+  private boolean releaseFreePages(Statement statement) throws SQLException {
     long before = freePages;
     statement.executeUpdate("PRAGMA incremental_vacuum(" + STEP_PAGES + ")");
     freePages = SqliteWriter.pragma(statement, "freelist_count");

@@ -19,7 +19,7 @@ final class SqliteErrors {
    * The size of the probe file used to detect an exceeded quota: 8 MiB, or twice the usual maximum
    * batch size.
    */
-  private static final int TRY_BYTES = 8 << 20;
+  private static final int PROBE_BYTES = 8 << 20;
 
   private static final int STEP_BYTES = 1 << 20;
 
@@ -37,11 +37,11 @@ final class SqliteErrors {
   /**
    * Translates an error from a call that committed nothing.
    *
-   * @param doing a description of the failed operation, including the file name
+   * @param operation a description of the failed operation, including the file name
    */
-  static LogException translate(SQLException e, String doing) {
-    String message = doing + ": " + e.getMessage();
-    SQLiteErrorCode code = SQLiteErrorCode.getErrorCode(primary(e));
+  static LogException translate(SQLException e, String operation) {
+    String message = operation + ": " + e.getMessage();
+    SQLiteErrorCode code = SQLiteErrorCode.getErrorCode(primaryCode(e));
     return switch (code) {
       case SQLITE_FULL -> new LogException.Full(message, e);
       case SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_FORMAT, SQLITE_CONSTRAINT, SQLITE_ERROR ->
@@ -56,27 +56,27 @@ final class SqliteErrors {
    * @param database the database file, which is needed to check whether a disk quota caused the
    *     error
    */
-  static LogException translateWrite(SQLException e, String doing, Path database) {
+  static LogException translateWrite(SQLException e, String operation, Path database) {
     return rejectedByQuota(e, database)
-        ? new LogException.Full(doing + ": the file system quota is exceeded", e)
-        : translate(e, doing);
+        ? new LogException.Full(operation + ": the file system quota is exceeded", e)
+        : translate(e, operation);
   }
 
   /**
    * Returns whether the error is a disk I/O error, after which the contents of the file are
    * uncertain.
    */
-  static boolean io(SQLException e) {
-    return primary(e) == SQLiteErrorCode.SQLITE_IOERR.code;
+  static boolean isIoError(SQLException e) {
+    return primaryCode(e) == SQLiteErrorCode.SQLITE_IOERR.code;
   }
 
   /** Returns whether the error is a failed fsync. */
-  static boolean sync(SQLException e) {
+  static boolean isSyncError(SQLException e) {
     return e instanceof SQLiteException error
         && error.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_FSYNC;
   }
 
-  static int primary(SQLException e) {
+  static int primaryCode(SQLException e) {
     return e.getErrorCode() & PRIMARY_MASK;
   }
 
@@ -96,7 +96,7 @@ final class SqliteErrors {
   private static boolean quotaExceeded(Path file) {
     try (FileChannel channel = FileChannel.open(file, OPTIONS)) {
       ByteBuffer step = ByteBuffer.allocate(STEP_BYTES);
-      while (channel.size() < TRY_BYTES) {
+      while (channel.size() < PROBE_BYTES) {
         channel.write(step.clear());
       }
       return false;

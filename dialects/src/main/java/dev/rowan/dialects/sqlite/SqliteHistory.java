@@ -20,7 +20,7 @@ final class SqliteHistory extends QueriedHistory {
 
   @Override
   public int move(long[] ids, long[] ends) throws LogException {
-    SqliteWrites.checkPruned(ids);
+    SqliteWrites.checkPruneSize(ids);
     AtomicInteger moved = new AtomicInteger(ids.length);
     try {
       writes.write("pruning ", open -> moved.set(open.move(ids, ends)));

@@ -5,7 +5,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.history.Exclusions;
 import dev.rowan.dialects.history.HistoryWrites;
 import dev.rowan.dialects.history.LazyWrites;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -69,7 +69,7 @@ final class SqliteHistoryWriter {
   }
 
   /** Records a gap in the history for rows that are deleted from the log without being retained. */
-  void gap(long[] ids) throws SQLException {
+  void recordGap(long[] ids) throws SQLException {
     execute(WRITES.get().recordGap(null, ids));
   }
 
@@ -127,13 +127,15 @@ final class SqliteHistoryWriter {
   }
 
   /** Stores the timestamp of a batch, if it has one. */
-  void time(Batch batch) throws SQLException {
+  void storeTimestamp(Batch batch) throws SQLException {
     if (batch.timeMillis() == 0 || batch.rows().isEmpty()) {
       return;
     }
     boolean known = batch.timeMillis() != Batch.UNKNOWN_TIME;
     try (PreparedStatement insert =
-        Sql.sqlite().prepare(connection, known ? Rendered.MOMENT : Rendered.UNKNOWN_MOMENT)) {
+        Sql.sqlite()
+            .prepare(
+                connection, known ? RenderedStatement.MOMENT : RenderedStatement.UNKNOWN_MOMENT)) {
       insert.setLong(1, batch.rows().getFirst().revision());
       if (known) {
         insert.setLong(2, batch.timeMillis());

@@ -3,7 +3,7 @@ package dev.rowan.dialects.sqlite;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
 import dev.rowan.dialects.Batch;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
@@ -80,8 +80,8 @@ public final class SqliteLog implements RewindableLog {
   }
 
   private static SqliteLog open(DatabaseFile file, long clusterId) throws LogException {
-    boolean toCheck = file.toCheck();
-    SqliteLog log = migrated(file, clusterId);
+    boolean toCheck = file.needsIntegrityCheck();
+    SqliteLog log = migrateAndOpen(file, clusterId);
     try {
       if (toCheck) {
         log.check();
@@ -94,7 +94,7 @@ public final class SqliteLog implements RewindableLog {
     }
   }
 
-  private static SqliteLog migrated(DatabaseFile file, long clusterId) throws LogException {
+  private static SqliteLog migrateAndOpen(DatabaseFile file, long clusterId) throws LogException {
     try {
       file.migrate(clusterId);
       return new SqliteLog(file, Checkpointer.start(file));
@@ -139,8 +139,9 @@ public final class SqliteLog implements RewindableLog {
   }
 
   @Override
-  public Filling fillAfter(Head base) throws LogException {
-    return fill(base, ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), ByteString.EMPTY);
+  public BulkLoad beginBulkLoadAfter(Head base) throws LogException {
+    return beginBulkLoad(
+        base, ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), ByteString.EMPTY);
   }
 
   /**
@@ -149,17 +150,17 @@ public final class SqliteLog implements RewindableLog {
    * @param token the token of the resulting head
    * @param note the note to store with that head, or empty if there is none
    */
-  Filling fill(long token, ByteString note) throws LogException {
+  BulkLoad beginBulkLoad(long token, ByteString note) throws LogException {
     Head fresh = head();
     fresh.checkFresh();
-    return fill(fresh, token, note);
+    return beginBulkLoad(fresh, token, note);
   }
 
-  private Filling fill(Head base, long token, ByteString note) throws LogException {
+  private BulkLoad beginBulkLoad(Head base, long token, ByteString note) throws LogException {
     checkOpen();
     SqliteWriter open = writes.writer();
     head().checkAt(base);
-    return new SqliteFilling(open, base, file.path(), token, note, this::filled);
+    return new SqliteBulkLoad(open, base, file.path(), token, note, this::filled);
   }
 
   /**
@@ -170,7 +171,7 @@ public final class SqliteLog implements RewindableLog {
       writes.discard();
     } else {
       writes.committed();
-      writes.moved(filled);
+      writes.recordHead(filled);
     }
   }
 
@@ -208,7 +209,7 @@ public final class SqliteLog implements RewindableLog {
    */
   void scan(long throughId, Duration step, ScanVisitor visitor) throws LogException {
     checkOpen();
-    readers.readAlone(
+    readers.readOnDedicatedConnection(
         "reading " + file.path(),
         reader -> {
           reader.scan(throughId, step, visitor);
@@ -219,7 +220,7 @@ public final class SqliteLog implements RewindableLog {
   @Override
   public void append(Batch batch) throws LogException {
     checkOpen();
-    file.checkInPlace();
+    file.checkNotReplaced();
     try {
       SqliteWriter open = writes.writer();
       Head before = head();
@@ -232,7 +233,7 @@ public final class SqliteLog implements RewindableLog {
                 .formatted(before.position(), batch.expectedPosition()));
       }
       writes.committed();
-      writes.moved(before.after(batch));
+      writes.recordHead(before.after(batch));
     } catch (SQLException e) {
       writes.discard();
       resolveOutcome(batch, e);
@@ -257,13 +258,13 @@ public final class SqliteLog implements RewindableLog {
   @Override
   public void skip(Batch batch, Primary primary) throws LogException {
     checkOpen();
-    file.checkInPlace();
+    file.checkNotReplaced();
     Head before = head();
     if (!before.precedes(batch)) {
       throw new LogException.Conflict("the head has moved to position " + before.position());
     }
     writes.write("raising the revision of ", open -> open.skip(batch));
-    writes.moved(before.after(batch));
+    writes.recordHead(before.after(batch));
   }
 
   /**
@@ -271,10 +272,10 @@ public final class SqliteLog implements RewindableLog {
    * current head. The log must be reopened after an error.
    */
   void append(List<Batch> batches, ByteString note) throws LogException {
-    file.checkInPlace();
+    file.checkNotReplaced();
     Head before = head();
     writes.append(open -> open.append(batches, note));
-    writes.moved(before.after(batches.getLast()));
+    writes.recordHead(before.after(batches.getLast()));
   }
 
   /** Stores a note, which is local to this file and isn't part of the log. */
@@ -305,7 +306,7 @@ public final class SqliteLog implements RewindableLog {
   /** Copies the committed state to a new file. */
   void copyTo(Path copy) throws LogException {
     checkOpen();
-    readers.readAlone(
+    readers.readOnDedicatedConnection(
         "copying " + file.path() + " to " + copy,
         reader -> {
           reader.copyTo(copy);
@@ -322,7 +323,7 @@ public final class SqliteLog implements RewindableLog {
    * attempt.
    */
   private void resolveOutcome(Batch batch, SQLException e) throws LogException {
-    String doing = "appending to " + file.path();
+    String operation = "appending to " + file.path();
     try {
       writes.writer(); // Reopening the writer rereads the head.
       if (head().token() == batch.token()) {
@@ -330,19 +331,19 @@ public final class SqliteLog implements RewindableLog {
       }
     } catch (LogException reading) {
       e.addSuppressed(reading);
-      throw new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
+      throw new LogException.UnknownOutcome(operation + ": " + e.getMessage(), e);
     }
-    LogException rejected = SqliteErrors.translateWrite(e, doing, file.path());
-    if (rejected instanceof LogException.Full || !SqliteErrors.io(e)) {
+    LogException rejected = SqliteErrors.translateWrite(e, operation, file.path());
+    if (rejected instanceof LogException.Full || !SqliteErrors.isIoError(e)) {
       throw rejected;
     }
-    throw new LogException.UnknownOutcome(doing + ": " + e.getMessage(), e);
+    throw new LogException.UnknownOutcome(operation + ": " + e.getMessage(), e);
   }
 
   @Override
   public void prune(long[] ids) throws LogException {
     checkOpen();
-    SqliteWrites.checkPruned(ids);
+    SqliteWrites.checkPruneSize(ids);
     writes.write("pruning ", open -> open.prune(ids));
   }
 
@@ -368,13 +369,13 @@ public final class SqliteLog implements RewindableLog {
   }
 
   @Override
-  public void markFollower(boolean follows) throws LogException {
+  public void markMirror(boolean follows) throws LogException {
     checkOpen();
-    file.markFollower(follows);
+    file.markMirror(follows);
   }
 
-  boolean isFollower() {
-    return file.isFollower();
+  boolean isMirror() {
+    return file.isMirror();
   }
 
   @Override

@@ -9,12 +9,12 @@ import dev.rowan.dialects.CommitLog.LoadVisitor;
 import dev.rowan.dialects.FoundRows;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans.ScanVisitor;
-import dev.rowan.dialects.LogUpkeep.LogSize;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -70,9 +70,9 @@ final class SqliteReader implements AutoCloseable {
     this.interruption = interruption;
     statement = connection.createStatement();
     for (int i = 0; i < WIDTHS.length; i++) {
-      rowsById[i] = connection.prepareStatement(in(ROW + " FROM log", WIDTHS[i]));
+      rowsById[i] = connection.prepareStatement(whereIdIn(ROW + " FROM log", WIDTHS[i]));
     }
-    rowsBetween = Sql.sqlite().prepare(connection, Rendered.ROWS_BETWEEN);
+    rowsBetween = Sql.sqlite().prepare(connection, RenderedStatement.ROWS_BETWEEN);
     reads = new LogReads(connection, Sql.sqlite());
   }
 
@@ -81,7 +81,7 @@ final class SqliteReader implements AutoCloseable {
     return connection;
   }
 
-  static String in(String sql, int width) {
+  static String whereIdIn(String sql, int width) {
     return sql + " WHERE id IN (?" + ", ?".repeat(width - 1) + ")";
   }
 
@@ -97,7 +97,7 @@ final class SqliteReader implements AutoCloseable {
         select.setLong(i + 1, ids[Math.min(next + i, ids.length - 1)]);
       }
       try (ResultSet result = select.executeQuery()) {
-        found.take(result);
+        found.addAll(result);
       }
       next += width;
     }
@@ -218,7 +218,7 @@ final class SqliteReader implements AutoCloseable {
    */
   private long rows(long afterId, long throughId, Duration time, ScanVisitor visitor)
       throws SQLException, LogException {
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     long read = afterId;
     rowsBetween.setLong(1, afterId);
     rowsBetween.setLong(2, throughId);
@@ -228,7 +228,7 @@ final class SqliteReader implements AutoCloseable {
         LogRow row = Columns.row(result);
         visitor.row(row);
         read = row.id();
-        if (System.nanoTime() - began > time.toNanos()) {
+        if (System.nanoTime() - startNanos > time.toNanos()) {
           return read;
         }
       }

@@ -35,7 +35,7 @@ final class SqliteReaders {
   /**
    * Every long read holds the read lock, so that {@link #close} waits for all long reads to finish.
    */
-  private final ReadWriteLock alone = new ReentrantReadWriteLock();
+  private final ReadWriteLock longReadLock = new ReentrantReadWriteLock();
 
   private volatile boolean closed;
 
@@ -71,10 +71,10 @@ final class SqliteReaders {
    * Runs a long read on a dedicated connection, so that it doesn't delay the reads of client
    * requests.
    *
-   * @param doing a description of the read for error messages, such as "reading state.db"
+   * @param operation a description of the read for error messages, such as "reading state.db"
    */
-  void readAlone(String doing, Read<?> read) throws LogException {
-    alone.readLock().lock();
+  void readOnDedicatedConnection(String operation, Read<?> read) throws LogException {
+    longReadLock.readLock().lock();
     try {
       checkOpen();
       interruption.check();
@@ -82,9 +82,9 @@ final class SqliteReaders {
         var _ = read.with(reader);
       }
     } catch (SQLException e) {
-      throw SqliteErrors.translate(e, doing);
+      throw SqliteErrors.translate(e, operation);
     } finally {
-      alone.readLock().unlock();
+      longReadLock.readLock().unlock();
     }
   }
 
@@ -122,7 +122,7 @@ final class SqliteReaders {
   /** Waits for the reads in progress and closes every connection. Later reads fail. */
   void close() {
     closed = true;
-    alone.writeLock().lock();
+    longReadLock.writeLock().lock();
     try {
       List<Slot> all = new ArrayList<>();
       for (int i = 0; i < CONNECTIONS; i++) {
@@ -132,7 +132,7 @@ final class SqliteReaders {
       }
       free.addAll(all);
     } finally {
-      alone.writeLock().unlock();
+      longReadLock.writeLock().unlock();
     }
   }
 }

@@ -5,11 +5,11 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -79,8 +79,8 @@ final class SqliteWriter implements AutoCloseable {
             "INSERT INTO meta (bucket, id, blob, position) VALUES (?, ?, ?, ?)"
                 + " ON CONFLICT (bucket, id) DO UPDATE"
                 + " SET blob = excluded.blob, position = excluded.position");
-    deleteOne = connection.prepareStatement(SqliteReader.in("DELETE FROM log", 1));
-    deleteMany = connection.prepareStatement(SqliteReader.in("DELETE FROM log", WIDTH));
+    deleteOne = connection.prepareStatement(SqliteReader.whereIdIn("DELETE FROM log", 1));
+    deleteMany = connection.prepareStatement(SqliteReader.whereIdIn("DELETE FROM log", WIDTH));
     notePruned =
         connection.prepareStatement(
             "UPDATE head SET pruned_revision = max(pruned_revision, ?),"
@@ -120,7 +120,7 @@ final class SqliteWriter implements AutoCloseable {
     insertRows(batch.rows());
     upsertMeta(batch.meta(), expected + 1);
     if (history != null) {
-      history.time(batch);
+      history.storeTimestamp(batch);
     }
     return true;
   }
@@ -131,7 +131,7 @@ final class SqliteWriter implements AutoCloseable {
       throw new SQLException("the head has moved unexpectedly");
     }
     if (history != null) {
-      Sql.sqlite().update(connection, Rendered.SKIP_HISTORY, batch.revision());
+      Sql.sqlite().update(connection, RenderedStatement.SKIP_HISTORY, batch.revision());
     }
     notePruned(batch.revision());
     connection.commit();
@@ -143,8 +143,8 @@ final class SqliteWriter implements AutoCloseable {
    */
   void continueHistory(long firstRevision, long prunedRevision) throws SQLException {
     if (history != null) {
-      Sql.sqlite().update(connection, Rendered.SKIP_HISTORY, prunedRevision);
-      Sql.sqlite().update(connection, Rendered.UNKNOWN_MOMENT, firstRevision);
+      Sql.sqlite().update(connection, RenderedStatement.SKIP_HISTORY, prunedRevision);
+      Sql.sqlite().update(connection, RenderedStatement.UNKNOWN_MOMENT, firstRevision);
     }
   }
 
@@ -234,7 +234,7 @@ final class SqliteWriter implements AutoCloseable {
   /** Deletes the given rows and purges the tombstones of old meta rows, in one transaction. */
   void prune(long[] ids) throws SQLException {
     if (history != null) {
-      history.gap(ids);
+      history.recordGap(ids);
     }
     delete(ids);
   }
@@ -282,7 +282,7 @@ final class SqliteWriter implements AutoCloseable {
       deleteOne.setLong(1, ids[next]);
       deleteOne.executeUpdate();
     }
-    forgetMeta.setLong(1, LogUpkeep.PRUNE_ROWS_MAX);
+    forgetMeta.setLong(1, LogMaintenance.PRUNE_ROWS_MAX);
     forgetMeta.executeUpdate();
     connection.commit();
   }
@@ -321,9 +321,9 @@ final class SqliteWriter implements AutoCloseable {
       // The checkpoint needn't wait for readers, because the next call retries it.
       long timeout = pragma(statement, "busy_timeout");
       statement.execute("PRAGMA busy_timeout = 0");
-      boolean hindered = pragma(statement, "wal_checkpoint(TRUNCATE)") != 0;
+      boolean checkpointBlocked = pragma(statement, "wal_checkpoint(TRUNCATE)") != 0;
       statement.execute("PRAGMA busy_timeout = " + timeout);
-      return hindered || surplus > VACUUM_PAGES_MAX;
+      return checkpointBlocked || surplus > VACUUM_PAGES_MAX;
     } finally {
       connection.setAutoCommit(false);
     }

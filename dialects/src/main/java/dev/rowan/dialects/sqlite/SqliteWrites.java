@@ -2,7 +2,7 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +16,7 @@ final class SqliteWrites implements AutoCloseable {
    * The delay between an append and truncating the WAL. Truncation takes several fsyncs. It also
    * doubles the disk wait of subsequent commits, which have to grow the WAL again.
    */
-  private static final Duration WAL_STAYS = Duration.ofSeconds(5);
+  private static final Duration WAL_TRUNCATION_DELAY = Duration.ofSeconds(5);
 
   /**
    * The size at which the WAL is truncated even if there was a recent append. The WAL normally
@@ -57,8 +57,8 @@ final class SqliteWrites implements AutoCloseable {
     this.checkpointer = checkpointer;
   }
 
-  static void checkPruned(long[] ids) {
-    if (ids.length > LogUpkeep.PRUNE_ROWS_MAX) {
+  static void checkPruneSize(long[] ids) {
+    if (ids.length > LogMaintenance.PRUNE_ROWS_MAX) {
       throw new IllegalArgumentException(ids.length + " rows are too many to prune in one call");
     }
   }
@@ -105,10 +105,10 @@ final class SqliteWrites implements AutoCloseable {
   /**
    * Runs and commits a write that isn't an append.
    *
-   * @param doing a description of the write for error messages, such as "pruning "
+   * @param operation a description of the write for error messages, such as "pruning "
    */
-  void write(String doing, Write write) throws LogException {
-    var _ = step(doing, once(write));
+  void write(String operation, Write write) throws LogException {
+    var _ = step(operation, once(write));
   }
 
   private static Step once(Write write) {
@@ -119,27 +119,27 @@ final class SqliteWrites implements AutoCloseable {
   }
 
   /** Runs and commits one step of a longer operation. Returns whether there is more to do. */
-  boolean step(String doing, Step step) throws LogException {
+  boolean step(String operation, Step step) throws LogException {
     spaceWanted = true;
-    return commit(doing, step);
+    return commit(operation, step);
   }
 
-  private boolean commit(String doing, Step step) throws LogException {
+  private boolean commit(String operation, Step step) throws LogException {
     try {
       boolean more = step.with(writer());
       committed();
       return more;
     } catch (SQLException e) {
-      if (SqliteErrors.sync(e)) {
+      if (SqliteErrors.isSyncError(e)) {
         checkpointer.failed(e);
       }
       discard();
-      throw SqliteErrors.translateWrite(e, doing + file.path(), file.path());
+      throw SqliteErrors.translateWrite(e, operation + file.path(), file.path());
     }
   }
 
   /** Records the new head after a commit. */
-  void moved(Head to) {
+  void recordHead(Head to) {
     head = to;
   }
 
@@ -163,7 +163,7 @@ final class SqliteWrites implements AutoCloseable {
    * there is more to do.
    */
   boolean idle() throws LogException {
-    if (dirty && !walStays()) {
+    if (dirty && !shouldDeferTruncation()) {
       boolean more = step("checkpointing ", SqliteWriter::releaseSpace);
       dirty = more;
       spaceWanted = more;
@@ -174,11 +174,11 @@ final class SqliteWrites implements AutoCloseable {
     return dirty;
   }
 
-  private boolean walStays() {
+  private boolean shouldDeferTruncation() {
     return !spaceWanted
-        && System.nanoTime() - committedNanos < WAL_STAYS.toNanos()
+        && System.nanoTime() - committedNanos < WAL_TRUNCATION_DELAY.toNanos()
         && file.walBytes() < WAL_BYTES_MAX
-        && !DatabaseFile.diskLacksSpace(file.path());
+        && !DatabaseFile.isDiskNearlyFull(file.path());
   }
 
   /** Closes the connection, whose state is unknown after an error. */

@@ -76,18 +76,18 @@ class EndpointFuzzTest extends FuzzContract {
   @Override
   protected void read(byte[] input) {
     String url = new String(input, StandardCharsets.UTF_8);
-    String told;
+    String output;
     try {
       Endpoint endpoint = Endpoint.parse(url, DATA);
       assertThat(Endpoint.parse(url, DATA)).isEqualTo(endpoint);
-      told = endpoint.toString();
+      output = endpoint.toString();
     } catch (IllegalArgumentException e) {
       assertThat(e.getMessage()).isNotBlank();
-      told = e.toString();
+      output = e.toString();
     }
     boolean once = url.indexOf(SECRET) == url.lastIndexOf(SECRET);
     if (once && PASSWORD.matcher(url).matches()) {
-      assertThat(told).doesNotContain(SECRET);
+      assertThat(output).doesNotContain(SECRET);
     }
   }
 }

@@ -120,8 +120,8 @@ final class EndpointTest {
   }
 
   @Test
-  void mysqlCaFileUpgradesRequireToVerifyCa(@TempDir Path folder) throws Exception {
-    Path ca = Files.createFile(folder.resolve("ca.pem"));
+  void mysqlCaFileUpgradesRequireToVerifyCa(@TempDir Path directory) throws Exception {
+    Path ca = Files.createFile(directory.resolve("ca.pem"));
 
     Endpoint.Mysql parsed =
         (Endpoint.Mysql) Endpoint.parse("mysql://h/db?sslmode=require&sslrootcert=" + ca, DATA);
@@ -130,8 +130,8 @@ final class EndpointTest {
   }
 
   @Test
-  void certificateWithoutItsKeyIsRejected(@TempDir Path folder) throws Exception {
-    Path certificate = Files.createFile(folder.resolve("c.pem"));
+  void certificateWithoutItsKeyIsRejected(@TempDir Path directory) throws Exception {
+    Path certificate = Files.createFile(directory.resolve("c.pem"));
 
     assertThatThrownBy(() -> Endpoint.parse("mysql://h/db?sslcert=" + certificate, DATA))
         .isInstanceOf(IllegalArgumentException.class)
@@ -260,16 +260,17 @@ final class EndpointTest {
   }
 
   @Test
-  void pemKeyIsValidatedWhenEndpointIsParsed(@TempDir Path folder) throws Exception {
+  void pemKeyIsValidatedWhenEndpointIsParsed(@TempDir Path directory) throws Exception {
     X509Bundle issued =
         new CertificateBuilder()
             .ecp256()
             .subject("CN=c")
             .setIsCertificateAuthority(true)
             .buildSelfSigned();
-    Path certificate = Files.writeString(folder.resolve("c.pem"), issued.getCertificatePathPEM());
-    Path key = Files.writeString(folder.resolve("k.pem"), issued.getPrivateKeyPEM());
-    Path other = Files.writeString(folder.resolve("o.pem"), "-----BEGIN RSA PRIVATE KEY-----\n");
+    Path certificate =
+        Files.writeString(directory.resolve("c.pem"), issued.getCertificatePathPEM());
+    Path key = Files.writeString(directory.resolve("k.pem"), issued.getPrivateKeyPEM());
+    Path other = Files.writeString(directory.resolve("o.pem"), "-----BEGIN RSA PRIVATE KEY-----\n");
     String files = "sslcert=" + certificate + "&sslkey=";
 
     Endpoint.Postgres parsed =
@@ -288,8 +289,8 @@ final class EndpointTest {
   }
 
   @Test
-  void nonPemKeyIsPassedThroughToDriver(@TempDir Path folder) throws Exception {
-    Path key = Files.write(folder.resolve("k.pk8"), new byte[] {0x30, 0});
+  void nonPemKeyIsPassedThroughToDriver(@TempDir Path directory) throws Exception {
+    Path key = Files.write(directory.resolve("k.pk8"), new byte[] {0x30, 0});
 
     Endpoint.Postgres parsed =
         (Endpoint.Postgres) Endpoint.parse("postgres://h/db?sslkey=" + key, DATA);
@@ -300,8 +301,8 @@ final class EndpointTest {
   }
 
   @Test
-  void postgresCaFileUpgradesRequireToVerifyCa(@TempDir Path folder) throws Exception {
-    Path ca = Files.createFile(folder.resolve("ca.pem"));
+  void postgresCaFileUpgradesRequireToVerifyCa(@TempDir Path directory) throws Exception {
+    Path ca = Files.createFile(directory.resolve("ca.pem"));
 
     Endpoint.Postgres parsed =
         (Endpoint.Postgres)
@@ -314,15 +315,15 @@ final class EndpointTest {
   }
 
   @Test
-  void keyThatDoesNotMatchCertificateIsRejected(@TempDir Path folder) throws Exception {
+  void keyThatDoesNotMatchCertificateIsRejected(@TempDir Path directory) throws Exception {
     CertificateBuilder builder =
         new CertificateBuilder().ecp256().subject("CN=c").setIsCertificateAuthority(true);
     Path certificate =
         Files.writeString(
-            folder.resolve("c.pem"), builder.copy().buildSelfSigned().getCertificatePathPEM());
+            directory.resolve("c.pem"), builder.copy().buildSelfSigned().getCertificatePathPEM());
     Path key =
         Files.writeString(
-            folder.resolve("k.pem"), builder.copy().buildSelfSigned().getPrivateKeyPEM());
+            directory.resolve("k.pem"), builder.copy().buildSelfSigned().getPrivateKeyPEM());
 
     for (String scheme : List.of("postgres", "mysql")) {
       String endpoint = scheme + "://h/db?sslcert=" + certificate + "&sslkey=" + key;
@@ -333,7 +334,7 @@ final class EndpointTest {
   }
 
   @Test
-  void systemRootCertificatesForceVerifyFull(@TempDir Path folder) throws Exception {
+  void systemRootCertificatesForceVerifyFull(@TempDir Path directory) throws Exception {
     Endpoint.Postgres parsed =
         (Endpoint.Postgres) Endpoint.parse("postgres://h/db?sslrootcert=system", DATA);
 
@@ -342,7 +343,7 @@ final class EndpointTest {
             () -> Endpoint.parse("postgres://h/db?sslrootcert=system&sslmode=require", DATA))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("too weak");
-    Path der = Files.write(folder.resolve("k.pk8"), new byte[] {0x30, 0});
+    Path der = Files.write(directory.resolve("k.pk8"), new byte[] {0x30, 0});
     assertThatThrownBy(() ->
             Endpoint.parse(
                 "postgres://h/db?sslrootcert=system&sslcert=" + der + "&sslkey=" + der, DATA))

@@ -47,11 +47,12 @@ final class KineEndpointTest {
     "file:DIR/s.db#x, s.db",
     "DIR/only%20decoded.db, only decoded.db"
   })
-  void fileIsTheOneThatKineHasWritten(String url, String name, @TempDir Path folder)
+  void fileIsTheOneThatKineHasWritten(String url, String name, @TempDir Path directory)
       throws IOException {
-    Path file = Files.createFile(folder.resolve(name));
+    Path file = Files.createFile(directory.resolve(name));
 
-    assertThat(KineEndpoint.parse("sqlite://" + url.replace("DIR", folder.toString()), folder))
+    assertThat(
+            KineEndpoint.parse("sqlite://" + url.replace("DIR", directory.toString()), directory))
         .isEqualTo(new Endpoint.Sqlite(file));
   }
 }

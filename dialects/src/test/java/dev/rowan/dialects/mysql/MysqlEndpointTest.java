@@ -41,10 +41,10 @@ final class MysqlEndpointTest {
   }
 
   private static Endpoint.Mysql overSocket(String query) throws SQLException {
-    return parse("unix(" + ask(overTcp(""), "SELECT @@socket") + ")", query);
+    return parse("unix(" + queryString(overTcp(""), "SELECT @@socket") + ")", query);
   }
 
-  private static String ask(Endpoint.Mysql endpoint, String sql) throws SQLException {
+  private static String queryString(Endpoint.Mysql endpoint, String sql) throws SQLException {
     try (Connection connection = endpoint.server().source().getConnection();
         Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(sql)) {
@@ -59,7 +59,7 @@ final class MysqlEndpointTest {
     String large = "x".repeat(1 << 20);
     String local = "FROM information_schema.processlist WHERE id = connection_id()";
 
-    assertThat(ask(overSocket(query), "SELECT concat(host, '" + large + "') " + local))
+    assertThat(queryString(overSocket(query), "SELECT concat(host, '" + large + "') " + local))
         .isEqualTo("localhost" + large);
   }
 
@@ -82,7 +82,7 @@ final class MysqlEndpointTest {
                 + "&sessionVariables=sql_select_limit=0,div_precision_increment=7;@@SQL_LOG_BIN=0");
 
     String variables =
-        ask(
+        queryString(
             endpoint,
             "SELECT concat_ws('|', @@time_zone, @@div_precision_increment, @@autocommit + 0,"
                 + " @@sql_log_bin + 0, @@sql_mode)");
@@ -114,7 +114,8 @@ final class MysqlEndpointTest {
             .toString();
 
     assertThatThrownBy(() -> overTcp(query.replace("=CA", "=" + other)).openExisting())
-        .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
+        .isInstanceOfSatisfying(
+            LogException.class, e -> assertThat(Outages.isTransient(e)).isFalse())
         .hasMessageContaining(reason)
         .hasMessageNotContaining("s3cret");
   }

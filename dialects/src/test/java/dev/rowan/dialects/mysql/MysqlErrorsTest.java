@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MysqlErrorsTest {
   private static final MysqlErrors ERRORS = new MysqlErrors();
 
-  private static SQLException said(int code) {
+  private static SQLException serverError(int code) {
     return new SQLException("why", "HY000", code);
   }
 
@@ -22,8 +22,8 @@ final class MysqlErrorsTest {
   @ParameterizedTest
   @ValueSource(ints = {1213, 1020, 8002, 9007})
   void deadlockOrWriteConflictIsRetryable(int code) {
-    assertThat(ERRORS.isRetryable(said(code))).isTrue();
-    assertThat(ERRORS.translateAppend(said(code), "appending"))
+    assertThat(ERRORS.isRetryable(serverError(code))).isTrue();
+    assertThat(ERRORS.translateAppend(serverError(code), "appending"))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("appending");
   }
@@ -32,17 +32,17 @@ final class MysqlErrorsTest {
   @ParameterizedTest
   @ValueSource(ints = {1205, 1040, 1041, 1203, 4151})
   void rejectedAppendIsReportedAsUnavailableAndNotRetryable(int code) {
-    assertThat(ERRORS.isRetryable(said(code))).isFalse();
-    assertThat(ERRORS.isLockedOut(said(code))).isEqualTo(code == 1205);
-    assertThat(ERRORS.translateAppend(said(code), "appending"))
+    assertThat(ERRORS.isRetryable(serverError(code))).isFalse();
+    assertThat(ERRORS.isLockTimeout(serverError(code))).isEqualTo(code == 1205);
+    assertThat(ERRORS.translateAppend(serverError(code), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1053, 1317, 1927, 4031, 8501})
   void interruptedAppendHasUnknownOutcome(int code) {
-    assertThat(ERRORS.isRetryable(said(code))).isFalse();
-    assertThat(ERRORS.translateAppend(said(code), "appending"))
+    assertThat(ERRORS.isRetryable(serverError(code))).isFalse();
+    assertThat(ERRORS.translateAppend(serverError(code), "appending"))
         .isInstanceOf(LogException.UnknownOutcome.class);
   }
 
@@ -55,7 +55,7 @@ final class MysqlErrorsTest {
   @ParameterizedTest
   @ValueSource(ints = {1021, 1114})
   void diskOrTableFullErrorIsReportedAsFull(int code) {
-    assertThat(ERRORS.translateAppend(said(code), "appending"))
+    assertThat(ERRORS.translateAppend(serverError(code), "appending"))
         .isInstanceOf(LogException.Full.class);
   }
 
@@ -68,7 +68,7 @@ final class MysqlErrorsTest {
 
   @Test
   void errorMessageMentionsTransactionSizeLimit() {
-    assertThat(ERRORS.translateAppend(said(3100), "appending"))
+    assertThat(ERRORS.translateAppend(serverError(3100), "appending"))
         .hasMessageContaining("group_replication_transaction_size_limit");
   }
 }

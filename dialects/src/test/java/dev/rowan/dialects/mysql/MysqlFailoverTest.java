@@ -30,7 +30,7 @@ final class MysqlFailoverTest {
    * The maximum recovery time. After an outage this long, Kubernetes controllers lose their
    * leadership.
    */
-  private static final Duration BACK_MAX = Duration.ofSeconds(10);
+  private static final Duration RECOVERY_TIME_MAX = Duration.ofSeconds(10);
 
   private static MariaDbServer first;
   private static MariaDbServer second;
@@ -106,7 +106,7 @@ final class MysqlFailoverTest {
       first.execute("SET GLOBAL read_only=1");
       second.execute("SET GLOBAL read_only=0");
       try {
-        appendWithin(BACK_MAX, log, batches.next(batches.put("b", "1")));
+        appendWithin(RECOVERY_TIME_MAX, log, batches.next(batches.put("b", "1")));
 
         assertThat(position(second, database)).isEqualTo(batches.head().position());
         assertThat(position(first, database)).isLessThan(batches.head().position());
@@ -157,7 +157,7 @@ final class MysqlFailoverTest {
         second.execute("START SLAVE SQL_THREAD");
         awaitPosition(second, database, next.expectedPosition());
 
-        appendWithin(BACK_MAX, log, next);
+        appendWithin(RECOVERY_TIME_MAX, log, next);
         assertThat(log.head()).isEqualTo(batches.head());
       } finally {
         second.execute("SET GLOBAL read_only=1");
@@ -175,9 +175,9 @@ final class MysqlFailoverTest {
       try {
         long began = System.nanoTime();
         assertThatThrownBy(() -> log.append(batch)).isInstanceOf(LogException.class);
-        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(BACK_MAX);
+        assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(RECOVERY_TIME_MAX);
       } finally {
-        first.goOn();
+        first.resume();
       }
       await()
           .ignoreExceptionsInstanceOf(LogException.class)

@@ -10,12 +10,12 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.Scanned;
+import dev.rowan.dialects.ScannedLog;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
@@ -104,10 +104,10 @@ final class MysqlLogTest extends ServerLogContract {
     Batch late = new Batch(7, 1, 99, batch.revision(), -1, rows, List.of(), 0);
 
     assertThatThrownBy(() -> log.append(late)).isInstanceOf(LogException.Conflict.class);
-    assertThat(Loaded.from(log).rows()).isEmpty();
+    assertThat(LoadedLog.from(log).rows()).isEmpty();
     log.append(batch);
 
-    assertThat(Scanned.from(log).rows()).isEqualTo(rows);
+    assertThat(ScannedLog.from(log).rows()).isEqualTo(rows);
   }
 
   /** A key may be as large as an entire request (contract section W). */
@@ -274,8 +274,8 @@ final class MysqlLogTest extends ServerLogContract {
         opened.append(next.next(List.of(rows.getLast()), new MetaRow("lease", id, id)));
       }
       opened.defragment();
-      assertThat(Loaded.from(opened).meta()).hasSize(10);
-      assertThat(Scanned.from(opened).rows()).isEqualTo(rows);
+      assertThat(LoadedLog.from(opened).meta()).hasSize(10);
+      assertThat(ScannedLog.from(opened).rows()).isEqualTo(rows);
       assertThat(opened.changesSince(fresh, 100).rows()).isEqualTo(rows);
       assertThat(opened.announce(new InstanceRow(1, 1, "a", List.of()))).hasSize(1);
     } finally {

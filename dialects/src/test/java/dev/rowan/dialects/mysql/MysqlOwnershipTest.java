@@ -2,7 +2,7 @@ package dev.rowan.dialects.mysql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.dialects.server.OwnershipContract;
+import dev.rowan.dialects.server.SchemaCheckContract;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 @Suite.Ci
-final class MysqlOwnershipTest extends OwnershipContract {
+final class MysqlOwnershipTest extends SchemaCheckContract {
   private final String database = Server.newDatabase();
 
   @Override

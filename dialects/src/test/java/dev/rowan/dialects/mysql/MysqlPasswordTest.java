@@ -3,7 +3,7 @@ package dev.rowan.dialects.mysql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.server.PasswordFile;
@@ -17,12 +17,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Suite.Databases
 final class MysqlPasswordTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void newConnectionsUseRotatedPasswordFromFile() throws Exception {
     String database = Server.newDatabase();
-    Path file = Files.writeString(folder.resolve("password"), "p-1-First\n");
+    Path file = Files.writeString(directory.resolve("password"), "p-1-First\n");
     Server.execute("", "CREATE USER IF NOT EXISTS rowan_rotated");
     Server.execute("", "ALTER USER rowan_rotated IDENTIFIED BY 'p-1-First'");
     Server.execute("", "GRANT ALL ON *.* TO rowan_rotated");
@@ -36,7 +36,7 @@ final class MysqlPasswordTest {
       Files.writeString(file, "p-2-Second\n");
 
       // Loading the log opens a new connection.
-      assertThat(Loaded.from(log).head().revision()).isEqualTo(1);
+      assertThat(LoadedLog.from(log).head().revision()).isEqualTo(1);
     }
     Files.writeString(file, "s3cret");
     assertThatThrownBy(() -> Server.open(Server.host(), database, login))

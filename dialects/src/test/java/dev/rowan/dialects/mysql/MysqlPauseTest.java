@@ -10,7 +10,7 @@ import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.Scanned;
+import dev.rowan.dialects.ScannedLog;
 import dev.rowan.harness.Suite;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,8 +51,8 @@ final class MysqlPauseTest {
   void locksOfStalledInstanceAreReleasedQuickly() throws Exception {
     String database = Server.newDatabase();
     try (RevisionLog log = Server.open(database);
-        Valve valve = new Valve(Server.host());
-        RevisionLog paused = Server.open(valve.host(), database, Server.login());
+        BlockingProxy proxy = new BlockingProxy(Server.host());
+        RevisionLog paused = Server.open(proxy.host(), database, Server.login());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       Batch large = largeBatch(new Batches(log.head()));
       Batches batches = new Batches(log.head());
@@ -62,16 +62,16 @@ final class MysqlPauseTest {
             paused.append(large);
             return paused;
           });
-      await().until(valve::isShut);
+      await().until(proxy::isBlocked);
 
       long started = System.nanoTime();
       log.append(batches.next(row));
 
       assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(OTHERS_WAIT_MAX);
-      valve.open();
+      proxy.open();
       assertThatThrownBy(appending::get).hasCauseInstanceOf(LogException.class);
       assertThatThrownBy(() -> paused.append(large)).isInstanceOf(LogException.Conflict.class);
-      assertThat(Scanned.from(log).rows()).containsExactly(row);
+      assertThat(ScannedLog.from(log).rows()).containsExactly(row);
     }
   }
 
@@ -92,14 +92,14 @@ final class MysqlPauseTest {
    * A proxy that stalls after forwarding a given number of bytes, and resumes when {@link #open} is
    * called.
    */
-  private static final class Valve implements AutoCloseable {
+  private static final class BlockingProxy implements AutoCloseable {
     private final String target;
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new ArrayList<>();
     private final AtomicLong left = new AtomicLong(STOPS_AFTER);
     private final AtomicBoolean opened = new AtomicBoolean();
 
-    Valve(String target) throws IOException {
+    BlockingProxy(String target) throws IOException {
       this.target = target;
       Thread.ofVirtual().start(this::accept);
     }
@@ -108,7 +108,7 @@ final class MysqlPauseTest {
       return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    boolean isShut() {
+    boolean isBlocked() {
       return left.get() <= 0;
     }
 

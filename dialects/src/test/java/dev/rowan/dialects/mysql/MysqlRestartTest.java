@@ -60,7 +60,7 @@ final class MysqlRestartTest {
       Batches batches = new Batches(log.head());
       Batch rejected = batches.next(batches.put("a", "1".repeat(5 << 20)));
 
-      ServerLogContract.assertRejectedAlone(log, rejected, "max_allowed_packet");
+      ServerLogContract.assertOnlyThisBatchIsRejected(log, rejected, "max_allowed_packet");
     }
   }
 

@@ -52,8 +52,8 @@ final class MysqlServerTest {
   void readOnlyServerIsDetectedFromItsVariables(String variable, String value) {
     String other = value.equals("ON") ? "OFF" : "ON";
 
-    assertThat(new MysqlSettings(Map.of(variable, value)).takesWrites()).isFalse();
-    assertThat(new MysqlSettings(Map.of(variable, other)).takesWrites()).isTrue();
+    assertThat(new MysqlSettings(Map.of(variable, value)).acceptsWrites()).isFalse();
+    assertThat(new MysqlSettings(Map.of(variable, other)).acceptsWrites()).isTrue();
   }
 
   @ParameterizedTest

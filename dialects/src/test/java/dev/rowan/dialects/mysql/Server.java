@@ -1,9 +1,8 @@
 package dev.rowan.dialects.mysql;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.MysqlServer;
 import java.nio.file.Path;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batches;
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RevisionLog;
-import dev.rowan.dialects.Scanned;
+import dev.rowan.dialects.ScannedLog;
 import dev.rowan.harness.Suite;
 import java.util.List;
 import java.util.Map;
@@ -46,8 +46,8 @@ final class PostgresCutResultsTest {
 
     try (RevisionLog log = Server.open(Server.host(), database, Map.of("user", database))) {
       String lack = "returned " + counts + " rows of the table " + table;
-      assertThatThrownBy(() -> Loaded.from(log)).hasMessageContaining(lack);
-      assertThatThrownBy(() -> Scanned.from(log)).hasMessageContaining(lack);
+      assertThatThrownBy(() -> LoadedLog.from(log)).hasMessageContaining(lack);
+      assertThatThrownBy(() -> ScannedLog.from(log)).hasMessageContaining(lack);
     }
   }
 }

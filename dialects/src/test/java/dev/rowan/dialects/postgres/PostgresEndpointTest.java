@@ -30,7 +30,7 @@ final class PostgresEndpointTest {
   private static final String USER = "listed";
   private static final String SERVER = "postgres://postgres@" + Server.host() + "/";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @BeforeAll
   static void create() throws Exception {
@@ -39,10 +39,10 @@ final class PostgresEndpointTest {
   }
 
   private Endpoint.Postgres parse(String url, Map<String, String> env) {
-    return (Endpoint.Postgres) Endpoint.parse(url, folder, Map.of(), env);
+    return (Endpoint.Postgres) Endpoint.parse(url, directory, Map.of(), env);
   }
 
-  static String ask(Endpoint.Postgres endpoint, String sql) throws SQLException {
+  static String queryString(Endpoint.Postgres endpoint, String sql) throws SQLException {
     try (Connection connection = endpoint.server().source().getConnection();
         Statement statement = connection.createStatement();
         ResultSet result = statement.executeQuery(sql)) {
@@ -51,14 +51,14 @@ final class PostgresEndpointTest {
     }
   }
 
-  private String socketFolder() throws SQLException {
-    return ask(parse(SERVER + "postgres", Map.of()), "SHOW unix_socket_directories");
+  private String socketDirectory() throws SQLException {
+    return queryString(parse(SERVER + "postgres", Map.of()), "SHOW unix_socket_directories");
   }
 
   private Endpoint.Postgres overSocket(String query) throws SQLException {
     return parse(
         "postgres://postgres@/postgres?host=%s&port=%d%s"
-            .formatted(socketFolder(), Server.port(), query),
+            .formatted(socketDirectory(), Server.port(), query),
         Map.of());
   }
 
@@ -71,7 +71,8 @@ final class PostgresEndpointTest {
   })
   void serverWithoutRequiredSecurityIsRejected(String variable, String value) {
     assertThatThrownBy(() -> parse(SERVER + "postgres", Map.of(variable, value)).open(false))
-        .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
+        .isInstanceOfSatisfying(
+            LogException.class, e -> assertThat(Outages.isTransient(e)).isFalse())
         .hasMessageContaining(variable);
   }
 
@@ -85,13 +86,15 @@ final class PostgresEndpointTest {
                 "PGOPTIONS", "-c synchronous_commit=off --lock-timeout=1s -c work_mem=9MB"));
 
     String settings =
-        ask(
+        queryString(
             endpoint,
             "SELECT array_to_string(array(SELECT current_setting(unnest(array['lock_timeout',"
                 + " 'my.text', 'work_mem', 'TimeZone']))), '|')");
 
     assertThat(settings).isEqualTo("7s|a b\\|9MB|Asia/Tokyo");
-    assertThat(ask(endpoint, "SELECT source FROM pg_settings WHERE name = 'synchronous_commit'"))
+    assertThat(
+            queryString(
+                endpoint, "SELECT source FROM pg_settings WHERE name = 'synchronous_commit'"))
         .isNotEqualTo("client");
     assertThat(endpoint.warnings())
         .hasSize(2)
@@ -101,7 +104,8 @@ final class PostgresEndpointTest {
   @Test
   void unknownServerSettingIsRejected() {
     assertThatThrownBy(() -> parse(SERVER + "postgres?lock_timout=1", Map.of()).open(false))
-        .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
+        .isInstanceOfSatisfying(
+            LogException.class, e -> assertThat(Outages.isTransient(e)).isFalse())
         .hasMessageContaining("lock_timout");
   }
 
@@ -110,19 +114,19 @@ final class PostgresEndpointTest {
   void passfileToleratesByteOrderMarkUtf16AndTrailingSpace(
       Charset encoding, String mark, String space) throws Exception {
     String line = "localhost:%d:other:%s:s3\\:cr\\\\t".formatted(Server.port(), USER);
-    Path file = folder.resolve("data");
+    Path file = directory.resolve("data");
     Files.write(file, (mark + line + space + "\r\n*:*:*:another:p").getBytes(encoding));
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("r--r--r--"));
-    Files.createSymbolicLink(folder.resolve(".pgpass"), file);
-    Map<String, String> env = Map.of("HOME", folder.toString(), "PGUSER", USER);
+    Files.createSymbolicLink(directory.resolve(".pgpass"), file);
+    Map<String, String> env = Map.of("HOME", directory.toString(), "PGUSER", USER);
 
-    assertThat(ask(parse("postgres://" + Server.host() + "/postgres", env), "SELECT user"))
+    assertThat(queryString(parse("postgres://" + Server.host() + "/postgres", env), "SELECT user"))
         .isEqualTo(USER);
   }
 
   @Test
   void errorMentionsPassfileIfNoLineMatches() throws Exception {
-    Path file = Files.writeString(folder.resolve("passfile"), "elsewhere:*:*:*:s3cret\n");
+    Path file = Files.writeString(directory.resolve("passfile"), "elsewhere:*:*:*:s3cret\n");
     String url = "postgres://" + USER + "@" + Server.host() + "/postgres?passfile=" + file;
 
     assertThatThrownBy(() -> parse(url, Map.of()).open(false))
@@ -134,7 +138,8 @@ final class PostgresEndpointTest {
   void largeValueRoundTripsOverUnixSocket() throws Exception {
     String large = "x".repeat(1 << 20);
 
-    assertThat(ask(overSocket(""), "SELECT '" + large + "' WHERE inet_client_addr() IS NULL"))
+    assertThat(
+            queryString(overSocket(""), "SELECT '" + large + "' WHERE inet_client_addr() IS NULL"))
         .isEqualTo(large);
   }
 
@@ -151,18 +156,20 @@ final class PostgresEndpointTest {
 
   @Test
   void requirepeerChecksOwnerOfServerProcess() throws Exception {
-    assertThat(ask(overSocket("&requirepeer=" + PostgresServer.systemUser()), "SELECT 1"))
+    assertThat(queryString(overSocket("&requirepeer=" + PostgresServer.systemUser()), "SELECT 1"))
         .isEqualTo("1");
     assertThatThrownBy(() -> overSocket("&requirepeer=another").open(false))
-        .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isFalse())
+        .isInstanceOfSatisfying(
+            LogException.class, e -> assertThat(Outages.isTransient(e)).isFalse())
         .hasMessageContaining("requirepeer=another");
   }
 
   @Test
   void missingSocketCausesTransientErrorWithItsPath() {
-    assertThatThrownBy(() -> parse("postgres:///d?host=" + folder, Map.of()).open(false))
-        .isInstanceOfSatisfying(LogException.class, e -> assertThat(Outages.mayPass(e)).isTrue())
-        .hasMessageContaining(folder + "/.s.PGSQL.5432");
+    assertThatThrownBy(() -> parse("postgres:///d?host=" + directory, Map.of()).open(false))
+        .isInstanceOfSatisfying(
+            LogException.class, e -> assertThat(Outages.isTransient(e)).isTrue())
+        .hasMessageContaining(directory + "/.s.PGSQL.5432");
   }
 
   /** Creates a store and advances its head, as if it had been written to. */
@@ -185,9 +192,10 @@ final class PostgresEndpointTest {
 
     assertThat(position(parse(SERVER, Map.of("PGDATABASE", other)))).isEqualTo(7);
     assertThat(position(parse(SERVER, Map.of("PGOPTIONS", "-c search_path=k3s")))).isEqualTo(7);
-    assertThat(position(parse(url, Map.of("PGHOST", folder.toString())))).isEqualTo(7);
-    assertThat(position(parse(url, Map.of("PGHOST", socketFolder())))).isEqualTo(7);
-    assertThat(parse(url, Map.of("PGHOST", folder.toString())).isElsewhere()).isTrue();
+    assertThat(position(parse(url, Map.of("PGHOST", directory.toString())))).isEqualTo(7);
+    assertThat(position(parse(url, Map.of("PGHOST", socketDirectory())))).isEqualTo(7);
+    assertThat(parse(url, Map.of("PGHOST", directory.toString())).isInAlternativeLocation())
+        .isTrue();
     assertThat(parse(SERVER + other, Map.of()).findStore(List.of())).isNull();
 
     fill(parse(SERVER + other, Map.of()), "public");

@@ -19,11 +19,11 @@ import org.postgresql.util.ServerErrorMessage;
 final class PostgresErrorsTest {
   private static final PostgresErrors ERRORS = new PostgresErrors();
 
-  private static SQLException said(String state) {
-    return said("ERROR", state);
+  private static SQLException serverError(String state) {
+    return serverError("ERROR", state);
   }
 
-  private static SQLException said(String severity, String state) {
+  private static SQLException serverError(String severity, String state) {
     return new PSQLException(new ServerErrorMessage("S" + severity + "\0C" + state + "\0Mwhy\0"));
   }
 
@@ -31,8 +31,8 @@ final class PostgresErrorsTest {
   @ParameterizedTest
   @ValueSource(strings = {"40001", "40P01"})
   void serializationFailureAndDeadlockAreRetryable(String state) {
-    assertThat(ERRORS.isRetryable(said(state))).isTrue();
-    assertThat(ERRORS.translateAppend(said(state), "appending"))
+    assertThat(ERRORS.isRetryable(serverError(state))).isTrue();
+    assertThat(ERRORS.translateAppend(serverError(state), "appending"))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("appending");
   }
@@ -40,8 +40,8 @@ final class PostgresErrorsTest {
   @ParameterizedTest
   @ValueSource(strings = {"53300", "57014", "55P03", "55000", "25P02"})
   void ordinaryServerErrorIsReportedAsUnavailable(String state) {
-    assertThat(ERRORS.isRetryable(said(state))).isFalse();
-    assertThat(ERRORS.translateAppend(said(state), "appending"))
+    assertThat(ERRORS.isRetryable(serverError(state))).isFalse();
+    assertThat(ERRORS.translateAppend(serverError(state), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
   }
 
@@ -52,8 +52,8 @@ final class PostgresErrorsTest {
   @ParameterizedTest
   @ValueSource(strings = {"57P01", "57P02", "08006", "08P01", "40003"})
   void shutdownOrLostConnectionMeansUnknownOutcome(String state) {
-    assertThat(ERRORS.isRetryable(said(state))).isFalse();
-    assertThat(ERRORS.translateAppend(said(state), "appending"))
+    assertThat(ERRORS.isRetryable(serverError(state))).isFalse();
+    assertThat(ERRORS.translateAppend(serverError(state), "appending"))
         .isInstanceOf(LogException.UnknownOutcome.class);
   }
 
@@ -64,7 +64,7 @@ final class PostgresErrorsTest {
   @ParameterizedTest
   @CsvSource({"FATAL, 58000", "FATAL, XX000", "FATAL, 53300", "PANIC, 58030", "PANIC, 53100"})
   void fatalOrPanicErrorMeansUnknownOutcome(String severity, String state) {
-    assertThat(ERRORS.translateAppend(said(severity, state), "appending"))
+    assertThat(ERRORS.translateAppend(serverError(severity, state), "appending"))
         .isInstanceOf(LogException.UnknownOutcome.class);
   }
 
@@ -74,7 +74,7 @@ final class PostgresErrorsTest {
    */
   @Test
   void errorFollowedByLostConnectionMeansUnknownOutcome() {
-    SQLException error = said("58000");
+    SQLException error = serverError("58000");
     error.setNextException(new PSQLException("lost", PSQLState.CONNECTION_FAILURE));
 
     assertThat(ERRORS.translateAppend(error, "appending"))
@@ -84,7 +84,7 @@ final class PostgresErrorsTest {
   /** The server terminates the session of an instance that stalls while holding the write lock. */
   @Test
   void idleInTransactionTimeoutIsReportedAsUnavailable() {
-    assertThat(ERRORS.translateAppend(said("FATAL", "25P03"), "appending"))
+    assertThat(ERRORS.translateAppend(serverError("FATAL", "25P03"), "appending"))
         .isInstanceOf(LogException.Unavailable.class);
   }
 
@@ -108,7 +108,7 @@ final class PostgresErrorsTest {
 
   @Test
   void diskFullErrorIsReportedAsFull() {
-    assertThat(ERRORS.translateAppend(said("53100"), "appending"))
+    assertThat(ERRORS.translateAppend(serverError("53100"), "appending"))
         .isInstanceOf(LogException.Full.class);
   }
 
@@ -119,23 +119,23 @@ final class PostgresErrorsTest {
   @ParameterizedTest
   @ValueSource(strings = {"head", "meta"})
   void duplicateKeyInUpsertIsRetryable(String table) {
-    SQLException met = said("ERROR\0t" + table, "23505");
+    SQLException met = serverError("ERROR\0t" + table, "23505");
 
     assertThat(ERRORS.isRetryable(met)).isTrue();
     assertThat(ERRORS.translateAppend(met, "appending"))
         .isInstanceOf(LogException.Unavailable.class);
-    assertThat(ERRORS.isRetryable(said("ERROR\0tlog", "23505"))).isFalse();
-    assertThat(ERRORS.translateAppend(said("ERROR\0tlog", "23505"), "appending"))
+    assertThat(ERRORS.isRetryable(serverError("ERROR\0tlog", "23505"))).isFalse();
+    assertThat(ERRORS.translateAppend(serverError("ERROR\0tlog", "23505"), "appending"))
         .isInstanceOf(LogException.Corrupt.class);
   }
 
   @Test
   void valuesThatTheServerCannotStoreAreRejected() {
-    assertThat(ERRORS.translateAppend(said("22021"), "appending"))
+    assertThat(ERRORS.translateAppend(serverError("22021"), "appending"))
         .isInstanceOf(LogException.Rejected.class);
-    assertThat(ERRORS.translateAppend(said("ERROR\0tmeta", "54000"), "appending"))
+    assertThat(ERRORS.translateAppend(serverError("ERROR\0tmeta", "54000"), "appending"))
         .isInstanceOf(LogException.Rejected.class);
-    assertThat(ERRORS.translateAppend(said("54000"), "appending"))
+    assertThat(ERRORS.translateAppend(serverError("54000"), "appending"))
         .as("the server takes no more transactions before it is vacuumed")
         .isInstanceOf(LogException.Unavailable.class);
   }
@@ -143,7 +143,7 @@ final class PostgresErrorsTest {
   @ParameterizedTest
   @ValueSource(strings = {"42P01", "23505", "XX001"})
   void damagedSchemaOrDataIsReportedAsCorrupt(String state) {
-    assertThat(ERRORS.translateAppend(said(state), "appending"))
+    assertThat(ERRORS.translateAppend(serverError(state), "appending"))
         .isInstanceOf(LogException.Corrupt.class);
   }
 }

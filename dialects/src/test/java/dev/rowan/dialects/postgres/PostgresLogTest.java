@@ -15,7 +15,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.server.ServerLogContract;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -91,13 +91,13 @@ final class PostgresLogTest extends ServerLogContract {
   @Test
   void appendNotifiesOnlyOtherInstances() throws Exception {
     Duration soon = Duration.ofMillis(100);
-    Duration atLast = Duration.ofSeconds(20);
+    Duration longTimeout = Duration.ofSeconds(20);
     try (SharedLog other = open()) {
       assertThat(log.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
       assertThat(other.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
       log.append(batches.next(batches.put("a", "1")));
 
-      assertThat(other.awaitAppend(atLast)).isEqualTo(batches.head().position());
+      assertThat(other.awaitAppend(longTimeout)).isEqualTo(batches.head().position());
       assertThat(log.awaitAppend(soon)).isEqualTo(SharedLog.NO_NOTIFICATION);
     }
   }
@@ -109,15 +109,15 @@ final class PostgresLogTest extends ServerLogContract {
       assertThat(take(log)).isNotNull();
       assertThat(take(other)).isNull();
       other.append(batches.next(batches.put("a", "1")));
-      log.endTurn();
+      log.releaseWriteLock();
 
-      Changes changes = Objects.requireNonNull(other.takeTurn(before, 100));
+      Changes changes = Objects.requireNonNull(other.acquireWriteLock(before, 100));
       assertThat(changes.head()).isEqualTo(batches.head());
       assertThat(changes.rows()).hasSize(1);
-      other.endTurn();
-      other.endTurn();
+      other.releaseWriteLock();
+      other.releaseWriteLock();
       assertThat(take(log)).isNotNull();
-      log.endTurn();
+      log.releaseWriteLock();
     }
   }
 
@@ -129,9 +129,9 @@ final class PostgresLogTest extends ServerLogContract {
 
       Changes changes = Objects.requireNonNull(take(other));
       assertThat(changes.head()).isEqualTo(batches.head());
-      log.endTurn();
+      log.releaseWriteLock();
       assertThat(take(log)).as("it has ended its own turn only").isNull();
-      other.endTurn();
+      other.releaseWriteLock();
     }
   }
 
@@ -170,8 +170,8 @@ final class PostgresLogTest extends ServerLogContract {
       }
       other.append(batches.next(written));
 
-      Changes page = Objects.requireNonNull(log.takeTurn(before, rowsMax));
-      log.endTurn();
+      Changes page = Objects.requireNonNull(log.acquireWriteLock(before, rowsMax));
+      log.releaseWriteLock();
 
       assertThat(page.rows()).hasSize(first);
       List<LogRow> read = new ArrayList<>(page.rows());
@@ -188,11 +188,11 @@ final class PostgresLogTest extends ServerLogContract {
   void appendSucceedsAfterLargeCatchUpUnderWriteLock() throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
-      for (int i = 0; i <= Rendered.VALUE_ROWS; i++) {
+      for (int i = 0; i <= RenderedStatement.VALUE_ROWS; i++) {
         other.append(batches.next(batches.put("a", "" + i)));
       }
-      Changes changes = Objects.requireNonNull(log.takeTurn(before, 1_000));
-      assertThat(changes.rows()).hasSize(Rendered.VALUE_ROWS + 1);
+      Changes changes = Objects.requireNonNull(log.acquireWriteLock(before, 1_000));
+      assertThat(changes.rows()).hasSize(RenderedStatement.VALUE_ROWS + 1);
       log.append(batches.next(batches.put("b", "1")));
       assertThat(other.head()).isEqualTo(batches.head());
     }
@@ -203,15 +203,15 @@ final class PostgresLogTest extends ServerLogContract {
     try (SharedLog other = open()) {
       assertThat(take(log)).isNotNull();
       await().until(() -> take(other) != null);
-      other.endTurn();
-      log.endTurn();
+      other.releaseWriteLock();
+      log.releaseWriteLock();
       assertThat(take(log)).isNotNull();
-      log.endTurn();
+      log.releaseWriteLock();
     }
   }
 
   private @Nullable Changes take(SharedLog instance) {
-    return instance.takeTurn(batches.head(), 100);
+    return instance.acquireWriteLock(batches.head(), 100);
   }
 
   @Test
@@ -233,13 +233,13 @@ final class PostgresLogTest extends ServerLogContract {
               + " AND datname = '"
               + database
               + "'");
-      long told = SharedLog.NO_NOTIFICATION;
-      for (int i = 0; told == SharedLog.NO_NOTIFICATION && i < 600; i++) {
+      long notifiedPosition = SharedLog.NO_NOTIFICATION;
+      for (int i = 0; notifiedPosition == SharedLog.NO_NOTIFICATION && i < 600; i++) {
         log.append(batches.next(batches.put("a", "1")));
-        told = other.awaitAppend(soon);
+        notifiedPosition = other.awaitAppend(soon);
       }
 
-      assertThat(told).isEqualTo(batches.head().position());
+      assertThat(notifiedPosition).isEqualTo(batches.head().position());
     }
   }
 

@@ -2,7 +2,7 @@ package dev.rowan.dialects.postgres;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.dialects.server.OwnershipContract;
+import dev.rowan.dialects.server.SchemaCheckContract;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
@@ -10,7 +10,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Test;
 
 @Suite.Ci
-final class PostgresOwnershipTest extends OwnershipContract {
+final class PostgresOwnershipTest extends SchemaCheckContract {
   private final String database = Server.newDatabase();
 
   @Override

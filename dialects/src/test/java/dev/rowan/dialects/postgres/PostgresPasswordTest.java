@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class PostgresPasswordTest {
   private static final String USER = "rotating";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final String database = Server.newDatabase();
   private Path file;
 
@@ -30,7 +30,7 @@ final class PostgresPasswordTest {
 
   @BeforeEach
   void first() throws Exception {
-    file = folder.resolve("password");
+    file = directory.resolve("password");
     Files.writeString(file, "first\n");
     change("first");
   }
@@ -41,7 +41,7 @@ final class PostgresPasswordTest {
 
   private RevisionLog open(String options) throws LogException {
     String endpoint = "postgres://" + USER + "@" + Server.host() + "/" + database + options;
-    return Endpoint.parse(endpoint, folder).open(false);
+    return Endpoint.parse(endpoint, directory).open(false);
   }
 
   @Test
@@ -75,7 +75,7 @@ final class PostgresPasswordTest {
   /** Uses libpq's password file, which the driver can also locate through PGPASSFILE. */
   @Test
   void pgpassFileIsReadForEachConnection() throws Exception {
-    Path all = folder.resolve("pgpass");
+    Path all = directory.resolve("pgpass");
     Files.writeString(all, "*:*:*:" + USER + ":first\n");
     Files.setPosixFilePermissions(all, PosixFilePermissions.fromString("rw-------"));
     System.setProperty("org.postgresql.pgpassfile", all.toString());

@@ -46,8 +46,8 @@ final class PostgresSchemaTest {
       Batches ones = new Batches(one.head());
       Batches others = new Batches(other.head());
 
-      assertThat(one.takeTurn(one.head(), 100)).isNotNull();
-      assertThat(other.takeTurn(other.head(), 100)).as("each store has a turn").isNotNull();
+      assertThat(one.acquireWriteLock(one.head(), 100)).isNotNull();
+      assertThat(other.acquireWriteLock(other.head(), 100)).as("each store has a turn").isNotNull();
       one.append(ones.next(ones.put("a", "1")));
       other.append(others.next(others.put("b", "1"), others.put("c", "1")));
 
@@ -158,7 +158,7 @@ final class PostgresSchemaTest {
       older.setAutoCommit(false);
       older.createStatement().execute("SELECT pg_advisory_xact_lock(" + 0x526f77616e547572L + ")");
 
-      assertThat(log.takeTurn(log.head(), 100)).isNull();
+      assertThat(log.acquireWriteLock(log.head(), 100)).isNull();
     }
   }
 }

@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.harness.Suite;
 import java.sql.SQLException;
@@ -60,7 +60,7 @@ final class PostgresSpaceTest {
     await()
         .atMost(Duration.ofSeconds(30))
         .untilAsserted(() -> {
-          LogUpkeep.LogSize size = log.size();
+          LogMaintenance.LogSize size = log.size();
           assertThat(size.bytesInUse()).isBetween(from, to).isLessThanOrEqualTo(size.bytes());
         });
   }
@@ -102,9 +102,11 @@ final class PostgresSpaceTest {
   void prunedRowsCountAsFreeSpaceAfterDefragmentation() throws Exception {
     List<LogRow> rows = append(1500);
     append(16);
-    for (int i = 0; i < ROWS; i += LogUpkeep.PRUNE_ROWS_MAX) {
+    for (int i = 0; i < ROWS; i += LogMaintenance.PRUNE_ROWS_MAX) {
       log.prune(
-          rows.subList(i, i + LogUpkeep.PRUNE_ROWS_MAX).stream().mapToLong(LogRow::id).toArray());
+          rows.subList(i, i + LogMaintenance.PRUNE_ROWS_MAX).stream()
+              .mapToLong(LogRow::id)
+              .toArray());
     }
 
     log.defragment();

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.Repeating;
+import dev.rowan.dialects.RepeatingTask;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.harness.Suite;
 import java.sql.SQLException;
@@ -33,7 +33,7 @@ final class PostgresStandbyTest {
   private final String theirs = Server.newDatabase();
   private SharedLog log;
   private Batches batches;
-  private Repeating notifying;
+  private RepeatingTask notifying;
 
   /**
    * Another application sends a notification and commits. That commit waits for the standby
@@ -48,18 +48,18 @@ final class PostgresStandbyTest {
     Server.execute("postgres", "ALTER SYSTEM SET synchronous_standby_names = 'missing'");
     Server.execute("postgres", "SELECT pg_reload_conf()");
     String commit = "SET synchronous_commit = on; INSERT INTO theirs VALUES (1); NOTIFY theirs";
-    notifying = new Repeating(() -> Server.execute(theirs, commit));
+    notifying = new RepeatingTask(() -> Server.execute(theirs, commit));
     await().until(() -> waiting(theirs, STANDBY) == 1);
   }
 
-  private static void waitForNoStandby() throws SQLException {
+  private static void disableSynchronousStandby() throws SQLException {
     Server.execute("postgres", "ALTER SYSTEM RESET synchronous_standby_names");
     Server.execute("postgres", "SELECT pg_reload_conf()");
   }
 
   @AfterEach
   void stop() throws SQLException {
-    waitForNoStandby();
+    disableSynchronousStandby();
     notifying.close();
     log.close();
   }
@@ -110,7 +110,7 @@ final class PostgresStandbyTest {
       await().until(() -> log.head().equals(batches.head()));
       assertThatThrownBy(() -> waiting.append(batch)).isInstanceOf(LogException.class);
 
-      waitForNoStandby();
+      disableSynchronousStandby();
       await()
           .ignoreExceptionsInstanceOf(LogException.class)
           .until(() -> {

@@ -1,18 +1,18 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.KineTable;
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.harness.Suite;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -61,7 +61,7 @@ final class PostgresTimeoutsTest {
    * Asserts that the call succeeds even though a table lock blocks it for twice the configured
    * timeout.
    */
-  private void outlastsTimeouts(String table, Callable<?> call) throws Exception {
+  private void assertExemptFromTimeouts(String table, Callable<?> call) throws Exception {
     String waiting =
         "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
             + " AND now() - query_start > interval '1 s' AND datname = '"
@@ -82,7 +82,7 @@ final class PostgresTimeoutsTest {
 
   @Test
   void defragmentationIsExemptFromServerTimeouts() throws Exception {
-    outlastsTimeouts("log", () -> log.defragment());
+    assertExemptFromTimeouts("log", () -> log.defragment());
   }
 
   /**
@@ -99,7 +99,7 @@ final class PostgresTimeoutsTest {
   @ValueSource(strings = {"false", "true"})
   void loadingTheLogIsExemptFromServerTimeouts(String pooler) throws Exception {
     try (FailoverLog loading = open(pooler)) {
-      outlastsTimeouts("log", () -> Loaded.from(loading));
+      assertExemptFromTimeouts("log", () -> LoadedLog.from(loading));
     }
   }
 
@@ -108,12 +108,12 @@ final class PostgresTimeoutsTest {
   void bulkLoadIsExemptFromServerTimeouts(String pooler) throws Exception {
     Batches rows = new Batches(log.head());
     try (FailoverLog empty = open(pooler)) {
-      outlastsTimeouts(
+      assertExemptFromTimeouts(
           "log",
           () -> {
-            try (Filling filling = empty.fill()) {
-              filling.add(List.of(rows.put("a", "1")), List.of());
-              return filling.finish(2, -1, 1);
+            try (BulkLoad bulkLoad = empty.beginBulkLoad()) {
+              bulkLoad.add(List.of(rows.put("a", "1")), List.of());
+              return bulkLoad.finish(2, -1, 1);
             }
           });
     }
@@ -125,7 +125,7 @@ final class PostgresTimeoutsTest {
     Server.execute(database, "CREATE TABLE kine (id BIGSERIAL PRIMARY KEY)");
     Endpoint endpoint = new Endpoint.Postgres(Server.host(), database, Server.login());
 
-    outlastsTimeouts(
+    assertExemptFromTimeouts(
         "kine",
         () -> {
           try (KineTable kine = endpoint.openKine()) {
@@ -183,7 +183,7 @@ final class PostgresTimeoutsTest {
     try (FailoverLog limited = Server.open(database);
         Connection holder = Server.connect(database)) {
       holder.setAutoCommit(false);
-      assertThat(limited.takeTurn(limited.head(), 100)).isNotNull();
+      assertThat(limited.acquireWriteLock(limited.head(), 100)).isNotNull();
       holder.createStatement().execute("LOCK TABLE log IN SHARE MODE");
 
       assertThatThrownBy(() -> limited.append(batch)).isInstanceOf(LogException.Unavailable.class);

@@ -105,7 +105,7 @@ final class PostgresTlsTest {
       env.put(parts[0], parts[1]);
     }
     String url = "postgres://postgres@" + host + ":" + server.port() + "/postgres";
-    return PostgresEndpointTest.ask(
+    return PostgresEndpointTest.queryString(
         (Endpoint.Postgres) Endpoint.parse(url, files, Map.of(), env),
         "SELECT concat(version, client_dn) FROM pg_stat_ssl WHERE pid = pg_backend_pid()");
   }

@@ -53,8 +53,8 @@ final class Relay implements AutoCloseable {
         if (!vanished) {
           Socket server = new Socket("localhost", Server.port());
           sockets.add(server);
-          Thread.ofVirtual().start(() -> carry(client, server));
-          Thread.ofVirtual().start(() -> carry(server, client));
+          Thread.ofVirtual().start(() -> forward(client, server));
+          Thread.ofVirtual().start(() -> forward(server, client));
         }
       }
     } catch (IOException e) {
@@ -62,7 +62,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  private void carry(Socket from, Socket to) {
+  private void forward(Socket from, Socket to) {
     byte[] bytes = new byte[8192];
     try (from;
         to) {

@@ -1,8 +1,7 @@
 package dev.rowan.dialects.postgres;
 
-import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.harness.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -53,7 +53,7 @@ final class HostsTest {
       }
 
       @Override
-      public boolean takesWrites(Connection connection) {
+      public boolean acceptsWrites(Connection connection) {
         return true;
       }
 
@@ -163,7 +163,7 @@ final class HostsTest {
     try (var election = new Hosts(List.of("one", "other"), dialect(Primary.ANY, false))) {
       election.connect(this::login).connection().close();
 
-      election.lockedOut();
+      election.lockTimedOut();
 
       try (Connection chosen = election.connect(this::login).connection()) {
         assertThat(hosts.get(chosen)).isEqualTo("other");

@@ -14,13 +14,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class PasswordFileTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path path;
   private PasswordFile file;
 
   @BeforeEach
   void name() {
-    path = folder.resolve("password");
+    path = directory.resolve("password");
     file = new PasswordFile(path);
   }
 

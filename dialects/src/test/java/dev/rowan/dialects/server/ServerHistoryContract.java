@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.History;
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogFixture;
 import dev.rowan.dialects.LogRow;
@@ -182,7 +182,7 @@ public interface ServerHistoryContract extends LogFixture {
     assertThat(history.rows(ids)).isEqualTo(rows);
     long bytes = rows.stream().mapToLong(row -> row.key().size() + row.value().size()).sum();
     assertThat(history.state()).isEqualTo(new History.State(1, bytes, List.of()));
-    assertThat(Loaded.from(log()).rows()).isEmpty();
+    assertThat(LoadedLog.from(log()).rows()).isEmpty();
   }
 
   private static int moveAll(RevisionLog log, long[] ids) throws LogException {

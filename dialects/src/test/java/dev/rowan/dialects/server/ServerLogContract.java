@@ -7,25 +7,24 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
+import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.BulkLoadContract;
 import dev.rowan.dialects.CommitLog;
-import dev.rowan.dialects.Filling;
-import dev.rowan.dialects.FillingContract;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.InstanceRow;
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.Repeating;
+import dev.rowan.dialects.RepeatingTask;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
 import dev.rowan.dialects.RowId;
-import dev.rowan.dialects.SharedLog;
+import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
-import dev.rowan.dialects.failover.Span;
-import dev.rowan.dialects.sql.Rendered;
+import dev.rowan.dialects.sql.RenderedStatement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -45,7 +44,7 @@ import org.slf4j.LoggerFactory;
 
 /** The contract for a log on a database server, to which several instances append. */
 public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
-    implements FillingContract, ServerHistoryContract {
+    implements BulkLoadContract, ServerHistoryContract {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLogContract.class);
 
   protected final String database;
@@ -123,7 +122,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
       }
     }
 
-    Loaded loaded = Loaded.from(log);
+    LoadedLog loaded = LoadedLog.from(log);
     assertThat(loaded.rows())
         .extracting(LogRow::revision)
         .containsExactlyElementsOf(
@@ -132,7 +131,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   }
 
   /** Asserts that an unstorable batch is rejected and that the next batch succeeds. */
-  public static void assertRejectedAlone(RevisionLog log, Batch rejected, String why)
+  public static void assertOnlyThisBatchIsRejected(RevisionLog log, Batch rejected, String why)
       throws LogException {
     assertThatThrownBy(() -> log.append(rejected))
         .isInstanceOf(LogException.Rejected.class)
@@ -180,7 +179,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     int rounds = 400;
     int unknown = 0;
     List<Long> acknowledged = new ArrayList<>();
-    try (Repeating killer = new Repeating(this::killSession)) {
+    try (RepeatingTask killer = new RepeatingTask(this::killSession)) {
       for (int i = 0; i < rounds || killer.runs() < 20 || unknown == 0; i++) {
         LogRow first = batches.put("a", "1");
         LogRow second = batches.sameRevision(first, "b");
@@ -192,7 +191,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     }
 
     // The pool may not have noticed yet that its last connections were killed.
-    Loaded loaded = await().ignoreExceptions().until(() -> Loaded.from(log), found -> true);
+    LoadedLog loaded = await().ignoreExceptions().until(() -> LoadedLog.from(log), found -> true);
     assertThat(loaded.rows()).extracting(LogRow::id).isEqualTo(acknowledged);
     assertThat(loaded.head()).isEqualTo(batches.head());
   }
@@ -265,15 +264,15 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   void bulkLoadIsRejectedIfAnInstanceAppendsFirst() throws Exception {
     LogRow row = batches.put("a", "1");
     try (FailoverLog other = open();
-        Filling filling = log.fill()) {
-      filling.add(List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0)), List.of());
+        BulkLoad bulkLoad = log.beginBulkLoad()) {
+      bulkLoad.add(List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0)), List.of());
       other.append(batches.next(row));
 
-      assertThatThrownBy(() -> filling.finish(9, -1, 8)).isInstanceOf(LogException.Conflict.class);
+      assertThatThrownBy(() -> bulkLoad.finish(9, -1, 8)).isInstanceOf(LogException.Conflict.class);
     }
 
     assertThat(log.head()).isEqualTo(batches.head());
-    assertThat(Loaded.from(log).rows()).extracting(LogRow::id).containsExactly(row.id());
+    assertThat(LoadedLog.from(log).rows()).extracting(LogRow::id).containsExactly(row.id());
   }
 
   @Test
@@ -281,8 +280,8 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     LogRow row = batches.put("a", "1");
     List<LogRow> rows = List.of(new LogRow(RowId.of(9, 0), row.key(), row.value(), 9, 1, 0));
     try (FailoverLog other = open();
-        Filling late = log.fill()) {
-      try (Filling first = other.fill()) {
+        BulkLoad late = log.beginBulkLoad()) {
+      try (BulkLoad first = other.beginBulkLoad()) {
         first.add(rows, List.of());
         first.finish(9, -1, 8);
       }
@@ -290,7 +289,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
       assertThatThrownBy(() -> late.add(rows, List.of())).isInstanceOf(LogException.Conflict.class);
     }
 
-    assertThat(Loaded.from(log).rows()).hasSize(1);
+    assertThat(LoadedLog.from(log).rows()).hasSize(1);
   }
 
   @Test
@@ -306,8 +305,8 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   /** Releases that don't support mirrors reject any schema version above 2. */
   @Test
   void schemaVersionDiffersWhileStoreIsMarkedAsMirror() throws Exception {
-    log.markFollower(true);
-    log.markFollower(true);
+    log.markMirror(true);
+    log.markMirror(true);
     reopen();
     assertThat(storedVersion()).isEqualTo(101);
     assertThat(log.history()).isNull();
@@ -317,8 +316,8 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     assertThat(storedVersion()).isEqualTo(102);
     assertThat(log.history()).isNotNull();
 
-    log.markFollower(false);
-    log.markFollower(false);
+    log.markMirror(false);
+    log.markMirror(false);
     assertThat(storedVersion()).isEqualTo(2);
   }
 
@@ -326,7 +325,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     ServerDatabase stored = database(database);
     try (Connection connection = stored.openingSource().getConnection()) {
       stored.findTables(connection);
-      return stored.sql().number(connection, Rendered.SCHEMA_VERSION);
+      return stored.sql().number(connection, RenderedStatement.SCHEMA_VERSION);
     }
   }
 
@@ -382,7 +381,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
     try (var standby = database(newDatabase()).openLog()) {
       Primary primary = standby.inspect().primary();
       long clusterId = standby.head().clusterId();
-      var span = new Span(first, read.heads(), read.rows(), read.meta());
+      var span = new BatchRange(first, read.heads(), read.rows(), read.meta());
       assertThat(standby.append(span, 0, primary)).isTrue();
       assertThat(standby.append(span, 0, primary)).as("a second replay").isFalse();
 

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.io.TempDir;
 final class StatementRendererTest {
   @Test
   void onlyOutdatedFilesAreRewritten(@TempDir Path classes) throws IOException {
-    Path folder = Files.createDirectories(classes.resolve("dev/rowan/dialects/sql"));
+    Path directory = Files.createDirectories(classes.resolve("dev/rowan/dialects/sql"));
     String[] arguments = {classes.toString()};
     StatementRenderer.main(arguments);
-    Path same = folder.resolve(Sql.Dialect.SQLITE.file());
-    Path outdated = folder.resolve(Sql.Dialect.POSTGRES.file());
+    Path same = directory.resolve(Sql.Dialect.SQLITE.file());
+    Path outdated = directory.resolve(Sql.Dialect.POSTGRES.file());
     String text = Files.readString(outdated);
     FileTime earlier = FileTime.fromMillis(1_000_000);
     Files.setLastModifiedTime(same, earlier);

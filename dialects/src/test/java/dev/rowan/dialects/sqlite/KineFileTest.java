@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class KineFileTest {
   private static final KineSummary KINE = new KineSummary(1, 1);
 
-  @TempDir Path folder;
+  @TempDir Path dir;
   private Path named;
   private Path staging;
 
@@ -37,8 +37,8 @@ final class KineFileTest {
 
   @BeforeEach
   void name() {
-    named = folder.resolve("state.db");
-    staging = folder.resolve("state.db.rowan");
+    named = dir.resolve("state.db");
+    staging = dir.resolve("state.db.rowan");
   }
 
   private static Connection connect(Path file) throws SQLException {
@@ -83,7 +83,7 @@ final class KineFileTest {
   void replacementContinuesAfterACrashAtEachStep() throws Exception {
     int crashes = 0;
     for (boolean crashed = true; crashed; crashes++) {
-      Path directory = Files.createDirectory(folder.resolve("crash" + crashes));
+      Path directory = Files.createDirectory(dir.resolve("crash" + crashes));
       Path file = directory.resolve("state.db");
       var kineFile = new KineFile(file);
       writeKine(file);
@@ -120,7 +120,7 @@ final class KineFileTest {
 
   @Test
   void replacementPreservesUncheckpointedWrites() throws Exception {
-    Path live = Files.createDirectory(folder.resolve("live"));
+    Path live = Files.createDirectory(dir.resolve("live"));
     StoreSummary store;
     try (Connection kine = connect(live.resolve("state.db"));
         RevisionLog log = SqliteLog.open(live.resolve("state.db.rowan"), false)) {
@@ -131,14 +131,14 @@ final class KineFileTest {
       store = store(live.resolve("state.db.rowan"));
       for (String name :
           List.of("state.db", "state.db-wal", "state.db.rowan", "state.db.rowan-wal")) {
-        Files.copy(live.resolve(name), folder.resolve(name));
+        Files.copy(live.resolve(name), dir.resolve(name));
       }
     }
 
     assertThat(new KineFile(named).replace(false, () -> true)).isTrue();
 
     assertThat(store(named)).isNotNull().isEqualTo(store);
-    assertThat(ReadOnlyFile.findKine(folder.resolve("state.db.kine"))).isEqualTo(KINE);
+    assertThat(ReadOnlyFile.findKine(dir.resolve("state.db.kine"))).isEqualTo(KINE);
     assertThat(Files.exists(staging, LinkOption.NOFOLLOW_LINKS)).isFalse();
   }
 
@@ -207,24 +207,25 @@ final class KineFileTest {
     assertThat(file.replace(false, () -> true)).isTrue();
 
     assertThat(store(named)).isEqualTo(second);
-    assertThat(ReadOnlyFile.findKine(folder.resolve("state.db.kine"))).isEqualTo(KINE);
-    assertThat(ReadOnlyFile.findKine(requireNonNull(file.kept()))).isEqualTo(new KineSummary(2, 2));
+    assertThat(ReadOnlyFile.findKine(dir.resolve("state.db.kine"))).isEqualTo(KINE);
+    assertThat(ReadOnlyFile.findKine(requireNonNull(file.preservedFile())))
+        .isEqualTo(new KineSummary(2, 2));
   }
 
   @Test
   void retainedKineFileIsNumberedAfterHighestExistingOne() throws Exception {
-    writeKine(folder.resolve("state.db.kine.2"));
+    writeKine(dir.resolve("state.db.kine.2"));
     writeKine(named);
     var _ = writeStore(staging);
 
     assertThat(new KineFile(named).replace(false, () -> true)).isTrue();
 
-    assertThat(new KineFile(named).kept()).hasFileName("state.db.kine.3");
+    assertThat(new KineFile(named).preservedFile()).hasFileName("state.db.kine.3");
   }
 
   @Test
   void replacementThroughSymlinkReplacesItsTarget() throws Exception {
-    Path real = Files.createDirectory(folder.resolve("volume")).resolve("real.db");
+    Path real = Files.createDirectory(dir.resolve("volume")).resolve("real.db");
     writeKine(real);
     Files.createSymbolicLink(named, real);
     StoreSummary store = writeStore(staging);
@@ -237,12 +238,12 @@ final class KineFileTest {
 
   @Test
   void stagedStoreBehindRelativeSymlinkStaysOnItsVolume() throws Exception {
-    Path real = Files.createDirectories(folder.resolve("a/volume")).resolve("real.db");
+    Path real = Files.createDirectories(dir.resolve("a/volume")).resolve("real.db");
     writeKine(real);
-    Files.createSymbolicLink(named, folder.relativize(real));
-    Path big = Files.createDirectory(folder.resolve("big")).resolve("store.db");
+    Files.createSymbolicLink(named, dir.relativize(real));
+    Path big = Files.createDirectory(dir.resolve("big")).resolve("store.db");
     StoreSummary store = writeStore(big);
-    Files.createSymbolicLink(staging, folder.relativize(big));
+    Files.createSymbolicLink(staging, dir.relativize(big));
 
     assertThat(new KineFile(named).replace(true, () -> true)).isTrue();
 

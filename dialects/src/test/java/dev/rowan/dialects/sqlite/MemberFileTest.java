@@ -20,12 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
 final class MemberFileTest {
   private static final long CLUSTER = 7;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path path;
 
   @BeforeEach
   void name() {
-    path = folder.resolve("rowan.db");
+    path = directory.resolve("rowan.db");
   }
 
   private static ByteString note(String text) {

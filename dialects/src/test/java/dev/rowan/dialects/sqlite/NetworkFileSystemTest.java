@@ -10,12 +10,12 @@ final class NetworkFileSystemTest {
   @ValueSource(
       strings = {"nfs", "nfs4", "cifs", "smb3", "9p", "ceph", "fuse.sshfs", "fuse.juicefs"})
   void networkFileSystemsAreRecognized(String type) {
-    assertThat(NetworkFileSystem.is(type)).isTrue();
+    assertThat(NetworkFileSystem.isNetworkType(type)).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs", "btrfs", "zfs", "overlay", "tmpfs", "fuse.fuse-overlayfs"})
   void localFileSystemsAreNotFlagged(String type) {
-    assertThat(NetworkFileSystem.is(type)).isFalse();
+    assertThat(NetworkFileSystem.isNetworkType(type)).isFalse();
   }
 }

@@ -13,10 +13,10 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.ScanContract;
-import dev.rowan.dialects.Scanned;
+import dev.rowan.dialects.ScannedLog;
 import dev.rowan.harness.DebianPackages;
 import dev.rowan.harness.Exec;
-import dev.rowan.harness.Required;
+import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.harness.SmallDisk;
 import dev.rowan.harness.Suite;
 import java.io.RandomAccessFile;
@@ -32,26 +32,27 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Ci
 final class SqliteFullDiskTest {
   @AutoClose private final SmallDisk disk = SmallDisk.mount(4);
-  private final Path folder = disk.folder();
+  private final Path directory = disk.directory();
 
   /** Calls {@code idle} until the WAL is empty, because a single call may not be enough. */
   private void emptyWal(RevisionLog log) {
     await()
         .until(() -> {
           log.idle();
-          return Files.size(folder.resolve("state.db-wal")) == 0;
+          return Files.size(directory.resolve("state.db-wal")) == 0;
         });
   }
 
   @Test
   void appendFailsOnFullDiskAndSucceedsOnceSpaceIsFreed() throws Exception {
-    rejectsWhatFindsNoRoom(folder, 3 << 20);
+    assertAppendFailsUntilSpaceIsFreed(directory, 3 << 20);
   }
 
-  private static void rejectsWhatFindsNoRoom(Path folder, int ballastBytes) throws Exception {
-    try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
+  private static void assertAppendFailsUntilSpaceIsFreed(Path directory, int ballastBytes)
+      throws Exception {
+    try (RevisionLog log = SqliteLog.open(directory.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
-      Path ballast = Files.write(folder.resolve("ballast"), new byte[ballastBytes]);
+      Path ballast = Files.write(directory.resolve("ballast"), new byte[ballastBytes]);
       ByteString value = ByteString.copyFrom(new byte[1 << 20]);
       LogRow row = batches.put(ByteString.copyFromUtf8("a"), value);
       Batch batch = batches.next(row);
@@ -70,7 +71,7 @@ final class SqliteFullDiskTest {
   /** Pruning frees space, so a full disk must not prevent it from deleting rows. */
   @Test
   void rowsArePrunedEvenIfDiskIsTooFullToMoveThemToHistory() throws Exception {
-    try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
+    try (RevisionLog log = SqliteLog.open(directory.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       ByteString value = ByteString.copyFrom(new byte[1 << 20]);
       LogRow row = batches.put(ByteString.copyFromUtf8("a"), value);
@@ -78,8 +79,8 @@ final class SqliteFullDiskTest {
       log.append(batches.compact(3));
       History history = log.keepHistory(List.of());
       emptyWal(log);
-      long used = Files.size(folder.resolve("state.db"));
-      Files.write(folder.resolve("ballast"), new byte[(int) ((7 << 19) - used)]);
+      long used = Files.size(directory.resolve("state.db"));
+      Files.write(directory.resolve("ballast"), new byte[(int) ((7 << 19) - used)]);
 
       history.move(new long[] {row.id()}, new long[] {3});
 
@@ -91,7 +92,7 @@ final class SqliteFullDiskTest {
 
   @Test
   void expiringHistoryRowsFreesSpaceForWrites() throws Exception {
-    try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
+    try (RevisionLog log = SqliteLog.open(directory.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       ByteString value = ByteString.copyFrom(new byte[1 << 18]);
       History history = log.keepHistory(List.of());
@@ -101,8 +102,8 @@ final class SqliteFullDiskTest {
         history.move(new long[] {row.id()}, new long[] {row.revision() + 1});
         emptyWal(log);
       }
-      long used = Files.size(folder.resolve("state.db"));
-      Files.write(folder.resolve("ballast"), new byte[(int) ((31 << 17) - used)]);
+      long used = Files.size(directory.resolve("state.db"));
+      Files.write(directory.resolve("ballast"), new byte[(int) ((31 << 17) - used)]);
       Batch batch = batches.next(batches.put(ByteString.copyFromUtf8("a"), value));
       assertThatThrownBy(() -> log.append(batch)).isInstanceOf(LogException.Full.class);
 
@@ -128,13 +129,13 @@ final class SqliteFullDiskTest {
     assumeTrue(
         Files.readString(Path.of("/proc/filesystems")).contains("btrfs"), "the kernel lacks Btrfs");
     if (mount.failed()) {
-      throw Required.missing("Btrfs cannot be mounted on a loop device: " + mount.output());
+      throw RequiredPrograms.missing("Btrfs cannot be mounted on a loop device: " + mount.output());
     }
     try {
       btrfs("/bin/btrfs", "quota", "enable", mounted.toString());
       btrfs("/bin/btrfs", "qgroup", "limit", "8M", mounted.toString());
 
-      rejectsWhatFindsNoRoom(mounted, 15 << 19);
+      assertAppendFailsUntilSpaceIsFreed(mounted, 15 << 19);
     } finally {
       Exec.output("umount", mounted.toString());
     }
@@ -148,7 +149,7 @@ final class SqliteFullDiskTest {
 
   @Test
   void defragmentOnFullDiskFailsAndChangesNothing() throws Exception {
-    try (RevisionLog log = SqliteLog.open(folder.resolve("state.db"), true)) {
+    try (RevisionLog log = SqliteLog.open(directory.resolve("state.db"), true)) {
       Batches batches = new Batches(log.head());
       ByteString value = ByteString.copyFrom(new byte[1 << 10]);
       List<LogRow> rows = new ArrayList<>();
@@ -157,12 +158,12 @@ final class SqliteFullDiskTest {
       }
       log.append(batches.next(rows));
       emptyWal(log);
-      Path ballast = Files.write(folder.resolve("ballast"), new byte[5 << 19]);
+      Path ballast = Files.write(directory.resolve("ballast"), new byte[5 << 19]);
 
       for (int i = 0; i < 3; i++) {
         assertThatThrownBy(() -> ScanContract.defragment(log))
             .isInstanceOf(LogException.Full.class);
-        assertThat(Scanned.from(log).rows()).isEqualTo(rows);
+        assertThat(ScannedLog.from(log).rows()).isEqualTo(rows);
       }
 
       Files.delete(ballast);
@@ -170,7 +171,7 @@ final class SqliteFullDiskTest {
       LogRow next = batches.put("b", "1");
       log.append(batches.next(next));
       rows.add(next);
-      assertThat(Scanned.from(log).rows()).isEqualTo(rows);
+      assertThat(ScannedLog.from(log).rows()).isEqualTo(rows);
     }
   }
 }

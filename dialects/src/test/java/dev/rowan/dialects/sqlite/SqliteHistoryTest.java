@@ -28,7 +28,7 @@ final class SqliteHistoryTest {
   private static final long CLUSTER = 7;
   private static final ByteString NOTE = ByteString.copyFromUtf8("note");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static int version(Path file) throws Exception {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file);
@@ -42,7 +42,7 @@ final class SqliteHistoryTest {
   /** Older versions of Rowan can open only schema version 1. */
   @Test
   void schemaVersionIsUpgradedOnlyWhenHistoryIsEnabled() throws Exception {
-    Path file = folder.resolve("rowan.db");
+    Path file = directory.resolve("rowan.db");
     for (int i = 0; i < 2; i++) {
       try (RevisionLog log = SqliteLog.open(file, false)) {
         Batches batches = new Batches(log.head());
@@ -62,9 +62,9 @@ final class SqliteHistoryTest {
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
   void copyFromAnotherMemberReplacesFileWithOrWithoutHistory(boolean keeps, boolean othersKeep)
       throws Exception {
-    Path copy = folder.resolve("copy.db");
-    try (MemberFile other = MemberFile.open(folder.resolve("other.db"), CLUSTER);
-        MemberFile file = MemberFile.open(folder.resolve("rowan.db"), CLUSTER)) {
+    Path copy = directory.resolve("copy.db");
+    try (MemberFile other = MemberFile.open(directory.resolve("other.db"), CLUSTER);
+        MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       Batches batches = new Batches(other.log().head());
       LogRow first = batches.put("a", "1");
       LogRow second = batches.put("a", "2");
@@ -108,8 +108,8 @@ final class SqliteHistoryTest {
    */
   @Test
   void sizeOfCopiedFileAlsoExcludesHistory() throws Exception {
-    Path copy = folder.resolve("copy.db");
-    try (SqliteLog log = SqliteLog.open(folder.resolve("rowan.db"), false)) {
+    Path copy = directory.resolve("copy.db");
+    try (SqliteLog log = SqliteLog.open(directory.resolve("rowan.db"), false)) {
       fillHistory(log);
       History history = Objects.requireNonNull(log.history());
       assertThat(history.expire(5_000, 1_000)).isEqualTo(1_000);
@@ -128,7 +128,7 @@ final class SqliteHistoryTest {
   @Test
   void expiringTimestampsReducesStoreSize() throws Exception {
     Instant noon = Instant.parse("2025-06-01T12:00:00Z");
-    try (SqliteLog log = SqliteLog.open(folder.resolve("rowan.db"), false)) {
+    try (SqliteLog log = SqliteLog.open(directory.resolve("rowan.db"), false)) {
       History history = log.keepHistory(List.of());
       Batches batches = new Batches(log.head());
       for (int i = 0; i < 5_000; i++) {

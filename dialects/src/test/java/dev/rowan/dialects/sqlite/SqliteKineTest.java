@@ -10,10 +10,10 @@ import java.sql.Statement;
 import org.junit.jupiter.api.io.TempDir;
 
 final class SqliteKineTest extends KineTableContract {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file() {
-    return folder.resolve("state.db");
+    return directory.resolve("state.db");
   }
 
   @Override

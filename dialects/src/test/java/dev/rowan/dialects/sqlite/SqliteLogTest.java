@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.rowan.dialects.Batch;
+import dev.rowan.dialects.BulkLoadContract;
 import dev.rowan.dialects.DatabaseLog;
-import dev.rowan.dialects.FillingContract;
 import dev.rowan.dialects.Head;
-import dev.rowan.dialects.Loaded;
+import dev.rowan.dialects.LoadedLog;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RevisionLogContract;
-import dev.rowan.dialects.Scanned;
+import dev.rowan.dialects.ScannedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,8 +34,8 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements FillingContract {
-  @TempDir Path folder;
+final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements BulkLoadContract {
+  @TempDir Path directory;
 
   @Override
   public DatabaseLog open() throws LogException {
@@ -43,7 +43,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
   }
 
   private Path file() {
-    return folder.resolve("new").resolve("state.db");
+    return directory.resolve("new").resolve("state.db");
   }
 
   private static void execute(Path file, String sql) throws SQLException {
@@ -59,7 +59,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
       assertThat(Files.getPosixFilePermissions(file().resolveSibling(name)))
           .isEqualTo(PosixFilePermissions.fromString("rw-------"));
     }
-    assertThat(Files.getPosixFilePermissions(folder.resolve("new")))
+    assertThat(Files.getPosixFilePermissions(directory.resolve("new")))
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
   }
 
@@ -81,7 +81,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
 
   @Test
   void secondOpenFailsAndReportsFileNameAndPid() throws IOException {
-    Path alias = folder.resolve("alias.db");
+    Path alias = directory.resolve("alias.db");
     Files.createSymbolicLink(alias, file());
 
     for (Path name : List.of(file(), alias)) {
@@ -98,7 +98,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
    */
   @Test
   void appendFailsAfterFileIsMovedOrReplaced() throws Exception {
-    Path aside = folder.resolve("aside.db");
+    Path aside = directory.resolve("aside.db");
     Batch batch = batches.next(batches.put("a", "1"));
     Files.move(file(), aside);
     assertThatThrownBy(() -> log.append(batch))
@@ -108,7 +108,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
     assertThatThrownBy(() -> log.append(batch))
         .isInstanceOf(LogException.Unavailable.class)
         .hasMessageContaining("the name now refers to a different file");
-    assertThatThrownBy(() -> Scanned.from(log)).isInstanceOf(LogException.Unavailable.class);
+    assertThatThrownBy(() -> ScannedLog.from(log)).isInstanceOf(LogException.Unavailable.class);
 
     Files.move(aside, file(), StandardCopyOption.REPLACE_EXISTING);
     log.append(batch);
@@ -116,7 +116,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
 
   @Test
   void foreignDatabaseIsRejectedAndLeftUnchanged() throws Exception {
-    Path foreign = folder.resolve("foreign.db");
+    Path foreign = directory.resolve("foreign.db");
     execute(foreign, "CREATE TABLE theirs (x)");
     byte[] before = Files.readAllBytes(foreign);
 
@@ -125,14 +125,14 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
         .hasMessageContaining("another program");
 
     assertThat(Files.readAllBytes(foreign)).isEqualTo(before);
-    assertThat(folder.resolve("foreign.db-wal")).doesNotExist();
+    assertThat(directory.resolve("foreign.db-wal")).doesNotExist();
   }
 
   /** The other program may use a persistent journal, or be in the middle of a write. */
   @Test
   void foreignDatabaseWithJournalIsRejectedAndLeftUnchanged() throws Exception {
-    Path foreign = folder.resolve("foreign.db");
-    Path journal = folder.resolve("foreign.db-journal");
+    Path foreign = directory.resolve("foreign.db");
+    Path journal = directory.resolve("foreign.db-journal");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + foreign);
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA journal_mode = PERSIST");
@@ -140,23 +140,23 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
       byte[] before = Files.readAllBytes(foreign);
       assertThat(journal).isNotEmptyFile();
 
-      assertStrange(foreign);
+      assertRejectedAsForeign(foreign);
       assertThat(Files.readAllBytes(foreign)).isEqualTo(before);
 
       statement.execute("BEGIN");
       statement.execute("INSERT INTO theirs VALUES (1)");
       byte[] hot = Files.readAllBytes(journal);
-      assertStrange(foreign);
+      assertRejectedAsForeign(foreign);
       assertThat(Files.readAllBytes(journal)).isEqualTo(hot);
       statement.execute("COMMIT");
     }
-    assertThat(folder.resolve("foreign.db-wal")).doesNotExist();
+    assertThat(directory.resolve("foreign.db-wal")).doesNotExist();
   }
 
   /** Another program may write to an empty file right after Rowan has checked it. */
   @Test
   void openWaitsForAnotherProgramsFirstCommitAndThenFails() throws Exception {
-    Path foreign = folder.resolve("foreign.db");
+    Path foreign = directory.resolve("foreign.db");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + foreign);
         Statement statement = connection.createStatement();
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
@@ -164,15 +164,15 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
       statement.execute("CREATE TABLE theirs (x)");
       assertThat(foreign).isEmptyFile();
 
-      Future<?> opening = threads.submit(() -> assertStrange(foreign));
-      await().until(() -> Files.exists(folder.resolve("foreign.db.lock")));
+      Future<?> opening = threads.submit(() -> assertRejectedAsForeign(foreign));
+      await().until(() -> Files.exists(directory.resolve("foreign.db.lock")));
       statement.execute("COMMIT");
 
       opening.get();
     }
   }
 
-  private static void assertStrange(Path file) {
+  private static void assertRejectedAsForeign(Path file) {
     assertThatThrownBy(() -> SqliteLog.open(file, true))
         .isInstanceOf(LogException.Corrupt.class)
         .hasMessageContaining("another program");
@@ -181,23 +181,23 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
   /** Simulates the files left behind by a kill or a power failure during the first transaction. */
   @Test
   void interruptedCreationIsCompleted() throws Exception {
-    Path whole = folder.resolve("whole.db");
+    Path whole = directory.resolve("whole.db");
     byte[] journal;
     byte[] database;
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + whole);
         Statement statement = connection.createStatement()) {
       statement.execute("PRAGMA cache_spill = 1");
       statement.execute("BEGIN");
-      statement.execute("PRAGMA application_id = " + FileOwner.APPLICATION_ID);
+      statement.execute("PRAGMA application_id = " + SqliteFileCheck.APPLICATION_ID);
       statement.execute("CREATE TABLE large (x)");
       statement.execute("INSERT INTO large VALUES (zeroblob(10000000))");
-      journal = Files.readAllBytes(folder.resolve("whole.db-journal"));
+      journal = Files.readAllBytes(directory.resolve("whole.db-journal"));
       database = Files.readAllBytes(whole);
       statement.execute("ROLLBACK");
     }
     assertThat(database).isNotEmpty();
     for (byte[] left : List.of(database, new byte[4096], new byte[0])) {
-      Path cut = folder.resolve("cut" + left.length + ".db");
+      Path cut = directory.resolve("cut" + left.length + ".db");
       Files.write(cut, left);
       Files.write(cut.resolveSibling(cut.getFileName() + "-journal"), journal);
 
@@ -236,24 +236,24 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
     }
 
     assertThat(log.head()).isEqualTo(batches.head());
-    assertThat(Loaded.from(log).head()).isEqualTo(batches.head());
+    assertThat(LoadedLog.from(log).head()).isEqualTo(batches.head());
   }
 
   @Test
   void copyCreatedByVacuumIntoOpensNormally() throws Exception {
     fill(10);
-    Path copy = folder.resolve("copy.db");
+    Path copy = directory.resolve("copy.db");
     execute(file(), "VACUUM INTO '" + copy + "'");
 
     try (RevisionLog opened = SqliteLog.open(copy, true)) {
       assertThat(opened.head()).isEqualTo(log.head());
-      assertThat(folder.resolve("copy.db-wal")).exists();
+      assertThat(directory.resolve("copy.db-wal")).exists();
     }
   }
 
   @Test
   void nonDatabaseFileIsRejected() throws Exception {
-    Path text = Files.writeString(folder.resolve("text.db"), "x".repeat(5000));
+    Path text = Files.writeString(directory.resolve("text.db"), "x".repeat(5000));
 
     assertThatThrownBy(() -> SqliteLog.open(text, true))
         .isInstanceOf(LogException.Corrupt.class)
@@ -308,8 +308,8 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
   void multiStepScanIgnoresRowsAppendedAfterItStarted() throws Exception {
     List<LogRow> rows = fill(10);
     Head before = log.head();
-    Scanned.Collecting collecting =
-        new Scanned.Collecting(() -> true) {
+    ScannedLog.Collecting collecting =
+        new ScannedLog.Collecting(() -> true) {
           @Override
           public void row(LogRow row) {
             super.row(row);
@@ -319,7 +319,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
 
     ((SqliteLog) log).scan(Long.MAX_VALUE, Duration.ZERO, collecting);
 
-    assertThat(collecting.scanned()).isEqualTo(new Scanned(before, List.of(), rows));
+    assertThat(collecting.scanned()).isEqualTo(new ScannedLog(before, List.of(), rows));
     assertThat(log.head().revision()).isEqualTo(before.revision() + 10);
   }
 
@@ -387,7 +387,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Fi
     assertThatThrownBy(
             () -> {
               log = open();
-              Loaded.from(log);
+              LoadedLog.from(log);
             })
         .isInstanceOf(LogException.Corrupt.class)
         .hasMessageContaining("damaged")

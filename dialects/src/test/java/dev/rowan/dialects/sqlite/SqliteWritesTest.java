@@ -21,10 +21,10 @@ final class SqliteWritesTest {
   private Path wal;
 
   @BeforeEach
-  void open(@TempDir Path folder) throws LogException {
-    log = SqliteLog.open(folder.resolve("state.db"), true);
+  void open(@TempDir Path directory) throws LogException {
+    log = SqliteLog.open(directory.resolve("state.db"), true);
     batches = new Batches(log.head());
-    wal = folder.resolve("state.db-wal");
+    wal = directory.resolve("state.db-wal");
     log.idle();
     assertThat(wal).isEmptyFile();
   }

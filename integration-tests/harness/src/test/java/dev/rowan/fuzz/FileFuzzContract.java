@@ -9,9 +9,9 @@ import org.junit.jupiter.api.AfterEach;
 /** Fuzzes parsers that read files. */
 public abstract class FileFuzzContract extends FuzzContract {
   /** A temporary file for the input, which is deleted after the test. */
-  protected final Path file = made();
+  protected final Path file = createTempFile();
 
-  private static Path made() {
+  private static Path createTempFile() {
     try {
       return Files.createTempFile("fuzz", ".input");
     } catch (IOException e) {

@@ -23,13 +23,13 @@ import org.junit.jupiter.api.Test;
  * whereas the long suite lets Jazzer derive new inputs from them.
  *
  * <ul>
- * <li>{@code -Drowan.fuzz.seconds=240} runs each target for longer.
- * <li>{@code -Drowan.fuzz.input=FILE} parses only the input file named in a failure message.
+ *   <li>{@code -Drowan.fuzz.seconds=240} runs each target for longer.
+ *   <li>{@code -Drowan.fuzz.input=FILE} parses only the input file named in a failure message.
  * </ul>
  */
 public abstract class FuzzContract {
   /** An input that takes longer than this to parse is treated as a hang. */
-  private static final Duration HANGING = Duration.ofSeconds(20);
+  private static final Duration HANG_TIMEOUT = Duration.ofSeconds(20);
 
   /** The number of bytes that the parser may allocate regardless of the input's size. */
   private static final long ALLOCATED_BASE = 16L << 20;
@@ -40,7 +40,7 @@ public abstract class FuzzContract {
 
   /** Returns valid or almost valid inputs. */
   protected List<byte[]> samples() throws Exception {
-    return noise();
+    return randomSamples();
   }
 
   /** Converts strings to samples, for parsers that read text. */
@@ -60,15 +60,15 @@ public abstract class FuzzContract {
   protected abstract void read(byte[] input) throws Exception;
 
   /** Returns random samples, for targets that build their input with {@link Choices}. */
-  private static List<byte[]> noise() {
+  private static List<byte[]> randomSamples() {
     SplittableRandom random = new SplittableRandom(1);
-    List<byte[]> noise = new ArrayList<>();
+    List<byte[]> randomSamples = new ArrayList<>();
     for (int size = 8; size <= 4096; size *= 2) {
       byte[] bytes = new byte[size];
       random.nextBytes(bytes);
-      noise.add(bytes);
+      randomSamples.add(bytes);
     }
-    return noise;
+    return randomSamples;
   }
 
   @Test
@@ -83,13 +83,13 @@ public abstract class FuzzContract {
   @Test
   @Suite.Fuzz
   void everyFuzzedInputIsParsedOrRejected() throws Exception {
-    JazzerRun jazzer = new JazzerRun(this, HANGING);
+    JazzerRun jazzer = new JazzerRun(this, HANG_TIMEOUT);
     String input = System.getProperty("rowan.fuzz.input");
     if (input == null) {
       int seconds = Integer.parseInt(System.getProperty("rowan.fuzz.seconds", "20"));
       jazzer.fuzz(Long.hashCode(Seed.get()), Duration.ofSeconds(seconds));
     } else {
-      jazzer.repeat(Path.of(input));
+      jazzer.replay(Path.of(input));
     }
   }
 

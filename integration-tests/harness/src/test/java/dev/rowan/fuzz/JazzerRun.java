@@ -28,7 +28,7 @@ final class JazzerRun {
 
   private static final Pattern WRITTEN = Pattern.compile("Test unit written to (.+)");
 
-  private static final List<String> GUIDED =
+  private static final List<String> INSTRUMENTATION_OPTIONS =
       List.of(
           "--instrumentation_includes=dev.rowan.**",
           "--instrumentation_excludes=dev.rowan.proto.**",
@@ -42,7 +42,7 @@ final class JazzerRun {
 
   private final FuzzContract target;
   private final Duration timeout;
-  private final Path folder;
+  private final Path directory;
 
   /**
    * Creates a fuzzing run. The timeout applies to each input, and is rounded down to whole seconds.
@@ -50,12 +50,12 @@ final class JazzerRun {
   JazzerRun(FuzzContract target, Duration timeout) {
     this.target = target;
     this.timeout = timeout;
-    this.folder = Path.of("target", "fuzz", target.getClass().getSimpleName()).toAbsolutePath();
+    this.directory = Path.of("target", "fuzz", target.getClass().getSimpleName()).toAbsolutePath();
   }
 
   /** Fuzzes for the given time, or until an input fails. */
   void fuzz(int seed, Duration time) throws Exception {
-    Path corpus = emptied("corpus");
+    Path corpus = recreateDirectory("corpus");
     List<byte[]> samples = target.inputs();
     for (int i = 0; i < samples.size(); i++) {
       Files.write(corpus.resolve("sample-" + i), samples.get(i));
@@ -75,7 +75,7 @@ final class JazzerRun {
   }
 
   /** Replays a single input, with the same limits as a fuzzing run. */
-  void repeat(Path input) throws Exception {
+  void replay(Path input) throws Exception {
     run(List.of(input.toAbsolutePath().toString()));
   }
 
@@ -84,12 +84,12 @@ final class JazzerRun {
     HexFormat escaped = HexFormat.of().withPrefix("\\x");
     Stream<String> lines =
         target.tokens().stream().map(token -> '"' + escaped.formatHex(token.getBytes(UTF_8)) + '"');
-    return Files.write(folder.resolve("tokens"), lines.toList());
+    return Files.write(directory.resolve("tokens"), lines.toList());
   }
 
   private void run(List<String> arguments) throws IOException, InterruptedException {
-    Path work = emptied("work");
-    Path log = folder.resolve("jazzer.log");
+    Path work = recreateDirectory("work");
+    Path log = directory.resolve("jazzer.log");
     Process jazzer =
         new ProcessBuilder(command(work, arguments))
             .directory(work.toFile())
@@ -125,8 +125,8 @@ final class JazzerRun {
             "com.code_intelligence.jazzer.Jazzer",
             "--target_class=" + JazzerTarget.class.getName(),
             "-timeout=" + timeout.toSeconds(),
-            "-artifact_prefix=" + folder + File.separator));
-    command.addAll(GUIDED);
+            "-artifact_prefix=" + directory + File.separator));
+    command.addAll(INSTRUMENTATION_OPTIONS);
     command.addAll(arguments);
     return command;
   }
@@ -161,15 +161,15 @@ final class JazzerRun {
             Base64.getEncoder().encodeToString(Files.readAllBytes(input)));
   }
 
-  private Path emptied(String name) throws IOException {
-    Path emptied = folder.resolve(name);
-    if (Files.exists(emptied)) {
-      try (Stream<Path> all = Files.walk(emptied)) {
+  private Path recreateDirectory(String name) throws IOException {
+    Path recreateDirectory = directory.resolve(name);
+    if (Files.exists(recreateDirectory)) {
+      try (Stream<Path> all = Files.walk(recreateDirectory)) {
         for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(path);
         }
       }
     }
-    return Files.createDirectories(emptied);
+    return Files.createDirectories(recreateDirectory);
   }
 }

@@ -15,24 +15,24 @@ import org.junit.jupiter.api.Test;
 /** Tests that a fuzzing run detects each kind of failure, and reports the input that caused it. */
 @Suite.Fuzz
 class JazzerRunTest {
-  private static final Duration PATIENT = Duration.ofSeconds(20);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
 
   @Test
   void undocumentedErrorIsFoundByMutationAndCanBeReplayed() {
-    JazzerRun jazzer = new JazzerRun(new Throwing(), PATIENT);
+    JazzerRun jazzer = new JazzerRun(new Throwing(), LONG_TIMEOUT);
 
     Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
 
     assertThat(failure).hasMessageContaining("IllegalStateException: planted");
     Path input = input(failure);
     assertThat(input).content(StandardCharsets.ISO_8859_1).contains("token");
-    assertThatThrownBy(() -> jazzer.repeat(input))
+    assertThatThrownBy(() -> jazzer.replay(input))
         .hasMessageContaining("IllegalStateException: planted");
   }
 
   @Test
   void savedInputThatExceedsMemoryLimitIsReported() {
-    JazzerRun jazzer = new JazzerRun(new Greedy(), PATIENT);
+    JazzerRun jazzer = new JazzerRun(new Greedy(), LONG_TIMEOUT);
 
     Throwable failure = catchThrowable(() -> jazzer.fuzz(1, Duration.ofMinutes(2)));
 

@@ -16,9 +16,9 @@ public final class CondaPackages {
    * @param arguments the packages with their versions, and any options for micromamba
    */
   public static Path bin(String name, String... arguments) {
-    Path folder =
-        Folders.cached(
-            Folders.CACHE,
+    Path directory =
+        Directories.cached(
+            Directories.CACHE,
             name,
             empty -> {
               List<String> command =
@@ -34,10 +34,10 @@ public final class CondaPackages {
               command.addAll(List.of(arguments));
               Exec installed = Exec.run(command.toArray(String[]::new));
               if (installed.failed()) {
-                throw Required.missing(
+                throw RequiredPrograms.missing(
                     "micromamba does not give " + name + ": " + installed.output());
               }
             });
-    return folder.resolve("env/bin");
+    return directory.resolve("env/bin");
   }
 }

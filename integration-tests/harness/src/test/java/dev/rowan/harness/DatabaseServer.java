@@ -21,7 +21,7 @@ public interface DatabaseServer extends AutoCloseable {
   void backUp();
 
   /** Restores the data directory from the last {@link #backUp}. The server must not be running. */
-  void putBack();
+  void restoreBackup();
 
   /** Kills all of the server's processes simultaneously, as a power failure would. */
   void kill();
@@ -30,7 +30,7 @@ public interface DatabaseServer extends AutoCloseable {
   void hang();
 
   /** Resumes the processes after {@link #hang}. */
-  void goOn();
+  void resume();
 
   /** Returns whether the server's process is alive. */
   boolean isRunning();

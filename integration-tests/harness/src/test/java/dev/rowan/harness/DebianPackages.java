@@ -43,7 +43,8 @@ public record DebianPackages(Path root) {
     try {
       return unpacked(name, List.of(name), name);
     } catch (IOException e) {
-      throw Required.missing("apt-get download does not give " + name + ": " + e.getMessage());
+      throw RequiredPrograms.missing(
+          "apt-get download does not give " + name + ": " + e.getMessage());
     }
   }
 
@@ -57,7 +58,7 @@ public record DebianPackages(Path root) {
    */
   public static DebianPackages unpacked(String name, List<String> whole, String... alone)
       throws IOException {
-    Path root = Folders.CACHE.resolve(name).resolve("root");
+    Path root = Directories.CACHE.resolve(name).resolve("root");
     if (!Files.isDirectory(root)) {
       fetch(root, whole, alone);
     }
@@ -68,18 +69,18 @@ public record DebianPackages(Path root) {
   private static void fetch(Path to, List<String> whole, String... alone) throws IOException {
     Path cache = Objects.requireNonNull(to.getParent());
     Files.createDirectories(cache);
-    Path folder = Files.createTempDirectory(cache, "fetching-");
-    Path root = Files.createDirectory(folder.resolve("root"));
+    Path directory = Files.createTempDirectory(cache, "fetching-");
+    Path root = Files.createDirectory(directory.resolve("root"));
     List<String> install =
         new ArrayList<>(List.of("apt-get", "install", "--simulate", "--no-install-recommends"));
     install.addAll(whole);
     Set<String> download = new LinkedHashSet<>(List.of("apt-get", "download"));
-    MISSING.matcher(run(folder, install)).results().forEach(each -> download.add(each.group(1)));
+    MISSING.matcher(run(directory, install)).results().forEach(each -> download.add(each.group(1)));
     download.addAll(Arrays.asList(alone));
-    run(folder, List.copyOf(download));
-    try (Stream<Path> packages = Files.list(folder)) {
+    run(directory, List.copyOf(download));
+    try (Stream<Path> packages = Files.list(directory)) {
       for (Path each : packages.filter(file -> file.toString().endsWith(".deb")).toList()) {
-        run(folder, List.of("dpkg-deb", "--extract", each.toString(), root.toString()));
+        run(directory, List.of("dpkg-deb", "--extract", each.toString(), root.toString()));
       }
     }
     try {
@@ -87,11 +88,11 @@ public record DebianPackages(Path root) {
     } catch (FileAlreadyExistsException e) {
       // Another JVM unpacked the packages first.
     }
-    Folders.delete(folder);
+    Directories.delete(directory);
   }
 
-  private static String run(Path folder, List<String> command) throws IOException {
-    Exec ended = Exec.run(new ProcessBuilder(command).directory(folder.toFile()), "");
+  private static String run(Path directory, List<String> command) throws IOException {
+    Exec ended = Exec.run(new ProcessBuilder(command).directory(directory.toFile()), "");
     if (ended.failed()) {
       throw new IOException(command + ": " + ended.output().strip());
     }

@@ -18,7 +18,7 @@ public record Exec(int status, String output) {
   private static final int NOT_STARTED = 127;
 
   /** The timeout for a command. It is long because kubecheck waits until namespaces are deleted. */
-  private static final Duration RUN_MAX = Duration.ofMinutes(14);
+  private static final Duration RUN_TIMEOUT = Duration.ofMinutes(14);
 
   /** Runs a command that must succeed, and returns its output. */
   public static String output(String... command) {
@@ -51,7 +51,7 @@ public record Exec(int status, String output) {
     var _ =
         process
             .onExit()
-            .orTimeout(RUN_MAX.toSeconds(), TimeUnit.SECONDS)
+            .orTimeout(RUN_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
             .exceptionally(_ -> process.destroyForcibly());
     try {
       try (OutputStream in = process.getOutputStream()) {

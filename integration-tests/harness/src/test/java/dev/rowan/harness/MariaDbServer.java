@@ -30,8 +30,8 @@ public final class MariaDbServer implements DatabaseServer {
   private final AtomicInteger databases = new AtomicInteger();
   private final int port = Ports.free();
   private final int adminPort = Ports.free();
-  private final Path folder;
-  private final DataFolder data;
+  private final Path directory;
+  private final DataDirectory data;
   private final ServerProcess process;
 
   /** The connections that are kept open to exhaust the server's connection limit. */
@@ -40,27 +40,28 @@ public final class MariaDbServer implements DatabaseServer {
   /**
    * Starts the server, and waits until it accepts connections.
    *
-   * @param folder the directory for the socket and the redo log
+   * @param directory the directory for the socket and the redo log
    * @param disk the parent of the data directory
    */
-  private MariaDbServer(Path folder, Path disk, String... flags) {
-    this.folder = folder;
-    this.data = new DataFolder(disk.resolve("data"));
+  private MariaDbServer(Path directory, Path disk, String... flags) {
+    this.directory = directory;
+    this.data = new DataDirectory(disk.resolve("data"));
     MariaDbPrograms programs = MariaDbPrograms.unpacked();
-    programs.createData(data.folder());
-    List<String> command = programs.server(data.folder());
-    if (!disk.equals(folder)) {
-      Exec.output("mv", data.folder().resolve("ib_logfile0").toString(), folder.toString());
-      command.add("--innodb-log-group-home-dir=" + folder);
+    programs.createData(data.directory());
+    List<String> command = programs.server(data.directory());
+    if (!disk.equals(directory)) {
+      Exec.output("mv", data.directory().resolve("ib_logfile0").toString(), directory.toString());
+      command.add("--innodb-log-group-home-dir=" + directory);
     }
     command.add("--port=" + port);
     command.add("--bind-address=127.0.0.1,127.0.0.2");
     command.add("--extra-port=" + adminPort);
     command.add("--max-connections=" + CONNECTIONS);
-    command.add("--socket=" + folder.resolve("socket"));
+    command.add("--socket=" + directory.resolve("socket"));
     command.addAll(certificate());
     command.addAll(List.of(flags));
-    this.process = ServerProcess.start(command, Folders.kept("mariadb").resolve("log"), READY);
+    this.process =
+        ServerProcess.start(command, Directories.createRetained("mariadb").resolve("log"), READY);
     AtExit.add(this::close);
     process.awaitReady();
   }
@@ -81,8 +82,8 @@ public final class MariaDbServer implements DatabaseServer {
    * one.
    */
   public static MariaDbServer start(String... flags) {
-    Path folder = Folders.temporary();
-    return new MariaDbServer(folder, folder, flags);
+    Path directory = Directories.temporary();
+    return new MariaDbServer(directory, directory, flags);
   }
 
   /**
@@ -90,7 +91,7 @@ public final class MariaDbServer implements DatabaseServer {
    * elsewhere.
    */
   public static MariaDbServer startWithTablesIn(Path disk) {
-    return new MariaDbServer(Folders.temporary(), disk);
+    return new MariaDbServer(Directories.temporary(), disk);
   }
 
   /**
@@ -151,11 +152,11 @@ public final class MariaDbServer implements DatabaseServer {
     // Rowan connects as root.
     while (occupying.size() <= CONNECTIONS_MIN) {
       cutConnections();
-      occupy();
+      exhaustConnections();
     }
   }
 
-  private void occupy() {
+  private void exhaustConnections() {
     try {
       while (true) {
         occupying.add(connect(port));
@@ -186,8 +187,8 @@ public final class MariaDbServer implements DatabaseServer {
   }
 
   @Override
-  public void putBack() {
-    data.putBack();
+  public void restoreBackup() {
+    data.restoreBackup();
   }
 
   @Override
@@ -235,7 +236,7 @@ public final class MariaDbServer implements DatabaseServer {
   }
 
   @Override
-  public void goOn() {
+  public void resume() {
     process.resume();
   }
 
@@ -252,6 +253,6 @@ public final class MariaDbServer implements DatabaseServer {
   @Override
   public void close() {
     process.killTree();
-    Folders.delete(folder);
+    Directories.delete(directory);
   }
 }

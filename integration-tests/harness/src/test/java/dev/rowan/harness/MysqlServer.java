@@ -21,7 +21,7 @@ public final class MysqlServer {
 
   private final AtomicInteger databases = new AtomicInteger();
   private final int port = Ports.free();
-  private final Path folder = Folders.temporary();
+  private final Path directory = Directories.temporary();
 
   private MysqlServer() {
     Path program =
@@ -35,10 +35,11 @@ public final class MysqlServer {
             "--socket=" + socket(),
             "--mysqlx=OFF",
             "--max-connections=300");
-    ServerProcess process = ServerProcess.start(serve, Folders.kept("mysql").resolve("log"), READY);
+    ServerProcess process =
+        ServerProcess.start(serve, Directories.createRetained("mysql").resolve("log"), READY);
     AtExit.add(() -> {
       process.killTree();
-      Folders.delete(folder);
+      Directories.delete(directory);
     });
     process.awaitReady();
   }
@@ -46,8 +47,8 @@ public final class MysqlServer {
   private List<String> command(Path program, String... flags) {
     List<String> command = new ArrayList<>(List.of(program.toString(), "--no-defaults"));
     command.add("--user=" + System.getProperty("user.name"));
-    command.add("--datadir=" + folder.resolve("data"));
-    command.add("--tmpdir=" + folder);
+    command.add("--datadir=" + directory.resolve("data"));
+    command.add("--tmpdir=" + directory);
     command.addAll(List.of(flags));
     return command;
   }
@@ -71,7 +72,7 @@ public final class MysqlServer {
   }
 
   public Path socket() {
-    return folder.resolve("socket");
+    return directory.resolve("socket");
   }
 
   /** Runs a statement as root. */

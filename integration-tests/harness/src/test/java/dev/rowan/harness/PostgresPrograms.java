@@ -25,13 +25,13 @@ final class PostgresPrograms {
    * The cache directory. Root uses a different one, because other users can't access root's home
    * directory.
    */
-  private static final Path CACHE = ROOT ? Path.of("/var/cache/rowan-tests") : Folders.CACHE;
+  private static final Path CACHE = ROOT ? Path.of("/var/cache/rowan-tests") : Directories.CACHE;
 
   private static final URL ARCHIVE = archive();
 
-  private static final Path FOLDER =
-      Folders.cached(
-          CACHE, Folders.jarOf(ARCHIVE).getFileName() + ".unpacked", PostgresPrograms::unpack);
+  private static final Path DIRECTORY =
+      Directories.cached(
+          CACHE, Directories.jarOf(ARCHIVE).getFileName() + ".unpacked", PostgresPrograms::unpack);
 
   private PostgresPrograms() {}
 
@@ -50,32 +50,32 @@ final class PostgresPrograms {
     return archive;
   }
 
-  private static void unpack(Path folder) throws IOException {
-    Path tar = folder.resolve("programs.tar");
+  private static void unpack(Path directory) throws IOException {
+    Path tar = directory.resolve("programs.tar");
     try (InputStream archive = new XZInputStream(ARCHIVE.openStream())) {
       Files.copy(archive, tar);
     }
-    Exec.output("tar", "-xf", tar.toString(), "-C", folder.toString());
+    Exec.output("tar", "-xf", tar.toString(), "-C", directory.toString());
     Files.delete(tar);
     if (ROOT) {
-      Exec.output("chmod", "a+rx", CACHE.toString(), folder.toString());
+      Exec.output("chmod", "a+rx", CACHE.toString(), directory.toString());
     }
-    Path template = Files.createDirectory(folder.resolve("template"));
-    handOver(template);
-    List<String> initdb = command(folder, "initdb");
+    Path template = Files.createDirectory(directory.resolve("template"));
+    chownToServerUser(template);
+    List<String> initdb = command(directory, "initdb");
     initdb.addAll(List.of("--pgdata=" + template, "--username=postgres", "--auth=trust"));
     // Small WAL segments are quick to copy, and fit on a small disk.
     initdb.addAll(List.of("--no-locale", "--encoding=UTF8", "--wal-segsize=1", "--no-sync"));
-    Exec.output(new ProcessBuilder(initdb).directory(folder.toFile()));
+    Exec.output(new ProcessBuilder(initdb).directory(directory.toFile()));
   }
 
   /** Creates the data directory of an empty server. */
   static void createData(Path data) {
-    Folders.copy(FOLDER.resolve("template"), data);
+    Directories.copy(DIRECTORY.resolve("template"), data);
   }
 
   /** Makes {@link #USER} the owner of a file or of a directory with its contents. */
-  static void handOver(Path file) {
+  static void chownToServerUser(Path file) {
     if (ROOT) {
       Exec.output("chown", "-R", USER, file.toString());
     }
@@ -83,16 +83,17 @@ final class PostgresPrograms {
 
   /** Returns the command that starts a server. The caller may append arguments. */
   static List<String> server() {
-    return command(FOLDER, "postgres");
+    return command(DIRECTORY, "postgres");
   }
 
-  private static List<String> command(Path folder, String program) {
+  private static List<String> command(Path directory, String program) {
     List<String> command = new ArrayList<>();
     if (ROOT) {
       command.addAll(List.of("setpriv", "--reuid=" + USER, "--regid=65534", "--clear-groups"));
     }
     // On macOS, the server doesn't start without a valid locale.
-    command.addAll(List.of("env", "LC_ALL=C", folder.resolve("bin").resolve(program).toString()));
+    command.addAll(
+        List.of("env", "LC_ALL=C", directory.resolve("bin").resolve(program).toString()));
     return command;
   }
 }

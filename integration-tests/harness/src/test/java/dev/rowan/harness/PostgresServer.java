@@ -21,27 +21,28 @@ public final class PostgresServer implements DatabaseServer {
 
   private final AtomicInteger databases = new AtomicInteger();
   private final int port = Ports.free();
-  private final Path folder;
-  private final DataFolder data;
+  private final Path directory;
+  private final DataDirectory data;
   private final ServerProcess process;
 
   /**
    * Starts the server, and waits until it accepts connections.
    *
-   * @param folder the directory for the socket and the server's other files
+   * @param directory the directory for the socket and the server's other files
    * @param settings configuration settings, such as {@code ssl=on}
    */
-  private PostgresServer(Path folder, Path data, String... settings) {
-    this.folder = folder;
-    this.data = new DataFolder(data);
-    PostgresPrograms.handOver(folder);
+  private PostgresServer(Path directory, Path data, String... settings) {
+    this.directory = directory;
+    this.data = new DataDirectory(data);
+    PostgresPrograms.chownToServerUser(directory);
     List<String> command = PostgresPrograms.server();
-    command.addAll(List.of("-D", data.toString(), "-p", "" + port, "-k", folder.toString()));
+    command.addAll(List.of("-D", data.toString(), "-p", "" + port, "-k", directory.toString()));
     command.addAll(List.of("--shared_buffers=32MB", "--timezone=UTC"));
     for (String setting : settings) {
       command.add("--" + setting);
     }
-    this.process = ServerProcess.start(command, Folders.kept("postgres").resolve("log"), READY);
+    this.process =
+        ServerProcess.start(command, Directories.createRetained("postgres").resolve("log"), READY);
     AtExit.add(this::close);
     process.awaitReady();
   }
@@ -71,15 +72,15 @@ public final class PostgresServer implements DatabaseServer {
    * that.
    */
   public static PostgresServer start(String... settings) {
-    Path folder = Folders.temporary();
-    return new PostgresServer(folder, newData(folder), settings);
+    Path directory = Directories.temporary();
+    return new PostgresServer(directory, newData(directory), settings);
   }
 
   /**
    * Starts an empty, durable server that stores both its tables and its WAL in the given directory.
    */
   public static PostgresServer startIn(Path disk) {
-    return new PostgresServer(Folders.temporary(), newData(disk));
+    return new PostgresServer(Directories.temporary(), newData(disk));
   }
 
   /**
@@ -87,17 +88,17 @@ public final class PostgresServer implements DatabaseServer {
    * elsewhere.
    */
   public static PostgresServer startWithTablesIn(Path disk) {
-    Path folder = Folders.temporary();
+    Path directory = Directories.temporary();
     Path data = newData(disk);
     Path wal = data.resolve("pg_wal");
-    Folders.copy(wal, folder.resolve("wal"));
-    Folders.delete(wal);
+    Directories.copy(wal, directory.resolve("wal"));
+    Directories.delete(wal);
     try {
-      Files.createSymbolicLink(wal, folder.resolve("wal"));
+      Files.createSymbolicLink(wal, directory.resolve("wal"));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return new PostgresServer(folder, data);
+    return new PostgresServer(directory, data);
   }
 
   /**
@@ -109,24 +110,24 @@ public final class PostgresServer implements DatabaseServer {
    */
   public static PostgresServer startWithTls(
       Path root, Path certificate, Path key, String addresses) {
-    Path folder = Folders.temporary();
+    Path directory = Directories.temporary();
     try {
       // The server's user must own the files.
-      Path ownKey = Files.copy(key, folder.resolve("server.key"));
-      Folders.permit(ownKey, "rw-------");
+      Path ownKey = Files.copy(key, directory.resolve("server.key"));
+      Directories.setPermissions(ownKey, "rw-------");
       String users =
           """
           host all postgres 127.0.0.0/8 trust
           hostssl all all 127.0.0.0/8 trust clientcert=verify-ca
           """;
       return new PostgresServer(
-          folder,
-          newData(folder),
-          "hba_file=" + Files.writeString(folder.resolve("users.conf"), users),
+          directory,
+          newData(directory),
+          "hba_file=" + Files.writeString(directory.resolve("users.conf"), users),
           "listen_addresses=" + addresses,
           "ssl=on",
-          "ssl_ca_file=" + Files.copy(root, folder.resolve("root.crt")),
-          "ssl_cert_file=" + Files.copy(certificate, folder.resolve("server.crt")),
+          "ssl_ca_file=" + Files.copy(root, directory.resolve("root.crt")),
+          "ssl_cert_file=" + Files.copy(certificate, directory.resolve("server.crt")),
           "ssl_key_file=" + ownKey);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -135,7 +136,7 @@ public final class PostgresServer implements DatabaseServer {
 
   /** Starts a streaming standby of this server. */
   public PostgresServer startStandby() {
-    Path other = Folders.temporary();
+    Path other = Directories.temporary();
     backUpAsStandby(other.resolve("data"));
     return new PostgresServer(other, other.resolve("data"));
   }
@@ -145,9 +146,9 @@ public final class PostgresServer implements DatabaseServer {
    * server must be stopped.
    */
   public void follow(PostgresServer primary) {
-    Folders.delete(data.folder());
-    primary.backUpAsStandby(data.folder());
-    PostgresPrograms.handOver(folder);
+    Directories.delete(data.directory());
+    primary.backUpAsStandby(data.directory());
+    PostgresPrograms.chownToServerUser(directory);
     startAgain();
   }
 
@@ -161,7 +162,7 @@ public final class PostgresServer implements DatabaseServer {
       // consistent state by streaming the WAL.
       String script =
           "cp -RPp $0 $1; rm $1/postmaster.pid; find $1/pg_wal -type f ! -name '*.history' -delete";
-      Exec.output("sh", "-c", script, data.folder().toString(), copy.toString());
+      Exec.output("sh", "-c", script, data.directory().toString(), copy.toString());
       try (ResultSet label =
           statement.executeQuery("SELECT labelfile FROM pg_backup_stop(false)")) {
         label.next();
@@ -243,8 +244,8 @@ public final class PostgresServer implements DatabaseServer {
   }
 
   @Override
-  public void putBack() {
-    data.putBack();
+  public void restoreBackup() {
+    data.restoreBackup();
   }
 
   @Override
@@ -258,7 +259,7 @@ public final class PostgresServer implements DatabaseServer {
   }
 
   @Override
-  public void goOn() {
+  public void resume() {
     process.signalTree("CONT");
   }
 
@@ -286,7 +287,7 @@ public final class PostgresServer implements DatabaseServer {
       process.signal("QUIT");
       process.awaitExit();
     }
-    Folders.delete(folder);
+    Directories.delete(directory);
   }
 
   /** Runs a statement as {@code postgres}. */

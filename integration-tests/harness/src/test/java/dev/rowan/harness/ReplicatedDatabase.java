@@ -123,7 +123,7 @@ public final class ReplicatedDatabase implements AutoCloseable {
    * Restarts the failed primary as a standby of the promoted server. This works only for
    * PostgreSQL.
    */
-  public void reverse() {
+  public void rejoinFailedPrimary() {
     DatabaseServer failed = primary;
     ((PostgresServer) failed).follow((PostgresServer) standby);
     primary = standby;

@@ -34,8 +34,8 @@ public record S3Server(ServerProcess process, int port, int tlsPort) implements 
 
   /** Starts a server with the given certificate and key, and waits until it accepts requests. */
   public static S3Server start(Path certificate, Path key) throws IOException {
-    Path folder = Folders.temporary();
-    Path users = Files.writeString(folder.resolve("users.json"), users());
+    Path directory = Directories.temporary();
+    Path users = Files.writeString(directory.resolve("users.json"), users());
     int port = Ports.free();
     int tlsPort = Ports.free();
     List<String> command =
@@ -43,18 +43,18 @@ public record S3Server(ServerProcess process, int port, int tlsPort) implements 
             List.of(
                 program().toString(),
                 "server",
-                "-dir=" + folder,
+                "-dir=" + directory,
                 "-ip=127.0.0.1",
                 "-ip.bind=127.0.0.1",
                 "-master.telemetry=false",
                 "-master.volumeSizeLimitMB=256",
                 "-volume.max=100",
                 "-volume.minFreeSpace=0",
-                "-filer.localSocket=" + folder.resolve("filer"),
+                "-filer.localSocket=" + directory.resolve("filer"),
                 "-s3",
                 "-s3.config=" + users,
                 "-s3.ip.bind=127.0.0.1",
-                "-s3.localSocket=" + folder.resolve("s3"),
+                "-s3.localSocket=" + directory.resolve("s3"),
                 "-s3.port=" + port,
                 "-s3.port.https=" + tlsPort,
                 "-s3.port.iceberg=0",
@@ -67,7 +67,8 @@ public record S3Server(ServerProcess process, int port, int tlsPort) implements 
       command.add("-" + name + ".port.grpc=" + Ports.free());
     }
     ServerProcess process =
-        ServerProcess.start(command, Folders.kept("s3").resolve("log"), "at http port " + port);
+        ServerProcess.start(
+            command, Directories.createRetained("s3").resolve("log"), "at http port " + port);
     var server = new S3Server(process.awaitReady(), port, tlsPort);
     await().until(() -> !server.curl("", "--request", "PUT").failed());
     await().until(() -> !server.curl("/started", "--request", "PUT", "--data", "yes").failed());

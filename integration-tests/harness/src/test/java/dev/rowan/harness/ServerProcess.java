@@ -23,12 +23,12 @@ public final class ServerProcess implements AutoCloseable {
   private static final String READY = "ready to serve client requests";
 
   /** The startup timeout, which is far longer than startup takes even on a busy machine. */
-  private static final Duration START_MAX = Duration.ofMinutes(4);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(4);
 
-  private static final Duration STOP_MAX = Duration.ofSeconds(30);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
   /** The timeout for a process that exits on its own, including the JVM's startup time. */
-  private static final Duration RUN_MAX = Duration.ofMinutes(5);
+  private static final Duration RUN_TIMEOUT = Duration.ofMinutes(5);
 
   private static final Duration POLL = Duration.ofMillis(20);
 
@@ -71,7 +71,7 @@ public final class ServerProcess implements AutoCloseable {
 
   /** Waits until the server logs that it is ready. Fails if the process exits first. */
   public ServerProcess awaitReady() {
-    long deadline = System.nanoTime() + START_MAX.toNanos();
+    long deadline = System.nanoTime() + START_TIMEOUT.toNanos();
     try (InputStream output = Files.newInputStream(log)) {
       output.skipNBytes(logStart);
       String unread = "";
@@ -89,7 +89,7 @@ public final class ServerProcess implements AutoCloseable {
         }
         // Keep the tail, because it may contain the start of the expected line.
         unread = unread.substring(Math.max(0, unread.length() - ready.length()));
-        var _ = hasEnded(POLL);
+        var _ = exitsWithin(POLL);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -99,7 +99,7 @@ public final class ServerProcess implements AutoCloseable {
   /** Sends SIGKILL and waits for the process to exit. */
   public void kill() {
     process.destroyForcibly();
-    awaitEnd(STOP_MAX);
+    awaitEnd(STOP_TIMEOUT);
   }
 
   /** Kills the process and its descendants, and waits for them to exit. */
@@ -107,20 +107,20 @@ public final class ServerProcess implements AutoCloseable {
     List<ProcessHandle> children = process.descendants().toList();
     process.destroyForcibly();
     children.forEach(ProcessHandle::destroyForcibly);
-    awaitEnd(STOP_MAX);
+    awaitEnd(STOP_TIMEOUT);
     children.forEach(child -> child.onExit().join());
   }
 
   /** Sends SIGTERM, waits for the process to exit, and returns its exit status. */
   public int terminate() {
     process.destroy();
-    awaitEnd(STOP_MAX);
+    awaitEnd(STOP_TIMEOUT);
     return process.exitValue();
   }
 
   /** Waits until the process exits on its own, and returns its exit status. */
   public int awaitExit() {
-    awaitEnd(RUN_MAX);
+    awaitEnd(RUN_TIMEOUT);
     return process.exitValue();
   }
 
@@ -245,13 +245,13 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private void awaitEnd(Duration atMost) {
-    if (!hasEnded(atMost)) {
+    if (!exitsWithin(atMost)) {
       throw new IllegalStateException("did not end: " + command + "\n" + logTail());
     }
     RUNNING.remove(process);
   }
 
-  private boolean hasEnded(Duration within) {
+  private boolean exitsWithin(Duration within) {
     try {
       return process.waitFor(within);
     } catch (InterruptedException e) {

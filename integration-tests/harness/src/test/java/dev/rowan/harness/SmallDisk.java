@@ -12,7 +12,7 @@ import java.nio.file.Path;
  * A file system of a few megabytes. A ballast file occupies part of it until {@link #makeRoom} is
  * called.
  */
-public record SmallDisk(Path folder) implements AutoCloseable {
+public record SmallDisk(Path directory) implements AutoCloseable {
   private static final int SQLITE_MEGABYTES = 24;
   private static final int BALLAST_BYTES = 12 << 20;
 
@@ -29,14 +29,15 @@ public record SmallDisk(Path folder) implements AutoCloseable {
    */
   public static SmallDisk mount(int megabytes) {
     try {
-      Path folder = Files.createTempDirectory("rowan-small-disk-");
+      Path directory = Files.createTempDirectory("rowan-small-disk-");
       String size = "size=" + megabytes + "m";
-      Exec mount = Exec.run("mount", "-t", "tmpfs", "-o", size, "rowan", folder.toString());
+      Exec mount = Exec.run("mount", "-t", "tmpfs", "-o", size, "rowan", directory.toString());
       if (mount.failed()) {
-        Files.delete(folder);
-        throw Required.missing("only root on Linux may mount a small disk: " + mount.output());
+        Files.delete(directory);
+        throw RequiredPrograms.missing(
+            "only root on Linux may mount a small disk: " + mount.output());
       }
-      return new SmallDisk(folder);
+      return new SmallDisk(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -46,7 +47,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
    * Fills the disk, leaving the given number of bytes free. Other processes may use that space
    * concurrently.
    */
-  public void leave(long bytes) {
+  public void fillAllBut(long bytes) {
     fill(Math.max(0, usable() - bytes));
   }
 
@@ -63,7 +64,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
   /** Returns the number of free bytes. */
   public long usable() {
     try {
-      return Files.getFileStore(folder).getUsableSpace();
+      return Files.getFileStore(directory).getUsableSpace();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -75,7 +76,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
   public void shrinkToFit() {
     await()
         .until(() -> {
-          FileStore store = Files.getFileStore(folder);
+          FileStore store = Files.getFileStore(directory);
           // The kernel refuses the remount if a file has grown in the meantime, so it is retried.
           return remount(Math.max(1, store.getTotalSpace() - store.getUnallocatedSpace()));
         });
@@ -86,7 +87,7 @@ public record SmallDisk(Path folder) implements AutoCloseable {
   }
 
   private boolean remount(long bytes) throws IOException {
-    return !Exec.run("mount", "-o", "remount,size=" + bytes, folder.toString()).failed();
+    return !Exec.run("mount", "-o", "remount,size=" + bytes, directory.toString()).failed();
   }
 
   /** Deletes the ballast file. */
@@ -99,14 +100,14 @@ public record SmallDisk(Path folder) implements AutoCloseable {
   }
 
   private Path ballast() {
-    return folder.resolve("ballast");
+    return directory.resolve("ballast");
   }
 
   @Override
   public void close() {
     try {
-      Exec.output("umount", "--lazy", folder.toString());
-      Files.delete(folder);
+      Exec.output("umount", "--lazy", directory.toString());
+      Files.delete(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

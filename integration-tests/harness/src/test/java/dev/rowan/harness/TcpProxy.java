@@ -26,13 +26,13 @@ public final class TcpProxy implements AutoCloseable {
    * The offset of the caller's ID in a greeting, after the length, kind, call, magic and cluster
    * fields. A caller that only sends a query has no such ID.
    */
-  private static final int CALLER_AT = 4 + 1 + 3 * 8;
+  private static final int CALLER_OFFSET = 4 + 1 + 3 * 8;
 
-  private static final int KIND_AT = 4;
+  private static final int KIND_OFFSET = 4;
 
   private static final byte CALL_BACK = 19;
 
-  private static final int PIECE_BYTES = 1 << 16;
+  private static final int BUFFER_BYTES = 1 << 16;
 
   private final ServerSocket listening;
   private final InetSocketAddress target;
@@ -68,13 +68,13 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   /** Limits the bandwidth towards the member. All connections share the limit. */
-  public void slow(long bytesPerSecond) throws IOException {
+  public void limitBandwidth(long bytesPerSecond) throws IOException {
     // A larger buffer would absorb whole messages instantly.
-    listening.setReceiveBufferSize(PIECE_BYTES);
+    listening.setReceiveBufferSize(BUFFER_BYTES);
     rate = bytesPerSecond;
   }
 
-  private void travel(int bytes) {
+  private void throttle(int bytes) {
     long arrival;
     synchronized (this) {
       long begin = Math.max(freeNanos, System.nanoTime());
@@ -98,7 +98,7 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  public void join() {
+  public void heal() {
     blocked.clear();
   }
 
@@ -117,12 +117,13 @@ public final class TcpProxy implements AutoCloseable {
     try (from;
         Socket to = new Socket(target.getAddress(), target.getPort())) {
       byte[] hello = frame(new DataInputStream(from.getInputStream()));
-      long caller = hello.length > CALLER_AT ? ByteBuffer.wrap(hello).getLong(CALLER_AT) : 0;
+      long caller =
+          hello.length > CALLER_OFFSET ? ByteBuffer.wrap(hello).getLong(CALLER_OFFSET) : 0;
       open.put(from, caller);
-      if (!blocked.contains(caller) && hello[KIND_AT] != CALL_BACK) {
+      if (!blocked.contains(caller) && hello[KIND_OFFSET] != CALL_BACK) {
         to.getOutputStream().write(hello);
         Thread back = Thread.ofVirtual().start(() -> pump(to, from, bytes -> {}));
-        pump(from, to, this::travel);
+        pump(from, to, this::throttle);
         back.join();
       }
     } catch (IOException e) {
@@ -140,15 +141,15 @@ public final class TcpProxy implements AutoCloseable {
     return frame;
   }
 
-  private static void pump(Socket from, Socket to, IntConsumer travel) {
+  private static void pump(Socket from, Socket to, IntConsumer throttle) {
     try (from;
         to) {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
-      byte[] buffer = new byte[PIECE_BYTES];
+      byte[] buffer = new byte[BUFFER_BYTES];
       // A blocked read may still return data that arrived after the socket was closed.
       for (int read = in.read(buffer); read >= 0 && !from.isClosed(); read = in.read(buffer)) {
-        travel.accept(read);
+        throttle.accept(read);
         out.write(buffer, 0, read);
       }
     } catch (IOException e) {

@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class BackendsBackupIT {
   private static final long LEASE = 7;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final List<Server> servers = new ArrayList<>();
 
   @AfterEach
@@ -59,7 +59,7 @@ final class BackendsBackupIT {
   }
 
   private String url() {
-    return "file://" + folder.resolve("archive");
+    return "file://" + directory.resolve("archive");
   }
 
   private String[] flags(String... more) {
@@ -68,15 +68,16 @@ final class BackendsBackupIT {
         .toArray(String[]::new);
   }
 
-  private Server kept(Server server) {
+  private Server closeAfterTest(Server server) {
     servers.add(server);
     return server;
   }
 
   @Test
   void sqliteBackupIsCompleteAtShutdownAndCanBeExportedToEtcd() {
-    Server server = kept(Rowan.overSqlite("--backup-url=" + url(), "--backup-interval=1h"));
-    Archived.awaitGeneration(server);
+    Server server =
+        closeAfterTest(Rowan.overSqlite("--backup-url=" + url(), "--backup-interval=1h"));
+    BackupWaits.awaitGeneration(server);
     fill(server, "a");
     List<Object> expected = content(server);
     assertThat(server.process().terminate()).isZero();
@@ -85,32 +86,32 @@ final class BackendsBackupIT {
     assertThat(Embedded.output("restore", url(), "--endpoint=" + endpoint))
         .contains("1 leases, 1 users, 1 roles");
 
-    assertThat(content(kept(Rowan.over(endpoint)))).isEqualTo(expected);
+    assertThat(content(closeAfterTest(Rowan.over(endpoint)))).isEqualTo(expected);
     assertThat(Embedded.output("backup", "list", url())).contains("GENERATION", "000001-");
     assertThat(Embedded.output("backup", "verify", url())).contains(": ok from ");
-    String file = folder.resolve("exported.db").toString();
+    String file = directory.resolve("exported.db").toString();
     assertThat(Embedded.output("export", file, "--backup-url=" + url(), "--at=5"))
         .contains("revision 5");
     String etcdutl = GoBinaries.path(GoProgram.ETCDUTL).toString();
     assertThat(Exec.output(etcdutl, "snapshot", "status", file, "-w", "json"))
         .contains("\"revision\":5");
-    Exec.output(etcdutl, "snapshot", "restore", file, "--data-dir=" + folder.resolve("etcd"));
+    Exec.output(etcdutl, "snapshot", "restore", file, "--data-dir=" + directory.resolve("etcd"));
   }
 
   @Test
   void missingBackupUrlIsReportedUntilBackupIsExplicitlyDisabled() {
     String endpoint = Rowan.newFile();
     try (Server server = Embedded.over(endpoint, flags())) {
-      Archived.awaitGeneration(server);
+      BackupWaits.awaitGeneration(server);
     }
     try (Server server = Embedded.over(endpoint)) {
-      Archived.awaitPositive(server, "rowan_backup_failing{task=\"writer\"}");
+      BackupWaits.awaitPositive(server, "rowan_backup_failing{task=\"writer\"}");
     }
     try (Server server = Embedded.over(endpoint, "--backup-url=off")) {
       fill(server, "a");
     }
     try (Server server = Embedded.over(endpoint)) {
-      assertThat(Scrape.ask(server.port(), "/metrics")).doesNotContain("rowan_backup");
+      assertThat(Scrape.fetch(server.port(), "/metrics")).doesNotContain("rowan_backup");
     }
   }
 
@@ -130,9 +131,9 @@ final class BackendsBackupIT {
     try (Connection database = PostgresServer.connect(endpoint);
         Statement statement = database.createStatement()) {
       statement.execute("CREATE ROLE cut_off LOGIN SUPERUSER");
-      Server first = kept(Rowan.over(endpoint.replace("postgres@", "cut_off@"), flags()));
-      Server second = kept(Rowan.over(endpoint, flags()));
-      Archived.awaitBy(first);
+      Server first = closeAfterTest(Rowan.over(endpoint.replace("postgres@", "cut_off@"), flags()));
+      Server second = closeAfterTest(Rowan.over(endpoint, flags()));
+      BackupWaits.awaitCaughtUp(first);
 
       statement.execute("ALTER ROLE cut_off NOLOGIN");
       statement.execute(
@@ -142,7 +143,7 @@ final class BackendsBackupIT {
       await()
           .atMost(Duration.ofMinutes(2))
           .until(() -> Scrape.of(second.port()).value("rowan_backup_uploaded_bytes_total") > 0);
-      Archived.awaitBy(second);
+      BackupWaits.awaitCaughtUp(second);
       assertThat(first.process().isAlive()).isTrue();
     }
   }
@@ -152,8 +153,8 @@ final class BackendsBackupIT {
     try (PostgresServer database = PostgresServer.start();
         Server writer = Rowan.over(database.newDatabase(), flags())) {
       fill(writer, "a");
-      Archived.awaitBy(writer);
-      Server spare = kept(Rowan.starting(Rowan.newFile(), flags("--restore-if-empty")));
+      BackupWaits.awaitCaughtUp(writer);
+      Server spare = closeAfterTest(Rowan.starting(Rowan.newFile(), flags("--restore-if-empty")));
 
       database.kill();
 
@@ -168,22 +169,22 @@ final class BackendsBackupIT {
 
   private void instancesTakeTurnsAndRestore(DatabaseServer database) {
     String endpoint = database.newDatabase();
-    Server first = kept(Rowan.over(endpoint, flags()));
-    Server second = kept(Rowan.over(endpoint, flags()));
+    Server first = closeAfterTest(Rowan.over(endpoint, flags()));
+    Server second = closeAfterTest(Rowan.over(endpoint, flags()));
     fill(second, "a");
-    Archived.awaitPositive(first, "rowan_backup_last_good_drill_timestamp_seconds");
+    BackupWaits.awaitPositive(first, "rowan_backup_last_good_drill_timestamp_seconds");
     assertThat(Scrape.of(second.port()).value("rowan_backup_uploaded_bytes_total")).isZero();
 
     assertThat(first.process().terminate()).isZero();
     write(second, "b");
-    Archived.awaitBy(second);
+    BackupWaits.awaitCaughtUp(second);
     List<Object> expected = content(second);
     second.process().kill();
 
     String empty = database.newDatabase();
     List<Server> restored =
         IntStream.range(0, 2)
-            .mapToObj(_ -> kept(Rowan.starting(empty, flags("--restore-if-empty"))))
+            .mapToObj(_ -> closeAfterTest(Rowan.starting(empty, flags("--restore-if-empty"))))
             .toList();
     for (Server each : restored) {
       each.process().awaitReady();
@@ -191,7 +192,7 @@ final class BackendsBackupIT {
       assertThat(content(each).subList(1, expected.size()))
           .isEqualTo(expected.subList(1, expected.size()));
     }
-    Archived.awaitBy(Server.leader(restored));
+    BackupWaits.awaitCaughtUp(Server.leader(restored));
   }
 
   @Test
@@ -200,13 +201,13 @@ final class BackendsBackupIT {
     servers.addAll(members);
     Server leader = Server.leader(members);
     fill(leader, "a");
-    Archived.awaitPositive(leader, "rowan_backup_last_good_drill_timestamp_seconds");
+    BackupWaits.awaitPositive(leader, "rowan_backup_last_good_drill_timestamp_seconds");
 
     leader.process().kill();
     members.remove(leader);
     Server next = Server.leader(members);
     write(next, "b");
-    Archived.awaitBy(next);
+    BackupWaits.awaitCaughtUp(next);
     List<Object> expected = content(next);
     members.forEach(member -> member.process().kill());
 
@@ -215,11 +216,11 @@ final class BackendsBackupIT {
     String cluster = "--initial-cluster=m0=%s,m1=%s,m2=%s".formatted(peers.toArray());
     List<Server> restored = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      Path home = Server.newFolder("restored-member");
+      Path home = Server.newDirectory("restored-member");
       Embedded.output(
           "restore", url(), "--name=m" + i, cluster, "--data-dir=" + home.resolve("data"));
       restored.add(
-          kept(
+          closeAfterTest(
               Rowan.member(
                   home,
                   Ports.free(),
@@ -227,7 +228,7 @@ final class BackendsBackupIT {
     }
     restored.forEach(member -> member.process().awaitReady());
     assertThat(content(restored.getFirst())).isEqualTo(expected);
-    Archived.awaitBy(Server.leader(restored));
+    BackupWaits.awaitCaughtUp(Server.leader(restored));
   }
 
   private static void fill(Server server, String prefix) {

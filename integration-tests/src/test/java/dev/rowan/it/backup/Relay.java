@@ -43,7 +43,7 @@ final class Relay implements AutoCloseable {
     Fault before = fault;
     fault = next;
     if (before == Fault.SILENCE) {
-      cut();
+      closeConnections();
     }
   }
 
@@ -93,7 +93,7 @@ final class Relay implements AutoCloseable {
     }
   }
 
-  private void cut() throws IOException {
+  private void closeConnections() throws IOException {
     for (Socket socket : sockets) {
       socket.close();
     }
@@ -102,6 +102,6 @@ final class Relay implements AutoCloseable {
   @Override
   public void close() throws IOException {
     listener.close();
-    cut();
+    closeConnections();
   }
 }

@@ -58,20 +58,20 @@ final class S3BackupIT {
   private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
 
   private static S3Server s3;
-  private static Path authority;
+  private static Path caFile;
 
   private final String prefix = "stores/" + UUID.randomUUID();
   private final String url = "s3://" + S3Server.BUCKET + "/" + prefix;
-  private final Path folder = Server.newFolder("s3-backup");
+  private final Path directory = Server.newDirectory("s3-backup");
   private final List<Server> servers = new ArrayList<>();
   private Relay relay;
 
   @BeforeAll
   static void startS3() throws IOException {
-    Path folder = Server.newFolder("s3-certificates");
+    Path directory = Server.newDirectory("s3-certificates");
     Authority issuer = new Authority();
-    authority = issuer.writeRoot(folder);
-    List<Path> files = Authority.write(folder, "s3", issuer.server());
+    caFile = issuer.writeRoot(directory);
+    List<Path> files = Authority.write(directory, "s3", issuer.server());
     s3 = S3Server.start(files.getFirst(), files.getLast());
   }
 
@@ -112,7 +112,7 @@ final class S3BackupIT {
   }
 
   private Server launch(String user, String... flags) {
-    Path own = servers.isEmpty() ? folder : Server.newFolder("s3-backup");
+    Path own = servers.isEmpty() ? directory : Server.newDirectory("s3-backup");
     int port = Ports.free();
     List<String> arguments =
         new ArrayList<>(
@@ -137,9 +137,9 @@ final class S3BackupIT {
     return Exec.run(command(S3Server.ADMIN, List.of(arguments)).toArray(String[]::new));
   }
 
-  private void burn(Server server) throws IOException {
+  private void killAndDeleteData(Server server) throws IOException {
     server.process().kill();
-    try (Stream<Path> files = Files.walk(folder.resolve("data"))) {
+    try (Stream<Path> files = Files.walk(directory.resolve("data"))) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }
@@ -160,13 +160,13 @@ final class S3BackupIT {
         names.add("archived-%02d".formatted(i));
         await().until(() -> create(api, names.getLast()));
       }
-      Archived.awaitBy(server);
+      BackupWaits.awaitCaughtUp(server);
       relay.set(Relay.Fault.SILENCE);
       assertThat(create(api, "too-late")).isTrue();
       String cached = CONFIG_MAPS + "?resourceVersion=0";
       await().until(() -> api.get(cached).body().contains("too-late"));
 
-      burn(server);
+      killAndDeleteData(server);
       relay.set(Relay.Fault.NONE);
       server.process().startAgain();
 
@@ -197,12 +197,12 @@ final class S3BackupIT {
     Random random = new Random(seed);
     Server server = start("--restore-if-empty");
     Counter counter = new Counter();
-    Archived.awaitGeneration(server);
+    BackupWaits.awaitGeneration(server);
     for (int round = 0; round < rounds; round++) {
       CompletableFuture<Void> writing = CompletableFuture.runAsync(() -> counter.write(server));
       if (random.nextBoolean()) {
         long acknowledged = counter.acknowledged.get();
-        Archived.awaitBy(server);
+        BackupWaits.awaitCaughtUp(server);
         counter.archived = acknowledged;
       }
       for (int phases = 1 + random.nextInt(3); phases > 0; phases--) {
@@ -212,7 +212,7 @@ final class S3BackupIT {
         await().until(() -> counter.acknowledged.get() >= until);
       }
 
-      burn(server);
+      killAndDeleteData(server);
       writing.join();
       relay.set(Relay.Fault.NONE);
       server.process().startAgain();
@@ -307,7 +307,7 @@ final class S3BackupIT {
     relay.set(Relay.Fault.RESET);
     Server server = launch(S3Server.ADMIN, "--restore-if-empty");
     awaitLog(server, "delaying startup");
-    assertThat(Scrape.ask(server.port(), "/readyz"))
+    assertThat(Scrape.fetch(server.port(), "/readyz"))
         .contains("restoring the store from its archive");
 
     relay.set(Relay.Fault.NONE);
@@ -320,9 +320,9 @@ final class S3BackupIT {
       var _ = client.kv().put(Requests.put("a", "1").build());
     }
     relay.set(Relay.Fault.RESET);
-    Archived.awaitPositive(server, "rowan_backup_failing{task=\"snapshot\"}");
+    BackupWaits.awaitPositive(server, "rowan_backup_failing{task=\"snapshot\"}");
     relay.set(Relay.Fault.NONE);
-    Archived.awaitBy(server);
+    BackupWaits.awaitCaughtUp(server);
   }
 
   @Test
@@ -346,12 +346,12 @@ final class S3BackupIT {
     random.nextBytes(bytes);
     Path key =
         Files.writeString(
-            folder.resolve("key"), Base64.getEncoder().encodeToString(Arrays.copyOf(bytes, 32)));
+            directory.resolve("key"), Base64.getEncoder().encodeToString(Arrays.copyOf(bytes, 32)));
     List<String> access =
         List.of(
             "--backup-key-file=" + key,
             "--backup-s3-endpoint=https://localhost:" + s3.tlsPort(),
-            "--backup-s3-ca-file=" + authority);
+            "--backup-s3-ca-file=" + caFile);
     Server server = start(access.toArray(String[]::new));
     try (Client client = server.client()) {
       for (int i = 0; i < 20; i++) {
@@ -363,12 +363,12 @@ final class S3BackupIT {
       }
     }
     server.killAndStartAgain();
-    Archived.awaitBy(server);
+    BackupWaits.awaitCaughtUp(server);
 
     Exec restored =
         run(
             Stream.concat(
-                    Stream.of("restore", url, "--data-dir=" + folder.resolve("restored")),
+                    Stream.of("restore", url, "--data-dir=" + directory.resolve("restored")),
                     access.stream())
                 .toArray(String[]::new));
 
@@ -381,7 +381,7 @@ final class S3BackupIT {
   @Suite.Backup
   void uploadInterruptedByCrashIsAbortedAfterRestart() {
     Server server = start();
-    Archived.awaitBy(server);
+    BackupWaits.awaitCaughtUp(server);
     server.process().kill();
     String generation = "000002-00000000000000ff";
     String first = s3.curl("/" + prefix + "/claims/000001").output();
@@ -395,7 +395,7 @@ final class S3BackupIT {
     assertThat(s3.curl("?uploads=").output()).contains(generation);
 
     server.process().startAgain();
-    Archived.awaitBy(server);
+    BackupWaits.awaitCaughtUp(server);
 
     assertThat(s3.curl("?uploads=").output()).doesNotContain(generation);
   }

@@ -58,7 +58,7 @@ public final class AlarmCases {
             AlarmCases::order),
         new Case(
             "M-12 an expired lease is not revoked while CORRUPT is raised",
-            AlarmCases::leaseStays));
+            AlarmCases::leaseDoesNotExpire));
   }
 
   private static void alarm(Side s, AlarmAction action, long member, AlarmType type) {
@@ -77,7 +77,7 @@ public final class AlarmCases {
                 Comparator.comparingInt(AlarmMember::getAlarmValue)
                     .thenComparingLong(AlarmMember::getMemberID))
             .toList();
-    s.note(
+    s.recordStep(
         s.text(request.build()),
         s.text(answer.toBuilder().clearAlarms().addAllAlarms(sorted).build()));
   }
@@ -142,11 +142,11 @@ public final class AlarmCases {
   private static void errors(Side s) {
     StatusResponse status =
         s.unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-    s.note("errors", status.getErrorsList().toString().replaceAll(" +", " "));
+    s.recordStep("errors", status.getErrorsList().toString().replaceAll(" +", " "));
   }
 
   private static void noSpace(Side s) {
-    before(s);
+    createKeysAndLeases(s);
     raise(s, AlarmType.NOSPACE);
     writes(s);
     disarm(s, AlarmType.NOSPACE);
@@ -155,7 +155,7 @@ public final class AlarmCases {
   }
 
   private static void corrupt(Side s) {
-    before(s);
+    createKeysAndLeases(s);
     raise(s, AlarmType.CORRUPT);
     writes(s);
     s.compact(s.rev(1));
@@ -165,7 +165,7 @@ public final class AlarmCases {
   }
 
   private static void both(Side s) {
-    before(s);
+    createKeysAndLeases(s);
     raise(s, AlarmType.NOSPACE);
     raise(s, AlarmType.CORRUPT);
     writes(s);
@@ -176,7 +176,7 @@ public final class AlarmCases {
     s.put(put("a", "1"));
   }
 
-  private static void before(Side s) {
+  private static void createKeysAndLeases(Side s) {
     s.putAll("a", "b", "c", "d", "e", "f");
     s.grant(100, 41);
     s.grant(100, 42);
@@ -225,7 +225,7 @@ public final class AlarmCases {
     }
   }
 
-  private static void leaseStays(Side s) {
+  private static void leaseDoesNotExpire(Side s) {
     s.grant(10, 45);
     s.put(put("leased", "1").setLease(45));
     raise(s, AlarmType.CORRUPT);

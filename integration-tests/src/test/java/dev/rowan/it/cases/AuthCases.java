@@ -57,7 +57,7 @@ public final class AuthCases {
    * to d and write keys c to e.
    */
   static Session enabled(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.addUser("root");
     nobody.grantRole("root", "root");
     nobody.addUser("alice");
@@ -70,7 +70,7 @@ public final class AuthCases {
   }
 
   private static void onAndOff(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.status();
     nobody.enable();
     nobody.addUser("root");
@@ -98,7 +98,7 @@ public final class AuthCases {
   }
 
   private static void users(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.addUser("");
     nobody.addUser("b");
     nobody.addUser("b");
@@ -135,7 +135,7 @@ public final class AuthCases {
   }
 
   private static void grants(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.addUser("u");
     nobody.grantRole("u", "r");
     nobody.grantRole("v", "r");
@@ -160,7 +160,7 @@ public final class AuthCases {
   }
 
   private static void roles(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.addRole("");
     nobody.addRole("r");
     nobody.addRole("r");
@@ -183,7 +183,7 @@ public final class AuthCases {
   }
 
   private static void permissions(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.permit(AuthRoleGrantPermissionRequest.newBuilder().setName("r"));
     nobody.permit("r", READ, "a", "");
     nobody.addRole("r");
@@ -236,7 +236,7 @@ public final class AuthCases {
   }
 
   private static void logins(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.token("root", "root");
     nobody.addUserWithoutPassword("mute");
     Session root = enabled(s);
@@ -265,7 +265,7 @@ public final class AuthCases {
   }
 
   private static void passwords(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = enabled(s);
     root.addUser(AuthUserAddRequest.newBuilder().setName("long").setPassword(BYTES_72));
     nobody.token("long", BYTES_72);
@@ -298,7 +298,7 @@ public final class AuthCases {
   }
 
   private static void tokens(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = enabled(s);
     Session alice = root.login("alice");
     Session aliceAgain = root.login("alice");
@@ -337,7 +337,7 @@ public final class AuthCases {
   }
 
   private static void headers(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     enabled(s);
     String token = nobody.token("alice", "alice");
     nobody.with("authorization", "authorization", token).range(get("b"));
@@ -353,7 +353,7 @@ public final class AuthCases {
   }
 
   private static void self(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = enabled(s);
     root.addRole("other");
     root.addUser("bob");

@@ -75,23 +75,24 @@ public final class ClusterCases {
     for (boolean linearizable : new boolean[] {false, true}) {
       var request = MemberListRequest.newBuilder().setLinearizable(linearizable).build();
       MemberListResponse answer = s.unary(ClusterGrpc.getMemberListMethod(), request);
-      s.note("members", s.text(answer.toBuilder().clearMembers().build()));
+      s.recordStep("members", s.text(answer.toBuilder().clearMembers().build()));
       List<Member> members = answer.getMembersList();
       List<Member> sorted =
           members.stream()
               .sorted(Comparator.comparing(Member::getID, Long::compareUnsigned))
               .toList();
-      s.note("in the order of ids", Boolean.toString(members.equals(sorted)));
-      s.note("ids", Boolean.toString(members.stream().allMatch(member -> member.getID() != 0)));
+      s.recordStep("in the order of ids", Boolean.toString(members.equals(sorted)));
+      s.recordStep(
+          "ids", Boolean.toString(members.stream().allMatch(member -> member.getID() != 0)));
       Member member =
           members.stream()
               .filter(one -> one.getID() == answer.getHeader().getMemberId())
               .findFirst()
               .orElseThrow();
-      s.note("name", Boolean.toString(!member.getName().isEmpty()));
-      s.note("learner", Boolean.toString(member.getIsLearner()));
-      s.note("client URLs", Integer.toString(member.getClientURLsCount()));
-      s.note(
+      s.recordStep("name", Boolean.toString(!member.getName().isEmpty()));
+      s.recordStep("learner", Boolean.toString(member.getIsLearner()));
+      s.recordStep("client URLs", Integer.toString(member.getClientURLsCount()));
+      s.recordStep(
           "client URL is its own",
           Boolean.toString(
               member.getClientURLs(0).equals("http://" + s.client().channel().authority())));
@@ -141,12 +142,12 @@ public final class ClusterCases {
   private static void onlyMember(Side s) {
     var list = MemberListRequest.getDefaultInstance();
     long itself = s.unary(ClusterGrpc.getMemberListMethod(), list).getHeader().getMemberId();
-    MaintenanceCases.answer(
+    MaintenanceCases.recordResponse(
         s,
         "remove itself",
         ClusterGrpc.getMemberRemoveMethod(),
         MemberRemoveRequest.newBuilder().setID(itself).build());
-    MaintenanceCases.answer(
+    MaintenanceCases.recordResponse(
         s,
         "promote itself",
         ClusterGrpc.getMemberPromoteMethod(),
@@ -156,10 +157,10 @@ public final class ClusterCases {
   private static void leadsItself(Side s) {
     var list = MemberListRequest.getDefaultInstance();
     int count = s.unary(ClusterGrpc.getMemberListMethod(), list).getMembersCount();
-    s.note("members", Integer.toString(count));
+    s.recordStep("members", Integer.toString(count));
     StatusResponse status =
         s.unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-    s.note(
+    s.recordStep(
         "leads itself", Boolean.toString(status.getLeader() == status.getHeader().getMemberId()));
   }
 
@@ -201,25 +202,26 @@ public final class ClusterCases {
   private static void status(Side s) {
     StatusResponse status =
         s.unary(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance());
-    s.note("version", Boolean.toString(VERSION.matcher(status.getVersion()).matches()));
-    s.note("storage version", status.getStorageVersion());
-    s.note("header", s.text(status.getHeader()));
-    s.note("leader", Boolean.toString(status.getLeader() != 0));
-    s.note("term", Boolean.toString(status.getRaftTerm() == status.getHeader().getRaftTerm()));
-    s.note("index", Boolean.toString(status.getRaftIndex() > 0));
-    s.note(
+    s.recordStep("version", Boolean.toString(VERSION.matcher(status.getVersion()).matches()));
+    s.recordStep("storage version", status.getStorageVersion());
+    s.recordStep("header", s.text(status.getHeader()));
+    s.recordStep("leader", Boolean.toString(status.getLeader() != 0));
+    s.recordStep(
+        "term", Boolean.toString(status.getRaftTerm() == status.getHeader().getRaftTerm()));
+    s.recordStep("index", Boolean.toString(status.getRaftIndex() > 0));
+    s.recordStep(
         "applied",
         Boolean.toString(
             status.getRaftAppliedIndex() > 0
                 && status.getRaftAppliedIndex() <= status.getRaftIndex()));
-    s.note(
+    s.recordStep(
         "size",
         Boolean.toString(
             status.getDbSizeInUse() > 0 && status.getDbSizeInUse() <= status.getDbSize()));
-    s.note("quota", Long.toString(status.getDbSizeQuota()));
-    s.note("learner", Boolean.toString(status.getIsLearner()));
-    s.note("errors", status.getErrorsList().toString());
-    s.note(
+    s.recordStep("quota", Long.toString(status.getDbSizeQuota()));
+    s.recordStep("learner", Boolean.toString(status.getIsLearner()));
+    s.recordStep("errors", status.getErrorsList().toString());
+    s.recordStep(
         "downgrade", status.hasDowngradeInfo() ? s.text(status.getDowngradeInfo()) : "(not there)");
   }
 
@@ -243,7 +245,7 @@ public final class ClusterCases {
               .setRequestMarshaller(ProtoUtils.marshaller(RangeRequest.getDefaultInstance()))
               .setResponseMarshaller(ProtoUtils.marshaller(RangeResponse.getDefaultInstance()))
               .build();
-      s.note("method", method);
+      s.recordStep("method", method);
       s.call(descriptor, RangeRequest.getDefaultInstance(), RangeResponse.getDefaultInstance());
     }
   }

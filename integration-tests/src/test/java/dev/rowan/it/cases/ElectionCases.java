@@ -6,7 +6,7 @@ import static dev.rowan.it.conformance.Requests.delete;
 import static dev.rowan.it.conformance.Requests.put;
 
 import dev.rowan.it.conformance.Case;
-import dev.rowan.it.conformance.Pending;
+import dev.rowan.it.conformance.PendingCall;
 import dev.rowan.it.conformance.Side;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseLeasesRequest;
@@ -76,9 +76,9 @@ public final class ElectionCases {
         s.unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
             .getLeases(0)
             .getID();
-    s.note("lease", "" + (leader.getLease() == leaseId));
-    s.note("key", "" + leader.getKey().equals(bytes("e/" + Long.toHexString(leaseId))));
-    s.note("revision", "" + (leader.getRev() - s.rev(0)));
+    s.recordStep("lease", "" + (leader.getLease() == leaseId));
+    s.recordStep("key", "" + leader.getKey().equals(bytes("e/" + Long.toHexString(leaseId))));
+    s.recordStep("revision", "" + (leader.getRev() - s.rev(0)));
   }
 
   private static void anotherValue(Side s) {
@@ -176,7 +176,7 @@ public final class ElectionCases {
     s.timeToLive(2, true);
     proclaim(s, leader.clone().setLease(404), "missing lease");
     proclaim(s, leader.clone().setLease(0), "new lease");
-    s.note("leases", "" + leases(s));
+    s.recordStep("leases", "" + leases(s));
     s.timeToLive(2, true);
   }
 
@@ -194,7 +194,7 @@ public final class ElectionCases {
         ResignResponse.getDefaultInstance());
     s.range(all());
     resign(s, leader.clone().setLease(0));
-    s.note("leases", "" + leases(s));
+    s.recordStep("leases", "" + leases(s));
     resign(s, leader);
     s.range(all());
   }
@@ -265,9 +265,9 @@ public final class ElectionCases {
   }
 
   /** Starts a campaign, waits until its key exists, and checks that the call is still blocked. */
-  private static Pending<CampaignRequest, CampaignResponse> campaigning(
+  private static PendingCall<CampaignRequest, CampaignResponse> campaigning(
       Side s, String name, long leaseId, String value) {
-    var call = s.begin(ElectionGrpc.getCampaignMethod(), candidate(name, leaseId, value));
+    var call = s.startCall(ElectionGrpc.getCampaignMethod(), candidate(name, leaseId, value));
     LockCases.awaitCount(s, name + "/" + Long.toString(leaseId, 16), 1);
     call.waits();
     return call;
@@ -310,8 +310,8 @@ public final class ElectionCases {
         LeaderResponse.getDefaultInstance());
   }
 
-  private static Pending<LeaderRequest, LeaderResponse> observe(Side s, String name) {
-    return s.begin(
+  private static PendingCall<LeaderRequest, LeaderResponse> observe(Side s, String name) {
+    return s.startCall(
         ElectionGrpc.getObserveMethod(), LeaderRequest.newBuilder().setName(bytes(name)).build());
   }
 

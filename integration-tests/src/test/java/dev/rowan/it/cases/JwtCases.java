@@ -49,7 +49,7 @@ public final class JwtCases {
    * those requests.
    */
   private static void revisions(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
     alice.put(put("c", "1"));
@@ -74,7 +74,7 @@ public final class JwtCases {
   }
 
   private static void foreign(Side s) throws Exception {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     AuthCases.enabled(s);
     String hs256 = "{\"alg\":\"HS256\",\"typ\":\"JWT\"}";
     for (String[] token :

@@ -69,7 +69,7 @@ public final class LeaseCases {
   private static void chosenId(Side s) {
     for (int i = 0; i < 5; i++) {
       long leaseId = s.grant(1000 + i * 100, 0).getID();
-      s.note("positive", Boolean.toString(leaseId > 0));
+      s.recordStep("positive", Boolean.toString(leaseId > 0));
       s.put(put("k" + i, "v").setLease(leaseId));
       s.timeToLive(leaseId, true);
     }

@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.rowan.it.Client;
 import dev.rowan.it.conformance.Case;
-import dev.rowan.it.conformance.Pending;
+import dev.rowan.it.conformance.PendingCall;
 import dev.rowan.it.conformance.Side;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
@@ -45,7 +45,8 @@ public final class LockCases {
             "LK-1 cancelling one waiter does not unblock the next waiter",
             LockCases::middleCancelled),
         new Case("LK-1 Lock fails if the waiter's key is deleted", LockCases::ownKeyLost),
-        new Case("LK-1 revoking the holder's lease releases the lock", LockCases::holderEnds),
+        new Case(
+            "LK-1 revoking the holder's lease releases the lock", LockCases::holderLeaseRevoked),
         new Case(
             "LK-1 any older key under the lock's prefix blocks the lock", LockCases::foreignKeys),
         new Case("LK-1 a pending Lock call survives a compaction", LockCases::compaction),
@@ -74,12 +75,12 @@ public final class LockCases {
             .getID();
     var ttl = LeaseTimeToLiveRequest.newBuilder().setID(leaseId).setKeys(true).build();
     var granted = s.unary(LeaseGrpc.getLeaseTimeToLiveMethod(), ttl);
-    s.note("granted", granted.getGrantedTTL() + " s");
-    s.note("key", "" + locked.getKey().equals(bytes("l/" + Long.toHexString(leaseId))));
-    s.note("bound", "" + granted.getKeysList().equals(List.of(locked.getKey())));
-    s.note("revision", "" + (locked.getHeader().getRevision() - s.rev(0)));
+    s.recordStep("granted", granted.getGrantedTTL() + " s");
+    s.recordStep("key", "" + locked.getKey().equals(bytes("l/" + Long.toHexString(leaseId))));
+    s.recordStep("bound", "" + granted.getKeysList().equals(List.of(locked.getKey())));
+    s.recordStep("revision", "" + (locked.getHeader().getRevision() - s.rev(0)));
     await()
-        .atMost(Client.CALL_MAX)
+        .atMost(Client.CALL_TIMEOUT)
         .until(() -> s.unary(LeaseGrpc.getLeaseTimeToLiveMethod(), ttl).getTTL() < 58);
   }
 
@@ -184,7 +185,7 @@ public final class LockCases {
     s.range(all());
   }
 
-  private static void holderEnds(Side s) {
+  private static void holderLeaseRevoked(Side s) {
     s.grant(1000, 1);
     s.grant(1000, 2);
     lock(s, "l", 1);
@@ -256,12 +257,12 @@ public final class LockCases {
         UnlockResponse.getDefaultInstance());
   }
 
-  private static Pending<LockRequest, LockResponse> begin(Side s, String name, long leaseId) {
-    return s.begin(LockGrpc.getLockMethod(), request(name, leaseId));
+  private static PendingCall<LockRequest, LockResponse> begin(Side s, String name, long leaseId) {
+    return s.startCall(LockGrpc.getLockMethod(), request(name, leaseId));
   }
 
   /** Starts a lock call, waits until its key exists, and checks that the call is still blocked. */
-  private static Pending<LockRequest, LockResponse> waiting(Side s, String name, long leaseId) {
+  private static PendingCall<LockRequest, LockResponse> waiting(Side s, String name, long leaseId) {
     var call = begin(s, name, leaseId);
     awaitCount(s, name + "/" + Long.toString(leaseId, 16), 1);
     call.waits();
@@ -275,7 +276,7 @@ public final class LockCases {
   /** Waits until a range request for the key returns the given count. */
   static void awaitCount(Side s, String key, long count) {
     await()
-        .atMost(Client.CALL_MAX)
+        .atMost(Client.CALL_TIMEOUT)
         .until(() -> s.unary(KVGrpc.getRangeMethod(), get(key).build()).getCount() == count);
   }
 }

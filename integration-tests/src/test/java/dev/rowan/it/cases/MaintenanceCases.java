@@ -74,16 +74,16 @@ public final class MaintenanceCases {
   }
 
   private static void hash(Side s) {
-    HashResponse first = everything(s);
-    HashResponse same = everything(s);
+    HashResponse first = hashAll(s);
+    HashResponse same = hashAll(s);
     s.put(put("a", "1"));
-    HashResponse other = everything(s);
-    s.note("header", s.text(other.getHeader()));
-    s.note("same", Boolean.toString(first.getHash() == same.getHash()));
-    s.note("other", Boolean.toString(first.getHash() != other.getHash()));
+    HashResponse other = hashAll(s);
+    s.recordStep("header", s.text(other.getHeader()));
+    s.recordStep("same", Boolean.toString(first.getHash() == same.getHash()));
+    s.recordStep("other", Boolean.toString(first.getHash() != other.getHash()));
   }
 
-  private static HashResponse everything(Side s) {
+  private static HashResponse hashAll(Side s) {
     return s.unary(MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance());
   }
 
@@ -97,20 +97,20 @@ public final class MaintenanceCases {
     }
     MoveLeaderRequest itself =
         MoveLeaderRequest.newBuilder().setTargetID(status.getLeader()).build();
-    answer(s, "to itself", MaintenanceGrpc.getMoveLeaderMethod(), itself);
+    recordResponse(s, "to itself", MaintenanceGrpc.getMoveLeaderMethod(), itself);
   }
 
   /**
    * Makes a call and records only the response, because the request contains an ID that differs
    * between servers.
    */
-  static <Q extends Message, R extends Message> void answer(
+  static <Q extends Message, R extends Message> void recordResponse(
       Side s, String request, MethodDescriptor<Q, R> method, Q message) {
     try {
-      s.note(request, s.text(s.unary(method, message)));
+      s.recordStep(request, s.text(s.unary(method, message)));
     } catch (StatusRuntimeException e) {
       Status status = e.getStatus();
-      s.note(request, s.text(status));
+      s.recordStep(request, s.text(status));
     }
   }
 
@@ -193,7 +193,7 @@ public final class MaintenanceCases {
               ask(s, DowngradeAction.CANCEL, ""),
               ask(s, DowngradeAction.VALIDATE, "3.6"));
     } while (!answers.getLast().contains("version:3.7"));
-    answers.forEach(answer -> s.note("downgrade", answer));
+    answers.forEach(recordResponse -> s.recordStep("downgrade", recordResponse));
   }
 
   private static String ask(Side s, DowngradeAction action, String version) {

@@ -78,7 +78,7 @@ public final class PermissionCases {
   private static void ranges(Side s) {
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
-    s.note("granted", "adjacent, overlapping, apart, a key and what follows it, an open end");
+    s.recordStep("granted", "adjacent, overlapping, apart, a key and what follows it, an open end");
     root.permit("part", READ, "d", "f");
     root.permit("part", READ, "e", "g");
     root.permit("part", READ, "h", "i");
@@ -109,7 +109,7 @@ public final class PermissionCases {
   }
 
   private static void keys(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     nobody.put(put("a", "1"));
     nobody.put(put("b", "1"));
     nobody.put(put("c", "1"));
@@ -134,7 +134,7 @@ public final class PermissionCases {
   }
 
   private static void transactions(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
     for (Session each : List.of(nobody, alice, root)) {
@@ -161,7 +161,7 @@ public final class PermissionCases {
   }
 
   private static void leases(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
     nobody.grant(1);
@@ -180,7 +180,7 @@ public final class PermissionCases {
       }
       each.leases();
     }
-    s.note("attached", "a key that alice may not write");
+    s.recordStep("attached", "a key that alice may not write");
     alice.put(put("c", "2").setLease(3));
     alice.txn(then(op(put("c", "2").setLease(3))));
     alice.put(put("c", "2").setLease(4));
@@ -198,7 +198,7 @@ public final class PermissionCases {
   }
 
   private static void watches(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
     nobody.watches().create(watch("b"));
@@ -217,7 +217,7 @@ public final class PermissionCases {
     watches.create(watch("a").setWatchId(1));
     root.put(put("b", "1"));
     watches.events(2);
-    s.note("revoked", "watches go on");
+    s.recordStep("revoked", "watches go on");
     root.revokeRole("alice", "part");
     root.put(put("b", "2"));
     watches.events(2);
@@ -229,13 +229,13 @@ public final class PermissionCases {
   }
 
   private static void calls(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
     Session ghost = root.login("alice");
     Session wrong = nobody.with("nonsense", "token", "nonsense");
     for (Session each : List.of(nobody, alice, wrong)) {
-      forRoot(each, s.rev(1));
+      rootOnlyCalls(each, s.rev(1));
     }
     nobody.call(
         MaintenanceGrpc.getAlarmMethod(),
@@ -250,10 +250,10 @@ public final class PermissionCases {
         CompactionRequest.newBuilder().setRevision(s.rev(1)).build(),
         CompactionResponse.getDefaultInstance());
     root.deleteUser("alice");
-    forRoot(ghost, s.rev(1));
+    rootOnlyCalls(ghost, s.rev(1));
   }
 
-  private static void forRoot(Session each, long revision) {
+  private static void rootOnlyCalls(Session each, long revision) {
     each.call(
         KVGrpc.getCompactMethod(),
         CompactionRequest.newBuilder().setRevision(revision).build(),
@@ -305,7 +305,7 @@ public final class PermissionCases {
   }
 
   private static void order(Side s) {
-    Session nobody = Session.nobody(s);
+    Session nobody = Session.anonymous(s);
     Session root = AuthCases.enabled(s);
     Session alice = root.login("alice");
     Session wrong = nobody.with("nonsense", "token", "nonsense");

@@ -77,20 +77,20 @@ public final class QuotaCases {
       try {
         s.unary(KVGrpc.getPutMethod(), large("filled", i));
       } catch (StatusRuntimeException e) {
-        s.note("filled", s.text(e.getStatus()));
+        s.recordStep("filled", s.text(e.getStatus()));
         return;
       }
     }
-    s.note("filled", "never refused");
+    s.recordStep("filled", "never refused");
   }
 
   private static void full(Side s) {
-    s.note("quota", Long.toString(status(s).getDbSizeQuota()));
+    s.recordStep("quota", Long.toString(status(s).getDbSizeQuota()));
     s.unary(LeaseGrpc.getLeaseGrantMethod(), lease(7));
     s.putAll("a", "b");
     fill(s);
     alarms(s);
-    s.note("errors", Integer.toString(status(s).getErrorsCount()));
+    s.recordStep("errors", Integer.toString(status(s).getErrorsCount()));
     rejected(s);
     allowed(s);
     makeRoom(s);
@@ -115,7 +115,7 @@ public final class QuotaCases {
     outcome(s, "txn", () -> s.unary(KVGrpc.getTxnMethod(), then(op(get("a"))).build()));
     outcome(s, "deletion", () -> s.unary(KVGrpc.getTxnMethod(), then(op(delete("a"))).build()));
     DeleteRangeResponse deleted = s.unary(KVGrpc.getDeleteRangeMethod(), delete("b").build());
-    s.note("deleted", Long.toString(deleted.getDeleted()));
+    s.recordStep("deleted", Long.toString(deleted.getDeleted()));
   }
 
   private static void makeRoom(Side s) {
@@ -167,8 +167,8 @@ public final class QuotaCases {
     alarms(s);
   }
 
-  private static TxnRequest branches(PutRequest dear) {
-    return txn().addSuccess(op(get("k1"))).addFailure(op(dear.toBuilder())).build();
+  private static TxnRequest branches(PutRequest expensive) {
+    return txn().addSuccess(op(get("k1"))).addFailure(op(expensive.toBuilder())).build();
   }
 
   /** A request whose outcome is recorded. */
@@ -179,9 +179,9 @@ public final class QuotaCases {
   private static void outcome(Side s, String name, Call call) {
     try {
       call.make();
-      s.note(name, "OK");
+      s.recordStep(name, "OK");
     } catch (StatusRuntimeException e) {
-      s.note(name, s.text(e.getStatus()));
+      s.recordStep(name, s.text(e.getStatus()));
     }
   }
 
@@ -201,8 +201,9 @@ public final class QuotaCases {
     AlarmResponse answer = list(s);
     for (AlarmMember alarm : answer.getAlarmsList()) {
       boolean own = alarm.getMemberID() == answer.getHeader().getMemberId();
-      s.note("alarm", (own ? "its own " : "another's ") + (alarm.getAlarm() == AlarmType.NOSPACE));
+      s.recordStep(
+          "alarm", (own ? "its own " : "another's ") + (alarm.getAlarm() == AlarmType.NOSPACE));
     }
-    s.note("alarms", Integer.toString(answer.getAlarmsCount()));
+    s.recordStep("alarms", Integer.toString(answer.getAlarmsCount()));
   }
 }

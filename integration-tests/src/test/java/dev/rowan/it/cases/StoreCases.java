@@ -61,7 +61,8 @@ public final class StoreCases {
     return List.of(
         new Case(
             "C-1 each change to the store increments the revision by one", StoreCases::revisions),
-        new Case("C-2 a key's version restarts when the key is recreated", StoreCases::lives),
+        new Case(
+            "C-2 a key's version restarts when the key is recreated", StoreCases::keyGenerations),
         new Case("C-3 Range and DeleteRange accept every form of key range", StoreCases::ranges),
         new Case("C-3 comparisons accept every form of key range", StoreCases::compareRanges),
         new Case("C-4 keys and values are arbitrary bytes", StoreCases::bytesOfAnyKind),
@@ -87,7 +88,7 @@ public final class StoreCases {
     s.range(all());
   }
 
-  private static void lives(Side s) {
+  private static void keyGenerations(Side s) {
     for (int life = 0; life < 3; life++) {
       s.put(put("k", "1"));
       s.put(put("k", "2"));
@@ -186,7 +187,7 @@ public final class StoreCases {
   private static void withMetadata(Side s, String name, String value) {
     Metadata metadata = new Metadata();
     metadata.put(InternalMetadata.keyOf(name, new RawAscii()), value);
-    s.note("metadata", name);
+    s.recordStep("metadata", name);
     s.call(
         ClientInterceptors.intercept(
             s.client().channel(), MetadataUtils.newAttachHeadersInterceptor(metadata)),

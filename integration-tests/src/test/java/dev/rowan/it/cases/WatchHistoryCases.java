@@ -31,7 +31,7 @@ public final class WatchHistoryCases {
             "W-4 a negative start revision is treated as compacted", WatchHistoryCases::negative),
         new Case(
             "W-10 W-11 a long history is delivered completely and in order",
-            WatchHistoryCases::longPast),
+            WatchHistoryCases::longHistory),
         new Case(
             "W-12 a catch-up response has the store's current revision in its header",
             WatchHistoryCases::catchUpHeader),
@@ -43,7 +43,7 @@ public final class WatchHistoryCases {
             WatchHistoryCases::fragments),
         new Case(
             "W-16 without fragmentation, a large watch response is sent as one message",
-            WatchHistoryCases::whole),
+            WatchHistoryCases::unfragmented),
         new Case("W-20 KV-63 a synced watcher survives a compaction", WatchHistoryCases::survivor));
   }
 
@@ -87,7 +87,7 @@ public final class WatchHistoryCases {
     watches.create(watch("a"));
   }
 
-  private static void longPast(Side s) {
+  private static void longHistory(Side s) {
     for (int i = 0; i < REVISIONS; i++) {
       s.put(put("k" + i % 7, Integer.toString(i)));
     }
@@ -128,7 +128,7 @@ public final class WatchHistoryCases {
     do {
       response = watches.take();
     } while (response.getHeader().getRevision() < revision);
-    s.note("periodic progress", s.text(response));
+    s.recordStep("periodic progress", s.text(response));
   }
 
   private static void large(Side s) {
@@ -154,7 +154,7 @@ public final class WatchHistoryCases {
     watches.report();
   }
 
-  private static void whole(Side s) {
+  private static void unfragmented(Side s) {
     large(s);
     var watches = s.watches();
     watches.create(watch("k", "l").setPrevKv(true));

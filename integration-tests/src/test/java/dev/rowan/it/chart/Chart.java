@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /** Runs Helm commands on Rowan's chart. */
 final class Chart {
-  static final Path FOLDER = Path.of("../charts/rowan").toAbsolutePath().normalize();
+  static final Path DIRECTORY = Path.of("../charts/rowan").toAbsolutePath().normalize();
 
   static final String RELEASE = "rowan";
   static final String NAMESPACE = "chart";
@@ -23,7 +23,7 @@ final class Chart {
 
   /** Returns the names of the values files with which the chart is tested. */
   static Stream<String> values() {
-    try (Stream<Path> files = Files.list(FOLDER.resolve("ci"))) {
+    try (Stream<Path> files = Files.list(DIRECTORY.resolve("ci"))) {
       return files.map(file -> file.getFileName().toString()).sorted().toList().stream();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -31,7 +31,7 @@ final class Chart {
   }
 
   static Exec lint(String values) {
-    return helm("lint", FOLDER.toString(), "--strict", "--values", file(values));
+    return helm("lint", DIRECTORY.toString(), "--strict", "--values", file(values));
   }
 
   /**
@@ -55,7 +55,7 @@ final class Chart {
             List.of(
                 command,
                 RELEASE,
-                FOLDER.toString(),
+                DIRECTORY.toString(),
                 "--dry-run=client",
                 "--namespace",
                 NAMESPACE,
@@ -86,6 +86,6 @@ final class Chart {
   }
 
   private static String file(String values) {
-    return FOLDER.resolve("ci").resolve(values).toString();
+    return DIRECTORY.resolve("ci").resolve(values).toString();
   }
 }

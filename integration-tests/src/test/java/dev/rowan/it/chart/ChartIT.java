@@ -45,7 +45,7 @@ final class ChartIT {
    * Custom resource kinds that are defined by operators, and are therefore unknown to a bare
    * kube-apiserver.
    */
-  private static final List<String> OPERATORS =
+  private static final List<String> CUSTOM_RESOURCE_KINDS =
       List.of(
           "cert-manager.io/v1 Certificate",
           "monitoring.coreos.com/v1 ServiceMonitor",
@@ -173,10 +173,10 @@ final class ChartIT {
                 "Service rowan-metrics",
                 "Deployment rowan",
                 "ServiceMonitor rowan"));
-    if (Files.exists(Chart.FOLDER.resolve("files/rules.yaml"))) {
+    if (Files.exists(Chart.DIRECTORY.resolve("files/rules.yaml"))) {
       expected.add("PrometheusRule rowan");
     }
-    if (Files.exists(Chart.FOLDER.resolve("files/dashboard.json"))) {
+    if (Files.exists(Chart.DIRECTORY.resolve("files/dashboard.json"))) {
       expected.add("ConfigMap rowan-dashboard");
     }
     assertThat(names(rendered)).containsExactlyInAnyOrderElementsOf(expected);
@@ -264,7 +264,7 @@ final class ChartIT {
     try (Server store = Embedded.overSqlite();
         KubeApiserver apiserver = KubeApiserver.start(store);
         Kubernetes kubernetes = Kubernetes.connect(apiserver)) {
-      assertThat(kubernetes.warnedNamespace(Chart.NAMESPACE).statusCode()).isEqualTo(201);
+      assertThat(kubernetes.createRestrictedNamespace(Chart.NAMESPACE).statusCode()).isEqualTo(201);
       assertIsStrict(kubernetes);
       Rendered backedUp = Chart.one(Chart.render(DATABASE, BACKUP), "Deployment");
       assertThat(kubernetes.dryRun(backedUp).statusCode()).isEqualTo(201);
@@ -277,7 +277,7 @@ final class ChartIT {
             assertThat(answer.statusCode()).as(answer.body() + each.text()).isEqualTo(201);
             assertThat(answer.headers().allValues("Warning")).as(each.text()).isEmpty();
           } else {
-            assertThat(OPERATORS).contains(type);
+            assertThat(CUSTOM_RESOURCE_KINDS).contains(type);
             assertThat(each.name()).startsWith("rowan");
             assertThat(each.find("spec")).isPresent();
           }
@@ -306,7 +306,7 @@ final class ChartIT {
   void rowanStartsWithRenderedFlagsAndPassesProbes(String values) throws Exception {
     try (Pods pods = Pods.start(workload(values))) {
       for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
-        assertThat(pods.probed(probe)).as(probe).isNotEmpty().containsOnly(200);
+        assertThat(pods.probeStatuses(probe)).as(probe).isNotEmpty().containsOnly(200);
       }
     }
   }

@@ -36,7 +36,7 @@ final class ChartRunbooksIT {
   private static final Pattern SET = Pattern.compile("--set (\\S+)");
   private static final Pattern ORDINAL = Pattern.compile("(?:rowan|restore)-(\\d)");
 
-  private final Path folder = Server.newFolder("chart-operator");
+  private final Path dir = Server.newDirectory("chart-operator");
   private final List<String> values = new ArrayList<>();
   private final List<KeyValue> written = new ArrayList<>();
   private final Pods pods;
@@ -48,9 +48,9 @@ final class ChartRunbooksIT {
   private final Set<Integer> deletedClaims = new HashSet<>();
 
   /** The ordinal of the pod that etcdctl connects to. */
-  private int forwarded = 2;
+  private int forwardedOrdinal = 2;
 
-  private String listed = "";
+  private String lastEtcdctlOutput = "";
   private String cluster = "";
 
   ChartRunbooksIT() throws IOException {
@@ -64,21 +64,21 @@ final class ChartRunbooksIT {
 
   @Test
   void everyRunbookLeavesThreeMembersWithAllData() throws IOException {
-    assertWhole();
-    follow("After the first start");
-    assertWhole();
+    assertHealthyWithAllData();
+    runRunbook("After the first start");
+    assertHealthyWithAllData();
 
     loseVolume(1);
     pods.restart(1);
     assertThat(pods.servers().get(1).process().awaitExit()).isEqualTo(1);
-    follow("Replace a member");
-    assertWhole();
+    runRunbook("Replace a member");
+    assertHealthyWithAllData();
 
     loseVolume(1);
     loseVolume(2);
-    follow("If the majority is lost");
-    follow("Restore a snapshot");
-    assertWhole();
+    runRunbook("If the majority is lost");
+    runRunbook("Restore a snapshot");
+    assertHealthyWithAllData();
   }
 
   private void loseVolume(int ordinal) throws IOException {
@@ -92,8 +92,8 @@ final class ChartRunbooksIT {
   }
 
   /** Runs the shell blocks of the README section with the given bold title. */
-  private void follow(String title) throws IOException {
-    String page = Files.readString(Chart.FOLDER.resolve("README.md"));
+  private void runRunbook(String title) throws IOException {
+    String page = Files.readString(Chart.DIRECTORY.resolve("README.md"));
     int start = page.indexOf("\n**" + title);
     String section = page.substring(start, page.indexOf("\n**", start + 1));
     for (String block : BLOCK.matcher(section).results().map(each -> each.group(1)).toList()) {
@@ -112,12 +112,13 @@ final class ChartRunbooksIT {
       await()
           .ignoreExceptions()
           .untilAsserted(() -> {
-            listed = shell("etcdctl member list", folder);
-            shell(line.replace("ID", id("rowan-1")), folder);
+            lastEtcdctlOutput = shell("etcdctl member list", dir);
+            shell(line.replace("ID", id("rowan-1")), dir);
           });
       pods.awaitReady();
     } else if (line.startsWith("etcdctl ")) {
-      listed = shell(line.endsWith(" ID") ? line.replace("ID", id("rowan-1")) : line, folder);
+      lastEtcdctlOutput =
+          shell(line.endsWith(" ID") ? line.replace("ID", id("rowan-1")) : line, dir);
     } else if (line.startsWith("helm upgrade rowan charts/rowan --reset-then-reuse-values ")) {
       SET.matcher(line).results().forEach(set -> values.add(set.group(1)));
       pods.update(statefulSet());
@@ -128,7 +129,7 @@ final class ChartRunbooksIT {
 
   private void kubectl(String line) throws IOException {
     if (line.startsWith("port-forward pod/")) {
-      forwarded = ordinal(line);
+      forwardedOrdinal = ordinal(line);
     } else if (line.startsWith("delete pvc data-")) {
       deletedClaims.add(ordinal(line));
     } else if (line.startsWith("delete pod rowan-")) {
@@ -149,7 +150,7 @@ final class ChartRunbooksIT {
       String command =
           line.substring(line.indexOf(" -- ") + 4)
               .replace("CLUSTER", cluster)
-              .replace("< ", "< " + folder + "/");
+              .replace("< ", "< " + dir + "/");
       shell(command, pods.volume(ordinal(line)));
     } else {
       assertThat(line).as("a command without a stand-in").startsWith("delete pod restore-");
@@ -163,7 +164,7 @@ final class ChartRunbooksIT {
   }
 
   private String id(String member) {
-    return listed
+    return lastEtcdctlOutput
         .lines()
         .filter(line -> line.contains(", " + member + ", "))
         .map(line -> line.substring(0, line.indexOf(',')))
@@ -177,7 +178,7 @@ final class ChartRunbooksIT {
     shell.environment().merge("PATH", programs, (path, first) -> first + ":" + path);
     shell
         .environment()
-        .put("ETCDCTL_ENDPOINTS", "127.0.0.1:" + pods.servers().get(forwarded).port());
+        .put("ETCDCTL_ENDPOINTS", "127.0.0.1:" + pods.servers().get(forwardedOrdinal).port());
     return Exec.output(Etcdctl.prepare(shell));
   }
 
@@ -185,7 +186,7 @@ final class ChartRunbooksIT {
    * Asserts that the quorum has three started members, and that each member has all keys and
    * accepts a new one.
    */
-  private void assertWhole() {
+  private void assertHealthyWithAllData() {
     for (Server server : pods.servers()) {
       try (Client client = server.client()) {
         assertThat(client.kv().range(Requests.all().build()).getKvsList())
@@ -195,7 +196,7 @@ final class ChartRunbooksIT {
         written.add(client.kv().range(Requests.get(key).build()).getKvs(0));
       }
     }
-    assertThat(shell("etcdctl member list", folder).lines())
+    assertThat(shell("etcdctl member list", dir).lines())
         .hasSize(3)
         .allMatch(line -> line.contains(", started, rowan-") && line.endsWith("false"));
   }

@@ -21,23 +21,24 @@ record Container(Rendered workload) {
     return Stream.concat(Stream.of(POD), Stream.of(more)).toArray();
   }
 
-  private static Object[] own(Object... more) {
+  private static Object[] containerPath(Object... more) {
     return path(Stream.concat(Stream.of("containers", 0), Stream.of(more)).toArray());
   }
 
   /** Returns the container's arguments as rendered. */
   List<String> flags() {
-    return workload.list(own("args")).stream().map(Object::toString).toList();
+    return workload.list(containerPath("args")).stream().map(Object::toString).toList();
   }
 
   /** Returns the number of the container port with the given name. */
   String port(String name) {
-    return String.valueOf(Rendered.named(workload.list(own("ports")), name).get("containerPort"));
+    return String.valueOf(
+        Rendered.named(workload.list(containerPath("ports")), name).get("containerPort"));
   }
 
   /** Returns a field of a probe's HTTP request, such as its path or port. */
   String probe(String probe, String what) {
-    return workload.text(own(probe, "httpGet", what));
+    return workload.text(containerPath(probe, "httpGet", what));
   }
 
   /**
@@ -48,7 +49,7 @@ record Container(Rendered workload) {
    */
   Map<String, String> variables(Map<String, String> fields, String secret) {
     Map<String, String> variables = new LinkedHashMap<>();
-    for (Object each : workload.list(own("env"))) {
+    for (Object each : workload.list(containerPath("env"))) {
       Rendered variable = new Rendered(workload.text(), (Map<?, ?>) each);
       String value =
           variable
@@ -73,16 +74,16 @@ record Container(Rendered workload) {
    *
    * @param secret the files that every Secret is assumed to contain
    */
-  Map<String, Path> mounts(Path folder, Map<String, String> secret) throws IOException {
+  Map<String, Path> mounts(Path directory, Map<String, String> secret) throws IOException {
     List<Object> volumes = new ArrayList<>(workload.list(path("volumes")));
     workload
         .find("spec", "volumeClaimTemplates")
         .ifPresent(claims -> ((List<?>) claims).forEach(claim -> volumes.add(asVolume(claim))));
     Map<String, Path> mounts = new LinkedHashMap<>();
-    for (Object each : workload.list(own("volumeMounts"))) {
+    for (Object each : workload.list(containerPath("volumeMounts"))) {
       Rendered mount = new Rendered(workload.text(), (Map<?, ?>) each);
       Rendered volume = new Rendered(workload.text(), Rendered.named(volumes, mount.text("name")));
-      Path mounted = Files.createDirectories(folder.resolve(mount.text("name")));
+      Path mounted = Files.createDirectories(directory.resolve(mount.text("name")));
       if (volume.find("secret").isPresent()) {
         var _ = volume.text("secret", "secretName");
         for (Map.Entry<String, String> item : items(volume, secret).entrySet()) {

@@ -58,7 +58,8 @@ final class Kubernetes implements AutoCloseable {
    * Creates a namespace in which violations of the restricted Pod Security Standard produce
    * warnings.
    */
-  HttpResponse<String> warnedNamespace(String name) throws IOException, InterruptedException {
+  HttpResponse<String> createRestrictedNamespace(String name)
+      throws IOException, InterruptedException {
     return api.apply(
         "/api/v1/namespaces/" + name + "?fieldManager=chart",
         """

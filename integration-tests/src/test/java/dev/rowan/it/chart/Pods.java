@@ -42,9 +42,9 @@ final class Pods implements AutoCloseable {
   private final List<Server> servers = new ArrayList<>();
 
   /** A pod's local ports and the directory that contains its volumes. */
-  private record Pod(String name, int client, int peer, int metrics, Path folder) {
+  private record Pod(String name, int client, int peer, int metrics, Path directory) {
     /** Returns the local address that corresponds to a container port in the chart. */
-    String of(String port) {
+    String localAddress(String port) {
       return "127.0.0.1:"
           + switch (port) {
             case "2379" -> client;
@@ -67,7 +67,7 @@ final class Pods implements AutoCloseable {
                     Ports.free(),
                     Ports.free(),
                     Ports.free(),
-                    Server.newFolder("chart")))
+                    Server.newDirectory("chart")))
             .toList();
   }
 
@@ -130,34 +130,34 @@ final class Pods implements AutoCloseable {
 
   /** Returns the directory that backs the data volume of a StatefulSet pod. */
   Path volume(int ordinal) {
-    return pods.get(ordinal).folder().resolve("data");
+    return pods.get(ordinal).directory().resolve("data");
   }
 
   /** Replaces the pods' host names and ports in a string with local addresses. */
   String withLocalHosts(String text) {
-    String here = text;
+    String localized = text;
     for (String port : List.of("2379", "2380", "2381")) {
       for (Pod each : pods) {
-        here = here.replace(host(each) + ":" + port, each.of(port));
+        localized = localized.replace(host(each) + ":" + port, each.localAddress(port));
       }
     }
-    return here;
+    return localized;
   }
 
   private Server launch(Pod pod) throws IOException {
-    Map<String, Path> mounts = container.mounts(pod.folder(), secret);
+    Map<String, Path> mounts = container.mounts(pod.directory(), secret);
     Map<String, String> variables =
         container.variables(
             Map.of("metadata.name", pod.name(), "status.podIP", "127.0.0.1"),
-            "sqlite://" + pod.folder().resolve("rowan.db"));
+            "sqlite://" + pod.directory().resolve("rowan.db"));
     List<String> command = new ArrayList<>(List.of("env"));
     variables.forEach((name, value) -> command.add(name + "=" + value));
     command.add(Launcher.script().toString());
     container.flags().stream()
-        .map(flag -> here(expanded(flag, variables), pod, mounts))
+        .map(flag -> localized(expanded(flag, variables), pod, mounts))
         .forEach(command::add);
-    ServerProcess process = ServerProcess.start(command, pod.folder().resolve("log"));
-    return new Server("chart", process, pod.client(), pod.folder());
+    ServerProcess process = ServerProcess.start(command, pod.directory().resolve("log"));
+    return new Server("chart", process, pod.client(), pod.directory());
   }
 
   /** Expands variable references in an argument, as Kubernetes does. */
@@ -169,18 +169,19 @@ final class Pods implements AutoCloseable {
                 Objects.requireNonNull(variables.get(found.group(1)), found.group())));
   }
 
-  private String here(String flag, Pod self, Map<String, Path> mounts) {
-    String here = flag;
+  private String localized(String flag, Pod self, Map<String, Path> mounts) {
+    String localized = flag;
     for (String port : List.of("2379", "2380", "2381")) {
-      here =
-          here.replace(CONTAINER_ADDRESS + ":" + port, self.of(port))
-              .replace("127.0.0.1:" + port, self.of(port));
+      localized =
+          localized
+              .replace(CONTAINER_ADDRESS + ":" + port, self.localAddress(port))
+              .replace("127.0.0.1:" + port, self.localAddress(port));
     }
-    here = withLocalHosts(here);
+    localized = withLocalHosts(localized);
     for (Map.Entry<String, Path> mount : mounts.entrySet()) {
-      here = here.replace("=" + mount.getKey() + "/", "=" + mount.getValue() + "/");
+      localized = localized.replace("=" + mount.getKey() + "/", "=" + mount.getValue() + "/");
     }
-    return here.replaceFirst("(?<=^--peer-cert-allowed-cn=).*", "server");
+    return localized.replaceFirst("(?<=^--peer-cert-allowed-cn=).*", "server");
   }
 
   private String host(Pod pod) {
@@ -208,20 +209,20 @@ final class Pods implements AutoCloseable {
       }
     }
     try {
-      return probed("readinessProbe").stream().allMatch(status -> status == 200);
+      return probeStatuses("readinessProbe").stream().allMatch(status -> status == 200);
     } catch (IOException e) {
       return false;
     }
   }
 
   /** Sends a probe to each pod and returns the HTTP status codes. */
-  List<Integer> probed(String probe) throws IOException, InterruptedException {
+  List<Integer> probeStatuses(String probe) throws IOException, InterruptedException {
     List<Integer> statuses = new ArrayList<>();
     String path = container.probe(probe, "path");
     String number = container.port(container.probe(probe, "port"));
     try (HttpClient http = HttpClient.newHttpClient()) {
       for (Pod pod : pods) {
-        URI url = URI.create("http://" + pod.of(number) + path);
+        URI url = URI.create("http://" + pod.localAddress(number) + path);
         statuses.add(
             http.send(HttpRequest.newBuilder(url).build(), BodyHandlers.discarding()).statusCode());
       }

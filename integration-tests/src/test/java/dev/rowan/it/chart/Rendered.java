@@ -76,8 +76,8 @@ record Rendered(String text, Map<?, ?> fields) {
       Object next = null;
       if (here instanceof Map<?, ?> map) {
         next = map.get(step);
-      } else if (here instanceof List<?> list && step instanceof Integer place) {
-        next = place < list.size() ? list.get(place) : null;
+      } else if (here instanceof List<?> list && step instanceof Integer index) {
+        next = index < list.size() ? list.get(index) : null;
       }
       if (next == null) {
         return Optional.empty();

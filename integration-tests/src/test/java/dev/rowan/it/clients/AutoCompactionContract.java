@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  */
 abstract class AutoCompactionContract {
   private static final Duration RETENTION = Duration.ofSeconds(2);
-  private static final Duration LONG = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final List<Server> servers = new ArrayList<>();
 
@@ -41,7 +41,7 @@ abstract class AutoCompactionContract {
         long old = put(client);
         Instant written = Instant.now();
         await()
-            .atMost(LONG)
+            .atMost(TIMEOUT)
             .until(() -> {
               long newest = put(client);
               assertThat(readable(client, newest)).isTrue();

@@ -77,12 +77,12 @@ final class Cluster implements AutoCloseable {
                 programs.resolve("kube-controller-manager").toString(),
                 "--kubeconfig=" + kubeconfig(),
                 "--service-account-private-key-file="
-                    + apiserver.folder().resolve("service-account.key"),
+                    + apiserver.directory().resolve("service-account.key"),
                 "--leader-elect=false",
                 "--kube-api-qps=500",
                 "--kube-api-burst=500",
                 "--secure-port=0"),
-            apiserver.folder().resolve("controllers.log"));
+            apiserver.directory().resolve("controllers.log"));
     run(
         "kubectl wait --for=create serviceaccount/default --timeout="
             + READY_MAX.toSeconds()
@@ -90,7 +90,7 @@ final class Cluster implements AutoCloseable {
   }
 
   private Path kubeconfig() {
-    return apiserver.folder().resolve("kubeconfig");
+    return apiserver.directory().resolve("kubeconfig");
   }
 
   /** Runs a shell command that must succeed, and returns its standard output. */
@@ -102,13 +102,13 @@ final class Cluster implements AutoCloseable {
 
   /** Runs a shell command that is allowed to fail. */
   Output attempt(String command) throws IOException {
-    Path errors = apiserver.folder().resolve("errors");
+    Path errors = apiserver.directory().resolve("errors");
     String rowan = "rowan() { '" + Launcher.script() + "' \"$@\"; }; ";
     ProcessBuilder shell = new ProcessBuilder("bash", "-o", "pipefail", "-c", rowan + command);
     Map<String, String> env = shell.environment();
     env.put("PATH", programs + ":" + Helm.program().getParent() + ":" + env.get("PATH"));
     env.put("KUBECONFIG", kubeconfig().toString());
-    env.put("KUBECACHEDIR", apiserver.folder().resolve("cache").toString());
+    env.put("KUBECACHEDIR", apiserver.directory().resolve("cache").toString());
     env.put("ETCDCTL_ENDPOINTS", "http://127.0.0.1:" + store.port());
     Process process = shell.redirectError(errors.toFile()).start();
     String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

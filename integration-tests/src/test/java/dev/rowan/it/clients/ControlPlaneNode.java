@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class ControlPlaneNode implements AutoCloseable {
-  private static final Pattern OF_NODE = Pattern.compile("(?<![\\w/])/(etc|var|root|run|opt)\\b");
+  private static final Pattern NODE_DIRECTORIES =
+      Pattern.compile("(?<![\\w/])/(etc|var|root|run|opt)\\b");
   private static final String APISERVER = "kube-apiserver";
   private static final String ETCD = "etcd";
 
@@ -51,15 +52,15 @@ final class ControlPlaneNode implements AutoCloseable {
     this.network = network;
     name = "node" + number;
     ip = network + number;
-    root = Server.newFolder(name).toAbsolutePath();
-    for (String folder :
+    root = Server.newDirectory(name).toAbsolutePath();
+    for (String directory :
         List.of(
             "etc/kubernetes/manifests",
             "etc/kubernetes/pki/etcd",
             "root",
             "var/lib/rowan",
             "opt/rowan/bin")) {
-      Files.createDirectories(root.resolve(folder));
+      Files.createDirectories(root.resolve(directory));
     }
     Path pki = root.resolve("etc/kubernetes/pki");
     Files.move(authority.writeRoot(pki), pki.resolve("etcd/ca.crt"));
@@ -68,8 +69,9 @@ final class ControlPlaneNode implements AutoCloseable {
     Files.createSymbolicLink(root.resolve("opt/rowan/bin/rowan"), Launcher.script());
   }
 
-  private static void write(Path folder, String name, X509Bundle bundle) throws IOException {
-    Files.move(Authority.write(folder, name, bundle).getFirst(), folder.resolve(name + ".crt"));
+  private static void write(Path directory, String name, X509Bundle bundle) throws IOException {
+    Files.move(
+        Authority.write(directory, name, bundle).getFirst(), directory.resolve(name + ".crt"));
   }
 
   /**
@@ -103,12 +105,12 @@ final class ControlPlaneNode implements AutoCloseable {
   }
 
   /** Writes the manifest of a kube-apiserver that uses this node's etcd. */
-  void addApiserver(Path folder, int port) throws IOException {
+  void addApiserver(Path directory, int port) throws IOException {
     String pki = root + "/etc/kubernetes/pki/";
     List<String> command =
         new ArrayList<>(
             KubeApiserver.command(
-                GoProgram.KUBE_APISERVER, "https://" + ip + ":2379", folder, port));
+                GoProgram.KUBE_APISERVER, "https://" + ip + ":2379", directory, port));
     command.addAll(
         List.of(
             "--etcd-cafile=" + pki + "etcd/ca.crt",
@@ -130,9 +132,9 @@ final class ControlPlaneNode implements AutoCloseable {
   /** Runs runbook commands in a shell, and returns their output. */
   String run(String commands) throws IOException, InterruptedException {
     String here =
-        OF_NODE
+        NODE_DIRECTORIES
             .matcher(commands.replace("10.0.0.", network))
-            .replaceAll(folder -> Matcher.quoteReplacement(root + folder.group()));
+            .replaceAll(directory -> Matcher.quoteReplacement(root + directory.group()));
     String systemctl =
         "systemctl() { [ \"$*\" = daemon-reload ] || echo \"$*\" >" + root + "/unit; }\n";
     ProcessBuilder shell =

@@ -33,8 +33,8 @@ final class ControlPlanesIT {
   private final Authority authority = new Authority();
   @TempDir Path files;
 
-  private Program etcdctl(String url, Path ca, X509Bundle who, String... command) {
-    List<Path> pair = Authority.write(files, "client", who);
+  private Program etcdctl(String url, Path ca, X509Bundle identity, String... command) {
+    List<Path> pair = Authority.write(files, "client", identity);
     List<String> all =
         new ArrayList<>(
             List.of(
@@ -46,13 +46,13 @@ final class ControlPlanesIT {
     return Program.run(GoProgram.ETCDCTL, "", all);
   }
 
-  private void ok(String url, Path ca, X509Bundle who, String command) {
-    Program done = etcdctl(url, ca, who, command.split(" ", -1));
+  private void ok(String url, Path ca, X509Bundle identity, String command) {
+    Program done = etcdctl(url, ca, identity, command.split(" ", -1));
     assertThat(done.status()).as("%s: %s", command, done.output()).isZero();
   }
 
-  private void denied(String url, Path ca, X509Bundle who, String command) {
-    Program done = etcdctl(url, ca, who, command.split(" ", -1));
+  private void denied(String url, Path ca, X509Bundle identity, String command) {
+    Program done = etcdctl(url, ca, identity, command.split(" ", -1));
     assertThat(done.status()).as(command).isNotZero();
     assertThat(done.output()).as(command).contains("permission denied");
   }

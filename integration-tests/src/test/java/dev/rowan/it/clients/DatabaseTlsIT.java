@@ -20,32 +20,41 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests Rowan against databases that require client certificates. */
 @Suite.Databases
 final class DatabaseTlsIT {
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   @ParameterizedTest
   @EnumSource
   void clientCertificateIsPresentedAndServerCertificateIsVerified(TlsDatabase.Product product)
       throws IOException {
-    try (TlsDatabase database = TlsDatabase.start(product, folder)) {
+    try (TlsDatabase database = TlsDatabase.start(product, directory)) {
       String verified = database.endpoint() + "?sslmode=verify-full&sslrootcert=";
-      String shown = "&sslcert=" + database.certificate() + "&sslkey=" + database.key();
+      String clientCertificateOptions =
+          "&sslcert=" + database.certificate() + "&sslkey=" + database.key();
 
-      try (Server rowan = Rowan.over(verified + database.root() + shown);
+      try (Server rowan = Rowan.over(verified + database.root() + clientCertificateOptions);
           Client etcd = rowan.client()) {
         assertThat(etcd.kv().put(Requests.put("a", "1").build()).getHeader().getRevision())
             .isEqualTo(2);
       }
-      Path stranger = new Authority().writeRoot(Files.createDirectory(folder.resolve("strangers")));
-      try (ServerProcess nameless = Rowan.launch(verified + database.root());
-          ServerProcess deceived = Rowan.launch(verified + stranger + shown);
-          ServerProcess elsewhere =
-              Rowan.launch(verified.replace("127.0.0.1", "127.0.0.2") + database.root() + shown)) {
-        assertThat(nameless.awaitExit()).isNotZero();
-        assertThat(nameless.log()).containsAnyOf("valid client certificate", "Access denied");
-        assertThat(deceived.awaitExit()).isNotZero();
-        assertThat(deceived.log()).contains("PKIX path validation failed");
-        assertThat(elsewhere.awaitExit()).isNotZero();
-        assertThat(elsewhere.log()).contains("127.0.0.2").containsPattern("verified|certificate");
+      Path untrustedCa =
+          new Authority().writeRoot(Files.createDirectory(directory.resolve("strangers")));
+      try (ServerProcess withoutCertificate = Rowan.launch(verified + database.root());
+          ServerProcess withWrongCa =
+              Rowan.launch(verified + untrustedCa + clientCertificateOptions);
+          ServerProcess withWrongHost =
+              Rowan.launch(
+                  verified.replace("127.0.0.1", "127.0.0.2")
+                      + database.root()
+                      + clientCertificateOptions)) {
+        assertThat(withoutCertificate.awaitExit()).isNotZero();
+        assertThat(withoutCertificate.log())
+            .containsAnyOf("valid client certificate", "Access denied");
+        assertThat(withWrongCa.awaitExit()).isNotZero();
+        assertThat(withWrongCa.log()).contains("PKIX path validation failed");
+        assertThat(withWrongHost.awaitExit()).isNotZero();
+        assertThat(withWrongHost.log())
+            .contains("127.0.0.2")
+            .containsPattern("verified|certificate");
       }
     }
   }

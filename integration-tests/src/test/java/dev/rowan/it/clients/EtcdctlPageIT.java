@@ -51,7 +51,7 @@ class EtcdctlPageIT {
             step.interrupted()
                 ? terminal.interrupt(step.command(), step.output().size())
                 : terminal.run(step.command());
-        terminal.learn(documented, printed);
+        terminal.mapIds(documented, printed);
         assertThat(Terminal.masked(printed))
             .as("$ %s", step.command())
             .isEqualTo(terminal.expected(documented));

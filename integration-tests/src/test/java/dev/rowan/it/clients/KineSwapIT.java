@@ -29,13 +29,15 @@ import org.junit.jupiter.api.Test;
 final class KineSwapIT {
   private static final String MAPS = "/api/v1/namespaces/kube-system/configmaps";
 
-  private final Path folder = Server.newFolder("kine");
+  private final Path directory = Server.newDirectory("kine");
   private final int port = Ports.free();
 
   private List<String> command(String program) {
     return List.of(
         program,
-        "--endpoint=sqlite://" + folder.resolve("state.db") + "?_journal=WAL&_busy_timeout=30000",
+        "--endpoint=sqlite://"
+            + directory.resolve("state.db")
+            + "?_journal=WAL&_busy_timeout=30000",
         "--listen-address=127.0.0.1:" + port,
         "--metrics-bind-address=0");
   }
@@ -44,8 +46,8 @@ final class KineSwapIT {
   void kubeApiserverKeepsCompactingAndWatchingAfterKineIsReplaced() throws Exception {
     ServerProcess process =
         ServerProcess.start(
-            command(GoBinaries.path(GoProgram.KINE).toString()), folder.resolve("kine.log"));
-    try (Server kine = new Server("kine", process, port, folder);
+            command(GoBinaries.path(GoProgram.KINE).toString()), directory.resolve("kine.log"));
+    try (Server kine = new Server("kine", process, port, directory);
         KubeApiserver apiserver =
             KubeApiserver.start(GoProgram.KUBE_APISERVER, kine, "--etcd-compaction-interval=2s");
         KubernetesApi api = KubernetesApi.connect(apiserver);
@@ -96,7 +98,7 @@ final class KineSwapIT {
   @Test
   void kineFailsOnRowanFileButServesOriginalDataAfterRollback() throws Exception {
     List<String> kine = command(GoBinaries.path(GoProgram.KINE).toString());
-    try (ServerProcess process = ServerProcess.start(kine, folder.resolve("first.log"))) {
+    try (ServerProcess process = ServerProcess.start(kine, directory.resolve("first.log"))) {
       await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> createKey("/a/before"));
       process.terminate();
     }
@@ -105,7 +107,7 @@ final class KineSwapIT {
       rowan.terminate();
     }
 
-    try (ServerProcess stray = ServerProcess.start(kine, folder.resolve("stray.log"))) {
+    try (ServerProcess stray = ServerProcess.start(kine, directory.resolve("stray.log"))) {
       assertThat(stray.awaitExit()).isNotZero();
       assertThat(stray.log()).contains("views may not be indexed");
     }
@@ -114,10 +116,10 @@ final class KineSwapIT {
       rowan.terminate();
     }
 
-    Path aside = Files.createDirectory(folder.resolve("rowan"));
-    Files.move(folder.resolve("state.db"), aside.resolve("state.db"));
-    Files.move(folder.resolve("state.db.kine"), folder.resolve("state.db"));
-    try (ServerProcess _ = ServerProcess.start(kine, folder.resolve("back.log"))) {
+    Path aside = Files.createDirectory(directory.resolve("rowan"));
+    Files.move(directory.resolve("state.db"), aside.resolve("state.db"));
+    Files.move(directory.resolve("state.db.kine"), directory.resolve("state.db"));
+    try (ServerProcess _ = ServerProcess.start(kine, directory.resolve("back.log"))) {
       await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> createKey("/a/after"));
       assertThat(createKey("/a/before")).isFalse();
     }

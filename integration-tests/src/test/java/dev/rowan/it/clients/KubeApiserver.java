@@ -16,10 +16,11 @@ import java.util.List;
  * A kube-apiserver process that runs without any other Kubernetes component. Closing it kills the
  * process.
  *
- * @param folder the directory that contains its certificate and the files written by {@code
+ * @param directory the directory that contains its certificate and the files written by {@code
  *     kubecheck -phase prepare}
  */
-public record KubeApiserver(ServerProcess process, Path folder, int port) implements AutoCloseable {
+public record KubeApiserver(ServerProcess process, Path directory, int port)
+    implements AutoCloseable {
   /** How long kube-apiserver retains events. */
   static final String EVENT_TTL = "10s";
 
@@ -33,39 +34,39 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
 
   /** Starts a kube-apiserver of the given version. */
   static KubeApiserver start(GoProgram version, Server store, String... flags) throws IOException {
-    Path folder = prepare(store.folder());
+    Path directory = prepare(store.directory());
     int port = Ports.free();
     List<String> command =
-        new ArrayList<>(command(version, Members.url(store.port()), folder, port));
+        new ArrayList<>(command(version, Members.url(store.port()), directory, port));
     command.addAll(List.of(flags));
-    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
-    return new KubeApiserver(process, folder, port);
+    ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
+    return new KubeApiserver(process, directory, port);
   }
 
   /** Creates and prepares a directory for a kube-apiserver inside the given parent directory. */
   static Path prepare(Path parent) throws IOException {
-    Path folder = Files.createDirectory(parent.resolve("kubernetes"));
-    Program prepared = kubecheck(folder, "prepare");
+    Path directory = Files.createDirectory(parent.resolve("kubernetes"));
+    Program prepared = kubecheck(directory, "prepare");
     if (prepared.status() != 0) {
       throw new IOException(prepared.output());
     }
-    return folder;
+    return directory;
   }
 
   /**
    * Returns the kube-apiserver command line, with the flags that are documented in kubecheck's
    * source.
    */
-  static List<String> command(GoProgram version, String store, Path folder, int port) {
-    String key = folder.resolve("service-account.key").toString();
+  static List<String> command(GoProgram version, String store, Path directory, int port) {
+    String key = directory.resolve("service-account.key").toString();
     return List.of(
         GoBinaries.path(version).toString(),
         "--etcd-servers=" + store,
         "--bind-address=127.0.0.1",
         "--secure-port=" + port,
         "--advertise-address=192.0.2.1",
-        "--cert-dir=" + folder,
-        "--token-auth-file=" + folder.resolve("tokens.csv"),
+        "--cert-dir=" + directory,
+        "--token-auth-file=" + directory.resolve("tokens.csv"),
         "--service-account-issuer=https://kubernetes.default.svc",
         "--service-account-key-file=" + key,
         "--service-account-signing-key-file=" + key,
@@ -84,7 +85,7 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
 
   /** Returns an administrator's bearer token. */
   public String token() throws IOException {
-    String line = Files.readString(folder.resolve("tokens.csv"));
+    String line = Files.readString(directory.resolve("tokens.csv"));
     return line.substring(0, line.indexOf(','));
   }
 
@@ -92,11 +93,12 @@ public record KubeApiserver(ServerProcess process, Path folder, int port) implem
   Program check(String phase, String... more) {
     List<String> arguments = new ArrayList<>(List.of("-server", url()));
     arguments.addAll(List.of(more));
-    return kubecheck(folder, phase, arguments.toArray(String[]::new));
+    return kubecheck(directory, phase, arguments.toArray(String[]::new));
   }
 
-  private static Program kubecheck(Path folder, String phase, String... more) {
-    List<String> arguments = new ArrayList<>(List.of("-dir", folder.toString(), "-phase", phase));
+  private static Program kubecheck(Path directory, String phase, String... more) {
+    List<String> arguments =
+        new ArrayList<>(List.of("-dir", directory.toString(), "-phase", phase));
     arguments.addAll(List.of(more));
     return Program.run(GoProgram.KUBECHECK, "", arguments);
   }

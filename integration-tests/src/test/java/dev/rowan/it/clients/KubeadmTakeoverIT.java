@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Suite.Follow
 final class KubeadmTakeoverIT {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```shell\n(.*?)^```$");
-  private static final Pattern LISTS =
+  private static final Pattern WATCH_CACHE_INITIALIZATIONS =
       Pattern.compile("(?m)^apiserver_watch_cache_initializations_total\\{.*} (\\d+)$");
   private static final String EVENTS = "/api/v1/namespaces/default/events";
   private static final Duration AWAIT_MAX = Duration.ofMinutes(2);
@@ -96,7 +96,7 @@ final class KubeadmTakeoverIT {
     report("move");
 
     List<Long> lists = lists();
-    try (var watch = new Watched(apis.getFirst())) {
+    try (var watch = new ConfigMapWatch(apis.getFirst())) {
       System.out.print(run(nodes.subList(2, 3), blocks.next()));
       report("switch");
       run(nodes, blocks.next());
@@ -105,7 +105,7 @@ final class KubeadmTakeoverIT {
       assertThat(lists()).as("lists that kube-apiserver repeated").isEqualTo(lists);
       report("on Rowan");
 
-      goBack();
+      rollBack();
       watch.check();
       assertThat(lists()).as("lists that kube-apiserver repeated").isEqualTo(lists);
     }
@@ -164,7 +164,7 @@ final class KubeadmTakeoverIT {
     load.add(number, apis.get(number));
   }
 
-  private void goBack() throws Exception {
+  private void rollBack() throws Exception {
     System.out.print(
         run(nodes.subList(2, 3), blocks.next()).lines().findFirst().orElseThrow() + "\n");
     for (ControlPlaneNode node : nodes.subList(0, 2)) {
@@ -197,7 +197,7 @@ final class KubeadmTakeoverIT {
     List<Long> counts = new ArrayList<>();
     for (KubernetesApi api : apis) {
       counts.add(
-          LISTS
+          WATCH_CACHE_INITIALIZATIONS
               .matcher(api.get("/metrics").body())
               .results()
               .mapToLong(count -> Long.parseLong(count.group(1)))
@@ -218,12 +218,12 @@ final class KubeadmTakeoverIT {
   }
 
   /** A single watch on the ConfigMaps that the load generator writes. It is never reopened. */
-  private final class Watched implements AutoCloseable {
+  private final class ConfigMapWatch implements AutoCloseable {
     private final long from = load.versions.last();
     private final List<Long> versions = Collections.synchronizedList(new ArrayList<>());
     private final Stream<String> lines;
 
-    Watched(KubernetesApi api) throws Exception {
+    ConfigMapWatch(KubernetesApi api) throws Exception {
       lines = api.watch(ConfigMapLoad.PATH + "?watch=1&labelSelector=load&resourceVersion=" + from);
       var _ =
           CompletableFuture.runAsync(

@@ -46,7 +46,7 @@ public final class KubernetesApi implements AutoCloseable {
   /** Connects to the API server and waits until it is ready. */
   public static KubernetesApi connect(KubeApiserver apiserver)
       throws IOException, GeneralSecurityException {
-    Path certificate = apiserver.folder().resolve("apiserver.crt");
+    Path certificate = apiserver.directory().resolve("apiserver.crt");
     await().atMost(READY_MAX).until(() -> Files.exists(certificate) && Files.size(certificate) > 0);
     HttpClient http = HttpClient.newBuilder().sslContext(trusting(certificate)).build();
     KubernetesApi api = new KubernetesApi(http, apiserver.url(), apiserver.token());

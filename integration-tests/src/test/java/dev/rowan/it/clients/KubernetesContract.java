@@ -33,7 +33,7 @@ abstract class KubernetesContract {
     try (Server server = start();
         KubeApiserver apiserver = startApiserver(server)) {
       assertOk(apiserver.check("basics", "-event-ttl", KubeApiserver.EVENT_TTL));
-      assertOk(throughRestart(server, apiserver));
+      assertOk(watchAcrossRestart(server, apiserver));
       assertThat(apiserver.process().isAlive()).isTrue();
       assertThat(streamsLists(server)).isEqualTo(shouldStreamLists());
     }
@@ -46,9 +46,10 @@ abstract class KubernetesContract {
         .anyMatch(series -> series.getValue() > 0);
   }
 
-  private static Program throughRestart(Server server, KubeApiserver apiserver) throws IOException {
-    Path ready = apiserver.folder().resolve("ready");
-    Path go = apiserver.folder().resolve("go");
+  private static Program watchAcrossRestart(Server server, KubeApiserver apiserver)
+      throws IOException {
+    Path ready = apiserver.directory().resolve("ready");
+    Path go = apiserver.directory().resolve("go");
     CompletableFuture<Program> check =
         CompletableFuture.supplyAsync(() ->
             apiserver.check(

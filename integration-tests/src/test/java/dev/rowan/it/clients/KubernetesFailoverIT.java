@@ -58,7 +58,7 @@ final class KubernetesFailoverIT {
   private static final int WRITES_PER_SECOND = 200;
   private static final String PATH = ConfigMapLoad.PATH;
   private static final String PREFIX = "/registry/configmaps/default/";
-  private static final Pattern LISTS =
+  private static final Pattern WATCH_CACHE_INITIALIZATIONS =
       Pattern.compile(
           "apiserver_watch_cache_initializations_total\\{[^}]*resource=\"configmaps\"[^}]*} (\\d+)");
 
@@ -111,7 +111,7 @@ final class KubernetesFailoverIT {
         IntStream.range(0, WRITERS).forEach(writer -> threads.execute(() -> write(api, writer)));
         for (int i = 0; i < kills.size(); i++) {
           if (i > 0) {
-            database.reverse();
+            database.rejoinFailedPrimary();
           }
           failOver(database, api, kills.get(i) ? random.nextBoolean() ? a : b : null);
           assertListsEqualStore(api, List.of(a, b));
@@ -182,7 +182,7 @@ final class KubernetesFailoverIT {
   }
 
   private static long lists(KubernetesApi api) throws Exception {
-    Matcher count = LISTS.matcher(api.get("/metrics").body());
+    Matcher count = WATCH_CACHE_INITIALIZATIONS.matcher(api.get("/metrics").body());
     assertThat(count.find()).isTrue();
     return Long.parseLong(count.group(1));
   }

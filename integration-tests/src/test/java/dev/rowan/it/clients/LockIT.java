@@ -37,7 +37,7 @@ final class LockIT {
   private static final int THREADS_MAX = 100;
 
   /** The timeout is long because each lock handover waits for the disk, which may be slow. */
-  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private final int metricsPort = Ports.free();
   private Server server;
@@ -73,7 +73,7 @@ final class LockIT {
         LockGrpc.newStub(client.channel())
             .lock(
                 lock(lease),
-                new Answered<>(locked -> {
+                new OnResponse<>(locked -> {
                   holdersMax.accumulateAndGet(holders.incrementAndGet(), Math::max);
                   createRevisions.add(locked.getHeader().getRevision());
                   holders.decrementAndGet();
@@ -86,12 +86,12 @@ final class LockIT {
 
       unlock(holder, Requests.bytes("l/1"));
 
-      assertThat(done.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
+      assertThat(done.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
       assertThat(holdersMax).hasValue(1);
       List<Long> revisions = new ArrayList<>(createRevisions);
       assertThat(revisions).hasSize(WAITERS).isSorted();
       awaitWaiting(0);
-      await().atMost(LONG).until(() -> keys() == 0);
+      await().atMost(TIMEOUT).until(() -> keys() == 0);
     }
   }
 
@@ -99,18 +99,18 @@ final class LockIT {
   void waiterKeysAndWatchersAreRemovedWhenClientDisconnects() {
     try (Client client = server.client()) {
       for (int lease = 2; lease <= WAITERS + 1; lease++) {
-        LockGrpc.newStub(client.channel()).lock(lock(lease), new Answered<>(locked -> {}));
+        LockGrpc.newStub(client.channel()).lock(lock(lease), new OnResponse<>(locked -> {}));
       }
       awaitWaiting(WAITERS);
       assertThat(keys()).isEqualTo(WAITERS + 1);
     }
 
     awaitWaiting(0);
-    await().atMost(LONG).until(() -> keys() == 1);
+    await().atMost(TIMEOUT).until(() -> keys() == 1);
   }
 
   private void awaitWaiting(int waiters) {
-    await().atMost(LONG).until(() -> Scrape.of(metricsPort).value("rowan_watchers") == waiters);
+    await().atMost(TIMEOUT).until(() -> Scrape.of(metricsPort).value("rowan_watchers") == waiters);
   }
 
   private long keys() {
@@ -123,14 +123,14 @@ final class LockIT {
 
   private static void unlock(Client client, ByteString key) {
     LockGrpc.newStub(client.channel())
-        .unlock(UnlockRequest.newBuilder().setKey(key).build(), new Answered<>(ignored -> {}));
+        .unlock(UnlockRequest.newBuilder().setKey(key).build(), new OnResponse<>(ignored -> {}));
   }
 
   /**
    * Runs a callback for each response. Errors are ignored, so a failure shows up as a callback that
    * never runs.
    */
-  private record Answered<R>(Consumer<R> then) implements StreamObserver<R> {
+  private record OnResponse<R>(Consumer<R> then) implements StreamObserver<R> {
     @Override
     public void onNext(R answer) {
       then.accept(answer);

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
  */
 @Suite.Clients
 final class ManifestsIT {
-  private static final Duration DEFINED_MAX = Duration.ofSeconds(30);
+  private static final Duration CRD_READY_TIMEOUT = Duration.ofSeconds(30);
 
   /** The manual page, and patterns that match its commands for restoring a namespace. */
   private static final Path PAGE = Path.of("../docs/history.md");
@@ -94,18 +94,18 @@ final class ManifestsIT {
           .anyMatch(manifest -> manifest.contains("\nkind: Deployment\n"))
           .anyMatch(manifest -> manifest.contains("\nkind: Shop\n"));
 
-      loseShop(kubectl, client);
+      deleteShopAndCompact(kubectl, client);
 
       assertThat(kubectl.apply(run(server, command(DELETED)))).isEmpty();
       assertThat(manifests(stored(client), ManifestsIT::isInShop))
           .containsExactlyElementsOf(before);
 
-      Instant moment = Instant.now();
-      await().until(() -> isAfter(moment, server, client));
-      spoilConfigMap(api);
-      loseShop(kubectl, client);
+      Instant pointInTime = Instant.now();
+      await().until(() -> isAfter(pointInTime, server, client));
+      clearConfigMap(api);
+      deleteShopAndCompact(kubectl, client);
 
-      String show = command(SHOW).replaceFirst("--at \\S+", "--show-secrets --at " + moment);
+      String show = command(SHOW).replaceFirst("--at \\S+", "--show-secrets --at " + pointInTime);
       assertThat(kubectl.apply(run(server, show))).isEmpty();
       assertThat(manifests(stored(client), ManifestsIT::isInShop))
           .containsExactlyElementsOf(before);
@@ -116,21 +116,21 @@ final class ManifestsIT {
    * Returns whether a new write gets a history timestamp later than the given time. The history
    * stores only one timestamp per second.
    */
-  private static boolean isAfter(Instant moment, Server server, Client client) {
+  private static boolean isAfter(Instant pointInTime, Server server, Client client) {
     String value = "written at " + System.nanoTime();
     client.kv().put(Requests.put("/tick", value).build());
     String url = "--endpoints=http://127.0.0.1:" + server.port();
-    return !Embedded.command(List.of("show", "/tick", "--at=" + moment, url))
+    return !Embedded.command(List.of("show", "/tick", "--at=" + pointInTime, url))
         .output()
         .contains(value);
   }
 
-  private static void spoilConfigMap(KubernetesApi api) throws Exception {
+  private static void clearConfigMap(KubernetesApi api) throws Exception {
     String path = "/api/v1/namespaces/shop/configmaps/web";
     assertOk(api.send("PATCH", path, "application/merge-patch+json", "{\"data\": null}"));
   }
 
-  private static void loseShop(Kubectl kubectl, Client client) throws Exception {
+  private static void deleteShopAndCompact(Kubectl kubectl, Client client) throws Exception {
     deleteShop(kubectl, stored(client));
     compact(client);
     assertThat(stored(client)).noneMatch(ManifestsIT::isInShop);
@@ -226,7 +226,9 @@ final class ManifestsIT {
    */
   private static void applyWithDefinition(Kubectl kubectl, String file) throws Exception {
     assertThat(kubectl.apply(file)).singleElement().asString().startsWith(Kubectl.UNKNOWN_KIND);
-    await().atMost(DEFINED_MAX).untilAsserted(() -> assertThat(kubectl.apply(file)).isEmpty());
+    await()
+        .atMost(CRD_READY_TIMEOUT)
+        .untilAsserted(() -> assertThat(kubectl.apply(file)).isEmpty());
   }
 
   /**

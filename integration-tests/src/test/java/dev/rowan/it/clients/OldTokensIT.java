@@ -53,7 +53,7 @@ import org.junit.jupiter.api.Test;
  */
 @Suite.Ci
 final class OldTokensIT {
-  private static Channel bearing(Client client, String token) {
+  private static Channel withToken(Client client, String token) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER), token);
     return ClientInterceptors.intercept(
@@ -82,13 +82,13 @@ final class OldTokensIT {
       addRoot(auth, "admin");
       var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
       String token = login(client, "admin");
-      Channel admin = bearing(client, token);
+      Channel admin = withToken(client, token);
       for (ThrowingCallable call : calls(admin)) {
         assertThat(catchThrowable(call)).isNull();
       }
 
       var _ =
-          AuthGrpc.newBlockingStub(bearing(client, login(client, "root")))
+          AuthGrpc.newBlockingStub(withToken(client, login(client, "root")))
               .userChangePassword(
                   AuthUserChangePasswordRequest.newBuilder()
                       .setName("admin")
@@ -99,7 +99,7 @@ final class OldTokensIT {
         assertThatThrownBy(call)
             .hasMessage("INVALID_ARGUMENT: etcdserver: revision of auth store is old");
       }
-      Channel again = bearing(client, login(client, "admin"));
+      Channel again = withToken(client, login(client, "admin"));
       assertThat(
               ClusterGrpc.newBlockingStub(again)
                   .memberList(MemberListRequest.getDefaultInstance())
@@ -123,14 +123,14 @@ final class OldTokensIT {
       addRoot(auth, "root");
       addRoot(auth, "alice");
       var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
-      Channel root = bearing(client, login(client, "root"));
+      Channel root = withToken(client, login(client, "root"));
       for (int lease = 1; lease <= 4; lease++) {
         var _ =
             LeaseGrpc.newBlockingStub(root)
                 .leaseGrant(LeaseGrantRequest.newBuilder().setID(lease).setTTL(10_000).build());
       }
       var _ = LockGrpc.newBlockingStub(root).lock(lock(1));
-      Channel alice = bearing(client, login(client, "alice"));
+      Channel alice = withToken(client, login(client, "alice"));
       var locking = LockGrpc.newFutureStub(alice).lock(lock(2));
       var campaigning =
           ElectionGrpc.newFutureStub(alice)

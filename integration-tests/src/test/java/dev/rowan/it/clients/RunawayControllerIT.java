@@ -38,13 +38,13 @@ final class RunawayControllerIT {
       """
           .formatted("x".repeat(500_000));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void clusterKeepsWorkingAndFloodedNamespaceCanBeDeleted() throws IOException {
-    Path definition = Files.writeString(folder.resolve("definition.yaml"), DEFINITION);
-    Path report = Files.writeString(folder.resolve("report.json"), REPORT);
-    Path flood = Files.writeString(folder.resolve("flood.json"), REPORT.repeat(100));
+    Path definition = Files.writeString(directory.resolve("definition.yaml"), DEFINITION);
+    Path report = Files.writeString(directory.resolve("report.json"), REPORT);
+    Path flood = Files.writeString(directory.resolve("flood.json"), REPORT.repeat(100));
     try (Server store = Rowan.overSqlite("--quota-policy=fair", "--quota-backend-bytes=48MiB");
         Cluster cluster = new Cluster(store)) {
       cluster.start();

@@ -77,7 +77,7 @@ final class SharedTokensIT {
     return headers;
   }
 
-  private static KVGrpc.KVBlockingStub bearing(Client client, String token) {
+  private static KVGrpc.KVBlockingStub withToken(Client client, String token) {
     return client.kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers(token)));
   }
 
@@ -91,8 +91,8 @@ final class SharedTokensIT {
       Client there = i % 2 == 0 ? otherClient : oneClient;
       String token = login(here, password);
 
-      assertThat(bearing(there, token).range(stale).getHeader().getRevision()).isPositive();
-      assertThat(bearing(there, token).put(put).getHeader().getRevision()).isPositive();
+      assertThat(withToken(there, token).range(stale).getHeader().getRevision()).isPositive();
+      assertThat(withToken(there, token).put(put).getHeader().getRevision()).isPositive();
       password = Integer.toString(i);
       var _ =
           AuthGrpc.newBlockingStub(there.channel())
@@ -102,10 +102,10 @@ final class SharedTokensIT {
                       .setName("root")
                       .setPassword(password)
                       .build());
-      assertThatThrownBy(() -> bearing(there, token).put(put)).satisfies(SharedTokensIT::invalid);
+      assertThatThrownBy(() -> withToken(there, token).put(put)).satisfies(SharedTokensIT::invalid);
       String next = login(here, password);
-      assertThat(bearing(here, next).range(stale).getHeader().getRevision()).isPositive();
-      assertThatThrownBy(() -> bearing(here, token).put(put)).satisfies(SharedTokensIT::invalid);
+      assertThat(withToken(here, next).range(stale).getHeader().getRevision()).isPositive();
+      assertThatThrownBy(() -> withToken(here, token).put(put)).satisfies(SharedTokensIT::invalid);
     }
   }
 
@@ -124,7 +124,7 @@ final class SharedTokensIT {
     String madeUp = "abcdefghijklmnop." + Long.MAX_VALUE;
 
     assertThatThrownBy(
-            () -> bearing(oneClient, madeUp).range(RangeRequest.newBuilder().setKey(KEY).build()))
+            () -> withToken(oneClient, madeUp).range(RangeRequest.newBuilder().setKey(KEY).build()))
         .satisfies(SharedTokensIT::invalid);
   }
 }

@@ -40,14 +40,14 @@ final class Terminal {
   /** Runs a command to completion, after replacing the document's IDs with the server's. */
   String run(String command) throws IOException {
     Process shell = start(command);
-    CompletableFuture<Process> _ = kill(shell);
+    CompletableFuture<Process> _ = killAfterTimeout(shell);
     return output(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
   }
 
   /** Runs a command until it has printed the given number of lines, and then interrupts it. */
   String interrupt(String command, long lines) throws IOException {
     Process shell = start("exec " + command);
-    CompletableFuture<Process> _ = kill(shell);
+    CompletableFuture<Process> _ = killAfterTimeout(shell);
     List<String> read = new ArrayList<>();
     try (BufferedReader reader = shell.inputReader()) {
       String line = "";
@@ -68,13 +68,14 @@ final class Terminal {
     return Etcdctl.prepare(shell).start();
   }
 
-  private static CompletableFuture<Process> kill(Process late) {
-    return late.onExit()
+  private static CompletableFuture<Process> killAfterTimeout(Process process) {
+    return process
+        .onExit()
         .orTimeout(COMMAND_MAX.toSeconds(), TimeUnit.SECONDS)
         .whenComplete((done, timeout) -> {
           if (timeout != null) {
-            late.descendants().forEach(ProcessHandle::destroyForcibly);
-            late.destroyForcibly();
+            process.descendants().forEach(ProcessHandle::destroyForcibly);
+            process.destroyForcibly();
           }
         });
   }
@@ -89,7 +90,7 @@ final class Terminal {
   }
 
   /** Maps each ID in the documented output to the ID at the same position in the actual output. */
-  void learn(String documented, String output) {
+  void mapIds(String documented, String output) {
     List<String> here = ids(documented);
     List<String> there = ids(output);
     for (int i = 0; i < Math.min(here.size(), there.size()); i++) {

@@ -32,7 +32,7 @@ abstract class TlsContract {
    * Short timeouts for calls that are expected to be rejected, because etcdctl retries until its
    * timeout expires.
    */
-  private static final List<String> IMPATIENT =
+  private static final List<String> SHORT_TIMEOUTS =
       List.of("--dial-timeout=2s", "--command-timeout=3s");
 
   private final Authority authority = new Authority();
@@ -74,7 +74,7 @@ abstract class TlsContract {
   @Test
   void onlyClientsWithValidAllowedCertificatesAreAccepted() throws IOException {
     X509Bundle bob = authority.client("bob", "client.example");
-    Path list = Files.write(files.resolve("crl"), authority.revoking(bob));
+    Path list = Files.write(files.resolve("crl"), authority.revocationList(bob));
     Path ca = authority.writeRoot(files);
     List<Path> pair = Authority.write(files, "server", authority.server());
     String url = "https://127.0.0.1:" + Ports.free();
@@ -96,7 +96,7 @@ abstract class TlsContract {
       assertRejected(url, ca, authority.client("carol", "foreign.example"));
       assertRejected(url, ca, new Authority().client("mallory", "client.example"));
 
-      Files.write(list, authority.revoking(alice, bob));
+      Files.write(list, authority.revocationList(alice, bob));
       assertRejected(url, ca, alice);
       assertThat(server.process().isAlive()).isTrue();
     }
@@ -142,8 +142,9 @@ abstract class TlsContract {
       X509Bundle eve = authority.client("eve");
       assertDenied(as(url, ca, eve), "permission denied");
       assertDenied(as(url, ca, eve, "user", "list"), "user name not found");
-      assertDenied(as(url, ca, authority.nameless()), "permission denied");
-      assertDenied(as(url, ca, authority.nameless(), "user", "list"), "user name is empty");
+      assertDenied(as(url, ca, authority.clientWithoutCommonName()), "permission denied");
+      assertDenied(
+          as(url, ca, authority.clientWithoutCommonName(), "user", "list"), "user name is empty");
 
       HttpResponse<String> rejected = post(url, alice, "/v3/kv/range", "{\"key\":\"aw==\"}", "");
       assertThat(rejected.statusCode()).isEqualTo(400);
@@ -154,16 +155,28 @@ abstract class TlsContract {
       String login =
           post(
                   url,
-                  authority.nameless(),
+                  authority.clientWithoutCommonName(),
                   "/v3/auth/authenticate",
                   "{\"name\":\"carol\",\"password\":\"password\"}",
                   "")
               .body();
       String token = login.replaceAll(".*\"token\":\"([^\"]*)\".*", "$1").strip();
       HttpResponse<String> range =
-          post(url, authority.nameless(), "/v3/kv/range", "{\"key\":\"aw==\"}", token);
+          post(
+              url,
+              authority.clientWithoutCommonName(),
+              "/v3/kv/range",
+              "{\"key\":\"aw==\"}",
+              token);
       assertThat(range.body()).contains("\"count\":\"1\"");
-      assertThat(post(url, authority.nameless(), "/v3/kv/range", "{\"key\":\"aw==\"}", "").body())
+      assertThat(
+              post(
+                      url,
+                      authority.clientWithoutCommonName(),
+                      "/v3/kv/range",
+                      "{\"key\":\"aw==\"}",
+                      "")
+                  .body())
           .contains("etcdserver: user name is empty");
     }
   }
@@ -225,8 +238,9 @@ abstract class TlsContract {
       assertThat(etcdctl(url, "--insecure-skip-tls-verify", "put", "k", "v"))
           .isEqualTo(new Program(0, "OK\n"));
       assertRejected(url, "put", "k", "v");
-      Path made = made(server.folder());
-      assertThat(etcdctl(url, "--cacert=" + made, "get", "k").output()).isEqualTo("k\nv\n");
+      Path generatedCertificate = generatedCertificate(server.directory());
+      assertThat(etcdctl(url, "--cacert=" + generatedCertificate, "get", "k").output())
+          .isEqualTo("k\nv\n");
 
       assertThat(server.process().terminate()).isIn(0, 143);
       server.process().startAgain();
@@ -234,13 +248,13 @@ abstract class TlsContract {
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() ->
-              assertThat(etcdctl(url, "--cacert=" + made, "get", "k").output())
+              assertThat(etcdctl(url, "--cacert=" + generatedCertificate, "get", "k").output())
                   .isEqualTo("k\nv\n"));
     }
   }
 
-  private static Path made(Path folder) {
-    try (var all = Files.walk(folder)) {
+  private static Path generatedCertificate(Path directory) {
+    try (var all = Files.walk(directory)) {
       return all.filter(path -> path.endsWith("fixtures/client/cert.pem"))
           .findFirst()
           .orElseThrow();
@@ -254,11 +268,11 @@ abstract class TlsContract {
   }
 
   private Program as(String url, Path ca, X509Bundle client, String... command) {
-    return etcdctl(url, showing(ca, client, command));
+    return etcdctl(url, withCertificateFlags(ca, client, command));
   }
 
   /** Returns the command's arguments, preceded by the flags that present a client certificate. */
-  private String[] showing(Path ca, X509Bundle client, String... command) {
+  private String[] withCertificateFlags(Path ca, X509Bundle client, String... command) {
     List<Path> pair = Authority.write(files, "client", client);
     return Stream.concat(
             Stream.of("--cacert=" + ca, "--cert=" + pair.get(0), "--key=" + pair.get(1)),
@@ -267,11 +281,11 @@ abstract class TlsContract {
   }
 
   private void assertRejected(String url, Path ca, X509Bundle client) {
-    assertRejected(url, showing(ca, client, "put", "k", "v"));
+    assertRejected(url, withCertificateFlags(ca, client, "put", "k", "v"));
   }
 
   private static void assertRejected(String endpoint, String... arguments) {
-    Program done = run(IMPATIENT, endpoint, arguments);
+    Program done = run(SHORT_TIMEOUTS, endpoint, arguments);
     assertThat(done.status()).as(done.output()).isNotZero();
   }
 

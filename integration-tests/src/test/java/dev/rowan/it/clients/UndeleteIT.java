@@ -46,7 +46,7 @@ final class UndeleteIT {
       "helm upgrade --install front " + FILES + "chart -n shop --set-string tag=";
 
   /** The fields that get a new value whenever an object is created. */
-  private static final Pattern NEW =
+  private static final Pattern REGENERATED_FIELDS =
       Pattern.compile(
           "metadata\\.(uid|resourceVersion|creationTimestamp|generation|managedFields.*|.*last-change-trigger-time)");
 
@@ -57,7 +57,7 @@ final class UndeleteIT {
   private static final Pattern GENERATED =
       Pattern.compile("(Event|EndpointSlice) .*|Pod .*-\\w{5}|ReplicaSet .*");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @ParameterizedTest
   @ValueSource(strings = {"SQLite", "PostgreSQL"})
@@ -105,7 +105,7 @@ final class UndeleteIT {
             new Cluster(
                 store, "--encryption-provider-config=" + FILES + "encrypted-secrets.yaml")) {
       cluster.start();
-      String images = holdRollouts(cluster);
+      String images = startUnfinishedRollouts(cluster);
       cluster.run("kubectl delete namespace shop --wait=false");
       cluster.run(
           "kubectl wait namespace/shop --for=condition=NamespaceFinalizersRemaining --timeout=120s");
@@ -136,7 +136,7 @@ final class UndeleteIT {
    * Leaves a Deployment and a StatefulSet in the middle of a rollout, and returns the images of
    * their pods.
    */
-  private static String holdRollouts(Cluster cluster) throws IOException {
+  private static String startUnfinishedRollouts(Cluster cluster) throws IOException {
     cluster.run(
         "kubectl create namespace shop && kubectl create -n shop -f " + FILES + "rollouts.yaml");
     awaitImages(cluster, "db:15 db:15 db:15 web:1 web:1");
@@ -170,12 +170,12 @@ final class UndeleteIT {
     cluster.run(UPGRADE + "1.20");
     cluster.run(UPGRADE + "1.30");
     cluster.run("kubectl create -n shop -f " + FILES + "application.yaml");
-    own(
+    setOwner(
         cluster,
         "Cluster",
         "prod",
         "plane/masters deployment/of-the-cluster configmap/of-the-cluster");
-    own(cluster, "Plane", "masters", "secret/sealed");
+    setOwner(cluster, "Plane", "masters", "secret/sealed");
     cluster.run("kubectl wait -n shop --for=create pod/db-0 --timeout=120s");
     cluster.run("kubectl create -n shop -f " + FILES + "limits.yaml");
     cluster.run("kubectl label namespace shop pod-security.kubernetes.io/enforce=baseline");
@@ -183,7 +183,7 @@ final class UndeleteIT {
   }
 
   /** Makes the named resource the owner of the given objects, as a Kubernetes operator does. */
-  private static void own(Cluster cluster, String kind, String name, String objects)
+  private static void setOwner(Cluster cluster, String kind, String name, String objects)
       throws IOException {
     String uid =
         cluster.run(
@@ -246,7 +246,7 @@ final class UndeleteIT {
         .findFirst()
         .orElseThrow()
         .substring(2)
-        .replace("shop.yaml", folder.resolve("shop.yaml").toString());
+        .replace("shop.yaml", directory.resolve("shop.yaml").toString());
   }
 
   /** Extracts the suggested commands from Rowan's output. */
@@ -312,7 +312,7 @@ final class UndeleteIT {
     fields
         .keySet()
         .removeIf(path ->
-            NEW.matcher(path).matches()
+            REGENERATED_FIELDS.matcher(path).matches()
                 || (path.startsWith("status") && !name.startsWith("Widget")));
     Map<String, String> byUid = new HashMap<>();
     objects.forEach(

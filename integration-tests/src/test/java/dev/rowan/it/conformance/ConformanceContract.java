@@ -86,7 +86,7 @@ public abstract class ConformanceContract {
   protected abstract Server startSubject(String... flags);
 
   /** Returns how a case's responses differ from the expected ones, or empty if they match. */
-  protected Optional<String> judge(Case one, Transcript answers) {
+  protected Optional<String> findDifference(Case one, Transcript answers) {
     return Recording.difference(one.name(), answers);
   }
 
@@ -104,7 +104,7 @@ public abstract class ConformanceContract {
   }
 
   /** Returns the shared cases that apply to a cluster of any size. */
-  protected static List<List<Case>> ofAnyCluster() {
+  protected static List<List<Case>> casesForAnyClusterSize() {
     return Stream.concat(SHARED.stream(), USERS.stream()).toList();
   }
 
@@ -162,7 +162,7 @@ public abstract class ConformanceContract {
     shared = store;
     store.advance(FIRST_REVISION);
     store.clear();
-    String difference = judge(one, store.run(one)).orElse("");
+    String difference = findDifference(one, store.run(one)).orElse("");
     try {
       store.clear();
     } catch (RuntimeException e) {
@@ -174,7 +174,7 @@ public abstract class ConformanceContract {
 
   private void runFresh(Case one, String... flags) {
     try (TestedStore store = start(flags)) {
-      assertThat(judge(one, store.run(one)).orElse("")).as(one.name()).isEmpty();
+      assertThat(findDifference(one, store.run(one)).orElse("")).as(one.name()).isEmpty();
     }
   }
 

@@ -17,7 +17,7 @@ final class EtcdConformanceIT extends ConformanceContract {
   }
 
   @Override
-  protected Optional<String> judge(Case one, Transcript answers) {
+  protected Optional<String> findDifference(Case one, Transcript answers) {
     return Recording.differenceOfEtcd(one.name(), answers);
   }
 }

@@ -18,7 +18,7 @@ final class EtcdQuorumConformanceIT extends ConformanceContract {
 
   @Override
   protected List<List<Case>> shared() {
-    return ofAnyCluster();
+    return casesForAnyClusterSize();
   }
 
   @Override

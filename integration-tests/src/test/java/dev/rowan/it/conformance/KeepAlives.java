@@ -30,7 +30,7 @@ public final class KeepAlives implements AutoCloseable {
   }
 
   private void next(String request) {
-    side.note(
+    side.recordStep(
         request,
         switch (session.next()) {
           case Received.Response<LeaseKeepAliveResponse>(LeaseKeepAliveResponse answer) ->

@@ -20,7 +20,7 @@ final class PgBouncerConformanceIT extends ConformanceContract {
 
   @BeforeAll
   static void startBouncer() {
-    bouncer = PgBouncer.before(PostgresServer.shared().newDatabase(), POOL);
+    bouncer = PgBouncer.inFrontOf(PostgresServer.shared().newDatabase(), POOL);
   }
 
   @AfterAll

@@ -13,9 +13,9 @@ import java.util.Optional;
  * files.
  */
 public final class Recording {
-  private static final Path FOLDER = Path.of("src", "test", "resources", "transcripts");
+  private static final Path DIRECTORY = Path.of("src", "test", "resources", "transcripts");
 
-  private static final Path DIFFERENT = Path.of("target", "transcripts");
+  private static final Path MISMATCH_DIRECTORY = Path.of("target", "transcripts");
   private static final boolean RENEW = Boolean.getBoolean("rowan.transcripts.renew");
 
   private Recording() {}
@@ -30,8 +30,8 @@ public final class Recording {
       Transcript expected = Transcript.parse(Files.readString(file(name)));
       Optional<String> difference = expected.difference("this server", answers.shortened());
       if (difference.isPresent()) {
-        Files.createDirectories(DIFFERENT);
-        Files.writeString(DIFFERENT.resolve(file(name).getFileName()), answers.toString());
+        Files.createDirectories(MISMATCH_DIRECTORY);
+        Files.writeString(MISMATCH_DIRECTORY.resolve(file(name).getFileName()), answers.toString());
       }
       return difference;
     } catch (IOException e) {
@@ -50,7 +50,7 @@ public final class Recording {
     }
     if (RENEW) {
       try {
-        Files.createDirectories(FOLDER);
+        Files.createDirectories(DIRECTORY);
         Files.writeString(file(name), answers.shortened().toString());
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -60,6 +60,6 @@ public final class Recording {
   }
 
   private static Path file(String name) {
-    return FOLDER.resolve(name.replaceAll("[^A-Za-z0-9-]+", " ").strip() + ".txt");
+    return DIRECTORY.resolve(name.replaceAll("[^A-Za-z0-9-]+", " ").strip() + ".txt");
   }
 }

@@ -69,17 +69,17 @@ import io.grpc.stub.MetadataUtils;
  */
 public final class Session {
   private final Side side;
-  private final String who;
+  private final String callerName;
   private final Channel channel;
 
-  private Session(Side side, String who, Channel channel) {
+  private Session(Side side, String callerName, Channel channel) {
     this.side = side;
-    this.who = who;
+    this.callerName = callerName;
     this.channel = channel;
   }
 
   /** Returns a session without credentials. */
-  public static Session nobody(Side side) {
+  public static Session anonymous(Side side) {
     return new Session(side, "nobody", side.client().channel());
   }
 
@@ -107,31 +107,31 @@ public final class Session {
    * token.
    */
   public Session login(String name) {
-    return nobody(side).with(name, "token", token(name, name));
+    return anonymous(side).with(name, "token", token(name, name));
   }
 
   /** Makes a unary call, and records the caller in the transcript. */
   public <Q extends Message, R extends Message> R call(
       MethodDescriptor<Q, R> method, Q request, R empty) {
-    side.note("by", who);
+    side.recordStep("by", callerName);
     return side.call(channel, method, request, empty);
   }
 
   /** Opens a Watch stream. */
   public Watches watches() {
-    side.note("watches of", who);
+    side.recordStep("watches of", callerName);
     return side.watches(channel);
   }
 
   /** Opens a LeaseKeepAlive stream. */
   public KeepAlives keepAlives() {
-    side.note("keepalives of", who);
+    side.recordStep("keepalives of", callerName);
     return side.keepAlives(channel);
   }
 
   /** Reads a range as a stream. */
   public void rangeStream(RangeRequest.Builder request) {
-    side.note("stream of", who);
+    side.recordStep("stream of", callerName);
     side.rangeStream(channel, request);
   }
 

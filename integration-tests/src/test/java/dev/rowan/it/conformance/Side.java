@@ -113,10 +113,10 @@ public final class Side implements AutoCloseable {
       if (leaseId == 0) {
         renderer.maskLease(answer.getID());
       }
-      note(renderer.text(request), renderer.text(answer));
+      recordStep(renderer.text(request), renderer.text(answer));
       return answer;
     } catch (StatusRuntimeException e) {
-      note(renderer.text(request), renderer.text(e.getStatus()));
+      recordStep(renderer.text(request), renderer.text(e.getStatus()));
       return LeaseGrantResponse.getDefaultInstance();
     }
   }
@@ -156,20 +156,21 @@ public final class Side implements AutoCloseable {
     try {
       Iterator<? extends Message> messages =
           KVGrpc.newBlockingStub(channel)
-              .withDeadlineAfter(Client.CALL_MAX)
+              .withDeadlineAfter(Client.CALL_TIMEOUT)
               .rangeStream(request.build());
       messages.forEachRemaining(message -> answers.add(renderer.text(message)));
     } catch (StatusRuntimeException e) {
       answers.add(renderer.text(e.getStatus()));
     }
-    note("stream " + renderer.text(request.build()), String.join("\n", answers));
+    recordStep("stream " + renderer.text(request.build()), String.join("\n", answers));
   }
 
   /** Records the leases in the order in which the server lists them. */
   public void leasesInOrder() {
     LeaseLeasesResponse list =
         unary(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
-    note("order of leases", list.getLeasesList().stream().map(this::text).toList().toString());
+    recordStep(
+        "order of leases", list.getLeasesList().stream().map(this::text).toList().toString());
   }
 
   /** Opens a Watch stream, which is closed at the end of the case. */
@@ -197,10 +198,10 @@ public final class Side implements AutoCloseable {
   }
 
   /** Starts a call that may block. The call is cancelled at the end of the case. */
-  public <Q extends Message, R extends Message> Pending<Q, R> begin(
+  public <Q extends Message, R extends Message> PendingCall<Q, R> startCall(
       MethodDescriptor<Q, R> method, Q request) {
-    Pending<Q, R> begun =
-        new Pending<>(StreamSession.open(client.channel(), method), request, this);
+    PendingCall<Q, R> begun =
+        new PendingCall<>(StreamSession.open(client.channel(), method), request, this);
     closers.add(begun::cancel);
     return begun;
   }
@@ -221,10 +222,10 @@ public final class Side implements AutoCloseable {
       Channel channel, MethodDescriptor<Q, R> method, Q request, R empty) {
     try {
       R answer = unary(channel, method, request);
-      note(renderer.text(request), renderer.text(answer));
+      recordStep(renderer.text(request), renderer.text(answer));
       return answer;
     } catch (StatusRuntimeException e) {
-      note(renderer.text(request), renderer.text(e.getStatus()));
+      recordStep(renderer.text(request), renderer.text(e.getStatus()));
       return empty;
     }
   }
@@ -235,7 +236,7 @@ public final class Side implements AutoCloseable {
   }
 
   /** Records a request and a response that the caller has already rendered as text. */
-  public void note(String request, String answer) {
+  public void recordStep(String request, String answer) {
     transcript.add(request, answer);
   }
 
@@ -266,7 +267,7 @@ public final class Side implements AutoCloseable {
 
   private static <Q, R> R unary(Channel channel, MethodDescriptor<Q, R> method, Q request) {
     CallOptions options =
-        CallOptions.DEFAULT.withDeadlineAfter(Client.CALL_MAX.toSeconds(), TimeUnit.SECONDS);
+        CallOptions.DEFAULT.withDeadlineAfter(Client.CALL_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     return ClientCalls.blockingUnaryCall(channel, method, options, request);
   }
 }

@@ -70,7 +70,7 @@ final class TestedStore implements AutoCloseable {
    * concurrently, so that they share commits.
    */
   void advance(long revision) {
-    var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_MAX);
+    var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
     LongStream.range(revision(), revision)
         .mapToObj(_ -> kv.put(Requests.put("advance", "").build()))
         .toList()

@@ -14,9 +14,9 @@ public final class Transcript {
   private static final String FAILED = "the script failed";
   private static final int TAIL_STEPS = 6;
   private static final int ANSWER_MAX = 4000;
-  private static final int BEGINNING = 1000;
-  private static final String ANSWER = "    -> ";
-  private static final String MORE = " ".repeat(ANSWER.length());
+  private static final int TRUNCATED_LENGTH = 1000;
+  private static final String RESPONSE_PREFIX = "    -> ";
+  private static final String CONTINUATION_INDENT = " ".repeat(RESPONSE_PREFIX.length());
 
   private final List<Step> steps = new ArrayList<>();
 
@@ -24,7 +24,7 @@ public final class Transcript {
   record Step(String request, String answer) {
     @Override
     public String toString() {
-      return request + "\n" + ANSWER + answer.replace("\n", "\n" + MORE);
+      return request + "\n" + RESPONSE_PREFIX + answer.replace("\n", "\n" + CONTINUATION_INDENT);
     }
   }
 
@@ -34,8 +34,8 @@ public final class Transcript {
     String request = "";
     List<String> answer = new ArrayList<>();
     for (String line : text.lines().toList()) {
-      if (line.startsWith(ANSWER) || line.startsWith(MORE)) {
-        answer.add(line.substring(ANSWER.length()));
+      if (line.startsWith(RESPONSE_PREFIX) || line.startsWith(CONTINUATION_INDENT)) {
+        answer.add(line.substring(RESPONSE_PREFIX.length()));
       } else {
         if (!answer.isEmpty()) {
           transcript.add(request, String.join("\n", answer));
@@ -62,7 +62,7 @@ public final class Transcript {
     CRC32C sum = new CRC32C();
     sum.update(answer.getBytes(StandardCharsets.UTF_8));
     return "%s… %d characters, crc %08x"
-        .formatted(answer.substring(0, BEGINNING), answer.length(), sum.getValue());
+        .formatted(answer.substring(0, TRUNCATED_LENGTH), answer.length(), sum.getValue());
   }
 
   /** Records a step. */

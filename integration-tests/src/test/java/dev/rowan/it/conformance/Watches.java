@@ -32,7 +32,7 @@ public final class Watches implements AutoCloseable {
   private final WatchSession session;
   private final Side side;
   private final Set<Long> live = new HashSet<>();
-  private final Map<Long, List<String>> kept = new HashMap<>();
+  private final Map<Long, List<String>> buffered = new HashMap<>();
   private final Map<Long, Long> lastRevision = new HashMap<>();
   private long startRevisionMax;
   private boolean settled;
@@ -101,7 +101,7 @@ public final class Watches implements AutoCloseable {
       }
       seen += Math.max(1, response.getEventsCount());
     }
-    side.note("events", events.toString());
+    side.recordStep("events", events.toString());
   }
 
   /**
@@ -138,11 +138,11 @@ public final class Watches implements AutoCloseable {
     do {
       response = takeResponse();
     } while (!response.getCreated());
-    side.note(side.text(request.build()), side.text(response));
+    side.recordStep(side.text(request.build()), side.text(response));
   }
 
   /** Cancels all watchers. Call {@link #settle} first. */
-  public void shutAll() {
+  public void cancelAll() {
     live.forEach(session::cancelWatch);
     while (!live.isEmpty()) {
       takeResponse();
@@ -151,10 +151,10 @@ public final class Watches implements AutoCloseable {
 
   /** Records the buffered responses of each watcher. */
   public void report() {
-    kept.entrySet().stream()
+    buffered.entrySet().stream()
         .sorted(Map.Entry.comparingByKey())
         .forEach(watcher ->
-            side.note("watcher " + watcher.getKey(), String.join("\n", watcher.getValue())));
+            side.recordStep("watcher " + watcher.getKey(), String.join("\n", watcher.getValue())));
   }
 
   @Override
@@ -169,11 +169,11 @@ public final class Watches implements AutoCloseable {
           when settled && isProgress(response) ->
           next(request);
       case Received.Response<WatchResponse>(WatchResponse response) -> {
-        side.note(request, side.text(response));
+        side.recordStep(request, side.text(response));
         yield response;
       }
       case Received.End<WatchResponse>(var status) -> {
-        side.note(request, "end: " + side.text(status));
+        side.recordStep(request, "end: " + side.text(status));
         yield WatchResponse.getDefaultInstance();
       }
     };
@@ -212,7 +212,7 @@ public final class Watches implements AutoCloseable {
       return;
     }
     long watchId = response.getWatchId();
-    List<String> lines = kept.computeIfAbsent(watchId, id -> new ArrayList<>());
+    List<String> lines = buffered.computeIfAbsent(watchId, id -> new ArrayList<>());
     if (response.getCreated() && !response.getCanceled()) {
       live.add(watchId);
     }

@@ -31,7 +31,7 @@ class ConsoleIT extends OpenConsole {
   private static final int KEYS = 250;
 
   /** More keys than the server searches in one call. */
-  private static final int SEARCHED = 60_000;
+  private static final int MANY_KEYS = 60_000;
 
   @Test
   void userCanDrillDownFromResourceToObject() {
@@ -60,7 +60,7 @@ class ConsoleIT extends OpenConsole {
                 "--quota-backend-bytes=4MiB",
                 "--quota-limits=/tenant/=1MiB");
         Client client = own.client()) {
-      Shop flood = new Shop(client);
+      SampleObjects flood = new SampleObjects(client);
       assertThatThrownBy(() ->
               IntStream.range(0, 500)
                   .forEach(i -> flood.put("/registry/events/shop/" + i, "x".repeat(20_000))))
@@ -83,7 +83,7 @@ class ConsoleIT extends OpenConsole {
 
   @Test
   void backupStatusAndFailureAreShownOnStorePage() throws IOException {
-    Path archive = Server.newFolder("archive");
+    Path archive = Server.newDirectory("archive");
     try (Server own =
         Embedded.overSqlite(
             "--enable-console", "--backup-url=file://" + archive, "--backup-interval=100ms")) {
@@ -92,7 +92,7 @@ class ConsoleIT extends OpenConsole {
               Scrape.of(own.port()).value("rowan_backup_last_good_drill_timestamp_seconds") > 0);
       Files.move(archive, Path.of(archive + "-unmounted"));
       try (Client client = own.client()) {
-        new Shop(client).put("/lost", "");
+        new SampleObjects(client).put("/lost", "");
       }
       await()
           .until(() -> Scrape.of(own.port()).value("rowan_backup_failing{task=\"segment\"}") > 0);
@@ -135,7 +135,7 @@ class ConsoleIT extends OpenConsole {
     browser.type("#text", "12");
     awaitText("#summary", "13 keys");
     awaitText("tbody", "012", "112", "129", "212");
-    assertThat(place()).contains("text=12");
+    assertThat(urlFragment()).contains("text=12");
     assertThat(browser.run("return document.activeElement.id").getAsString()).isEqualTo("text");
   }
 
@@ -143,11 +143,11 @@ class ConsoleIT extends OpenConsole {
   void searchContinuesAcrossCallsUntilMatchIsFound() {
     try (Server own =
             Embedded.overSqlite(
-                "--enable-console", "--history-retention=1h", "--max-txn-ops=" + SEARCHED);
+                "--enable-console", "--history-retention=1h", "--max-txn-ops=" + MANY_KEYS);
         Client client = own.client()) {
-      Shop store = new Shop(client);
+      SampleObjects store = new SampleObjects(client);
       TxnRequest.Builder keys = Requests.txn();
-      for (int i = 0; i < SEARCHED; i++) {
+      for (int i = 0; i < MANY_KEYS; i++) {
         keys.addSuccess(Requests.op(Requests.put("/past/%06d".formatted(i), "")));
       }
       var _ = client.kv().txn(keys.build());
@@ -318,7 +318,7 @@ class ConsoleIT extends OpenConsole {
     awaitText("#past time", ":");
     awaitText("#past", "revision " + first);
     browser.type("#since", "2h ago" + Browser.ENTER);
-    await().until(() -> place().contains("since="));
+    await().until(() -> urlFragment().contains("since="));
   }
 
   @Test
@@ -422,7 +422,7 @@ class ConsoleIT extends OpenConsole {
   @Test
   void pagesFitOnPhoneScreen() {
     browser.resize(360, 740, true);
-    Stream.of("", "keys", "changes", "deleted", "live", "key?key=" + Shop.WEB)
+    Stream.of("", "keys", "changes", "deleted", "live", "key?key=" + SampleObjects.WEB)
         .forEach(place -> {
           open(place);
           await().until(() -> !browser.text("#title").isEmpty());

@@ -64,10 +64,11 @@ class ConsoleLoginIT {
     try (Browser browser = Browser.open();
         Server server = Embedded.overSqlite("--enable-console");
         Client client = server.client()) {
-      new Shop(client).fill();
+      new SampleObjects(client).fill();
       addUsers(client);
 
-      browser.load("http://127.0.0.1:" + server.port() + "/console/#/key?key=" + Shop.TOKEN);
+      browser.load(
+          "http://127.0.0.1:" + server.port() + "/console/#/key?key=" + SampleObjects.TOKEN);
       login(browser, "root");
       browser.click("#reveal");
       awaitText(browser, "pre", "password: b3BlbiBzZXNhbWU=");
@@ -83,7 +84,7 @@ class ConsoleLoginIT {
     try (Browser browser = Browser.open();
         Server server = Embedded.overSqlite("--enable-console");
         Client client = server.client()) {
-      new Shop(client).put("/config/public/greeting", "hello");
+      new SampleObjects(client).put("/config/public/greeting", "hello");
       addUsers(client);
       String console = "http://127.0.0.1:" + server.port() + "/console/#/";
       String page = console + "key?key=/config/public/greeting";

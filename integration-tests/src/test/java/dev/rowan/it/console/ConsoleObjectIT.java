@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ConsoleObjectIT extends OpenConsole {
   @Test
   void objectPageShowsRevisionsAndDiffs() {
-    open("key?key=" + Shop.WEB);
+    open("key?key=" + SampleObjects.WEB);
     awaitText("pre", "apiVersion: apps/v1", "replicas: 3");
 
     awaitText(".timeline", "replicas: 2 → 3");
@@ -29,7 +29,7 @@ class ConsoleObjectIT extends OpenConsole {
     awaitText("pre del", "replicas: 1");
     awaitText("pre ins", "replicas: 2");
 
-    String shared = place();
+    String shared = urlFragment();
     open(shared.substring(2));
     awaitText("pre ins", "replicas: 2");
   }
@@ -53,9 +53,9 @@ class ConsoleObjectIT extends OpenConsole {
 
   @Test
   void valueIsShownEvenIfPreviousValueWasCompacted() {
-    try (Server forgetful = Rowan.overSqlite("--enable-console");
-        Client own = forgetful.client()) {
-      Shop store = new Shop(own);
+    try (Server withoutHistory = Rowan.overSqlite("--enable-console");
+        Client own = withoutHistory.client()) {
+      SampleObjects store = new SampleObjects(own);
       store.put("/quiet/a", "old");
       store.put("/quiet/a", "new");
       long newest = store.put("/other", "");
@@ -64,9 +64,9 @@ class ConsoleObjectIT extends OpenConsole {
               .compact(
                   CompactionRequest.newBuilder().setRevision(newest).setPhysical(true).build());
 
-      open(forgetful, "key?key=/quiet/a");
+      open(withoutHistory, "key?key=/quiet/a");
       browser.click(".timeline li a");
-      await().until(() -> place().contains("rev="));
+      await().until(() -> urlFragment().contains("rev="));
       awaitText("pre", "new");
       browser.click("#tab-Difference");
 
@@ -78,7 +78,7 @@ class ConsoleObjectIT extends OpenConsole {
 
   @Test
   void secretsAreHiddenByDefaultAndRevealingThemIsLogged() {
-    open("key?key=" + Shop.TOKEN);
+    open("key?key=" + SampleObjects.TOKEN);
     awaitText("pre", "password: (hidden)");
     awaitText(".notice", "the server logs");
     assertThat(server.process().log()).doesNotContain("the values of secrets were asked for");

@@ -29,29 +29,29 @@ import org.junit.jupiter.api.Test;
  */
 @Suite.Ci
 class DeletedNamespaceIT {
-  private static final String KEEPS = "--history-retention=1h";
+  private static final String HISTORY_RETENTION_FLAG = "--history-retention=1h";
   private static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
   private static final KeyFilter SHOP = KeyFilter.newBuilder().setNamespace("shop").build();
 
   @Test
   void deletedNamespaceIsRecoverableOnSqlite() {
-    comesBack(Rowan.newFile());
+    assertRecoverable(Rowan.newFile());
   }
 
   @Test
   void deletedNamespaceIsRecoverableOnPostgres() {
-    comesBack(PostgresServer.shared().newDatabase());
+    assertRecoverable(PostgresServer.shared().newDatabase());
   }
 
   @Test
   void deletedNamespaceIsRecoverableOnMariaDb() {
-    comesBack(MariaDbServer.shared().newDatabase());
+    assertRecoverable(MariaDbServer.shared().newDatabase());
   }
 
   @Test
   void deletedNamespaceIsRecoverableOnSingleMemberQuorum() {
     String peer = "http://127.0.0.1:" + Ports.free();
-    comesBack(
+    assertRecoverable(
         Rowan.newFile(),
         "--initial-cluster=default=" + peer,
         "--initial-advertise-peer-urls=" + peer,
@@ -60,11 +60,11 @@ class DeletedNamespaceIT {
 
   @Test
   void deletedNamespaceIsRecoverableFromEachOfThreeMembers() {
-    List<Server> members = Embedded.quorum(3, KEEPS);
+    List<Server> members = Embedded.quorum(3, HISTORY_RETENTION_FLAG);
     try (Client client = members.getFirst().client()) {
-      long before = loseShop(client);
+      long before = deleteShopAndCompact(client);
 
-      members.forEach(member -> assertRemembers(member, before));
+      members.forEach(member -> assertHistoryContainsShop(member, before));
     } finally {
       members.forEach(Server::close);
     }
@@ -74,30 +74,36 @@ class DeletedNamespaceIT {
    * Asserts that a deleted namespace can be recovered after a restart. Also asserts that a copy of
    * the store from before the deletion contains the namespace's Deployment.
    */
-  private static void comesBack(String endpoint, String... flags) {
-    String[] all = Stream.concat(Stream.of(KEEPS), Stream.of(flags)).toArray(String[]::new);
+  private static void assertRecoverable(String endpoint, String... flags) {
+    String[] all =
+        Stream.concat(Stream.of(HISTORY_RETENTION_FLAG), Stream.of(flags)).toArray(String[]::new);
     long before;
     try (Server server = Embedded.over(endpoint, all);
         Client client = server.client()) {
-      before = loseShop(client);
+      before = deleteShopAndCompact(client);
     }
     try (Server server = Embedded.over(endpoint, all)) {
-      assertRemembers(server, before);
+      assertHistoryContainsShop(server, before);
     }
     String copy = Rowan.newFile();
     Embedded.output("copy", endpoint, copy, "--at=" + before);
-    assertThat(Embedded.output("show", Shop.WEB, "--endpoint=" + copy)).contains("replicas: 3");
+    assertThat(Embedded.output("show", SampleObjects.WEB, "--endpoint=" + copy))
+        .contains("replicas: 3");
   }
 
   /**
    * Creates a namespace, deletes it and compacts the store. Returns the last revision at which the
    * namespace was complete.
    */
-  private static long loseShop(Client client) {
-    Shop shop = new Shop(client);
+  private static long deleteShopAndCompact(Client client) {
+    SampleObjects shop = new SampleObjects(client);
     shop.fill();
     long before = shop.put("/other", "");
-    List.of(Shop.WEB, Shop.TOKEN, "/registry/configmaps/shop/settings", "/registry/namespaces/shop")
+    List.of(
+            SampleObjects.WEB,
+            SampleObjects.TOKEN,
+            "/registry/configmaps/shop/settings",
+            "/registry/namespaces/shop")
         .forEach(shop::delete);
     long newest = shop.put("/other", "");
     var _ =
@@ -107,7 +113,7 @@ class DeletedNamespaceIT {
     return before;
   }
 
-  private static void assertRemembers(Server server, long before) {
+  private static void assertHistoryContainsShop(Server server, long before) {
     try (Client client = server.client()) {
       assertThat(manifests(client, before))
           .containsSubsequence("kind: Namespace", "kind: ConfigMap", "kind: Secret", "replicas: 3")
@@ -128,7 +134,7 @@ class DeletedNamespaceIT {
             .build();
     List<String> parts = new ArrayList<>();
     HistoryGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(Client.CALL_MAX)
+        .withDeadlineAfter(Client.CALL_TIMEOUT)
         .manifests(request)
         .forEachRemaining(part -> parts.add(part.getYaml()));
     return String.join("", parts);
@@ -138,7 +144,7 @@ class DeletedNamespaceIT {
     HistoryChangesRequest request =
         HistoryChangesRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).setFilter(SHOP).build();
     return HistoryGrpc.newBlockingStub(client.channel())
-        .withDeadlineAfter(Client.CALL_MAX)
+        .withDeadlineAfter(Client.CALL_TIMEOUT)
         .changes(request)
         .getRowsList();
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 abstract class OpenConsole {
   static Server server;
   static Browser browser;
-  static Shop shop;
+  static SampleObjects shop;
   private static Client client;
 
   @BeforeAll
@@ -28,7 +28,7 @@ abstract class OpenConsole {
     browser = Browser.open();
     server = Rowan.overSqlite("--enable-console", "--history-retention=1h");
     client = server.client();
-    shop = new Shop(client);
+    shop = new SampleObjects(client);
     shop.fill();
     shop.put("greeting", "hello"); // This key has no path prefix.
   }
@@ -43,29 +43,29 @@ abstract class OpenConsole {
   }
 
   @BeforeEach
-  void forget() {
+  void clearBrowserLog() {
     var _ = browser.log();
   }
 
   /** Asserts that no page violated its own content security policy, and that no script failed. */
   @AfterEach
-  void thePageHasLoggedNothing() {
+  void assertBrowserLogIsEmpty() {
     assertThat(browser.log()).isEmpty();
   }
 
-  static void open(String place) {
-    open(server, place);
+  static void open(String urlFragment) {
+    open(server, urlFragment);
   }
 
-  static void open(Server shown, String place) {
-    browser.load("http://127.0.0.1:" + shown.port() + "/console/#/" + place);
+  static void open(Server shown, String urlFragment) {
+    browser.load("http://127.0.0.1:" + shown.port() + "/console/#/" + urlFragment);
   }
 
   static void awaitText(String selector, String... texts) {
     await().untilAsserted(() -> assertThat(browser.text(selector)).contains(texts));
   }
 
-  static String place() {
+  static String urlFragment() {
     return browser.run("return location.hash").getAsString();
   }
 

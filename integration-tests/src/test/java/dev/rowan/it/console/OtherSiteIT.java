@@ -50,7 +50,7 @@ class OtherSiteIT {
         Client client = server.client()) {
       String address = "127.0.0.1:" + server.port();
       var key = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
-      new Shop(client).put("a", "secret");
+      new SampleObjects(client).put("a", "secret");
 
       browser.load(other);
       assertThat(browser.run(READ, address).getAsString()).isEqualTo("refused");

@@ -87,7 +87,7 @@ abstract class BackwardsContract {
 
   private static void restoreBackup(DatabaseServer database) {
     database.kill();
-    database.putBack();
+    database.restoreBackup();
     database.startAgain();
   }
 

@@ -57,7 +57,7 @@ abstract class DatabaseFaultsContract {
       for (int round = 0; round < ROUNDS; round++) {
         try (StallDetector stalls = new StallDetector()) {
           List<Write> writes = loadThroughOutage(audited, database::kill, database::startAgain);
-          assertFailuresAreInTime(writes, stalls);
+          assertFailuresAreWithinTimeout(writes, stalls);
           audited.check(writes);
         }
       }
@@ -79,7 +79,7 @@ abstract class DatabaseFaultsContract {
         load.awaitEachAcknowledged();
         writes = load.stop();
       }
-      assertFailuresAreInTime(writes, stalls);
+      assertFailuresAreWithinTimeout(writes, stalls);
       audited.check(writes);
       audited.checkFullReplay();
     }
@@ -90,8 +90,8 @@ abstract class DatabaseFaultsContract {
     try (DatabaseServer database = startDatabase();
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()));
         StallDetector stalls = new StallDetector()) {
-      List<Write> writes = loadThroughOutage(audited, database::hang, database::goOn);
-      assertFailuresAreInTime(writes, stalls);
+      List<Write> writes = loadThroughOutage(audited, database::hang, database::resume);
+      assertFailuresAreWithinTimeout(writes, stalls);
       audited.check(writes);
       audited.checkFullReplay();
     }
@@ -119,7 +119,7 @@ abstract class DatabaseFaultsContract {
                 audited,
                 () -> {
                   lease.set(client.lease().leaseGrant(TTL).getID());
-                  awaitKnown(leader, lease.get());
+                  awaitLeaseVisible(leader, lease.get());
                   witnessLease.set(witness.lease().leaseGrant(WITNESS_TTL).getID());
                   database.refuseConnections();
                 },
@@ -130,7 +130,7 @@ abstract class DatabaseFaultsContract {
                       .atMost(REQUEST_MAX.multipliedBy(2))
                       .until(() -> tryRenew(client, lease.get()));
                 });
-        assertFailuresAreInTime(writes, stalls);
+        assertFailuresAreWithinTimeout(writes, stalls);
         audited.check(writes);
         audited.checkFullReplay();
         assertThat(leader.process().isAlive()).isTrue();
@@ -138,7 +138,7 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  private static void awaitKnown(Server server, long lease) {
+  private static void awaitLeaseVisible(Server server, long lease) {
     try (Client client = server.client()) {
       await().atMost(REQUEST_MAX).until(() -> timeToLive(client, lease) > 0);
     }
@@ -176,11 +176,11 @@ abstract class DatabaseFaultsContract {
       client.kv().put(Requests.put("k", "v").build());
       server.killAndStartAgain();
       database.hang();
-      long asked = System.nanoTime();
+      long startNanos = System.nanoTime();
       assertThatThrownBy(() -> client.kv().range(Requests.get("k").setSerializable(true).build()))
           .hasMessage("UNAVAILABLE: etcdserver: request timed out");
-      Duration took = Duration.ofNanos(System.nanoTime() - asked);
-      database.goOn();
+      Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+      database.resume();
 
       assertThat(took).isLessThan(REQUEST_MAX.plus(stalls.longest()));
       assertThat(client.kv().range(Requests.get("k").build()).getKvs(0).getValue().toStringUtf8())
@@ -198,10 +198,10 @@ abstract class DatabaseFaultsContract {
       client.kv().put(Requests.put("k", "v").build());
       database.hang();
       Future<?> write = KVGrpc.newFutureStub(client.channel()).put(Requests.put("k", "w").build());
-      long asked = System.nanoTime();
+      long startNanos = System.nanoTime();
       int status = server.process().terminate();
-      Duration took = Duration.ofNanos(System.nanoTime() - asked);
-      database.goOn();
+      Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
+      database.resume();
 
       assertThat(status).isZero();
       assertThat(took).isLessThan(SignalsContract.STOP_MAX.plus(stalls.longest()));
@@ -242,7 +242,7 @@ abstract class DatabaseFaultsContract {
     }
   }
 
-  private static void assertFailuresAreInTime(List<Write> writes, StallDetector stalls) {
+  private static void assertFailuresAreWithinTimeout(List<Write> writes, StallDetector stalls) {
     assertThat(writes)
         .map(Write::outcome)
         .filteredOn(Write.Unknown.class::isInstance)

@@ -272,9 +272,9 @@ abstract class FailoverContract {
       dropTables();
       await()
           .until(() ->
-              Files.readString(server.folder().resolve("last-served")).contains("vanished=1"));
+              Files.readString(server.directory().resolve("last-served")).contains("vanished=1"));
       server.process().kill();
-      String state = "--state-dir=" + server.folder();
+      String state = "--state-dir=" + server.directory();
 
       ServerProcess again = Rowan.launch(database.endpoint(), state);
 
@@ -293,13 +293,13 @@ abstract class FailoverContract {
       database.primary().kill();
       await()
           .until(() ->
-              Files.readString(server.folder().resolve("last-served")).contains("vanished=1"));
+              Files.readString(server.directory().resolve("last-served")).contains("vanished=1"));
       server.process().kill();
       database.primary().startAgain();
       dropTables();
 
       ServerProcess again =
-          Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.folder());
+          Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.directory());
 
       assertThat(again.awaitExit()).isEqualTo(1);
       assertThat(again.log()).contains("disappeared while Rowan served it");
@@ -314,7 +314,7 @@ abstract class FailoverContract {
       dropTables();
       database.primary().kill();
       ServerProcess again =
-          Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.folder());
+          Rowan.launch(database.endpoint(database.primary()), "--state-dir=" + server.directory());
       await().until(() -> again.log().contains("the database is not available"));
 
       database.primary().startAgain();

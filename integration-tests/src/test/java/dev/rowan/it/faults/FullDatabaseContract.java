@@ -21,12 +21,12 @@ abstract class FullDatabaseContract {
   static final long LEFT_BYTES = 64 << 10;
 
   /** Starts a durable database server that stores its tables in the given directory. */
-  abstract DatabaseServer startWithTablesIn(Path folder);
+  abstract DatabaseServer startWithTablesIn(Path directory);
 
   @Test
   void fullDiskRejectsWritesUntilSpaceIsFreed() {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
-        DatabaseServer database = startWithTablesIn(disk.folder())) {
+        DatabaseServer database = startWithTablesIn(disk.directory())) {
       String endpoint = database.newDatabase();
       try (AuditedServer audited = AuditedServer.open(Rowan.over(endpoint));
           Server second = Rowan.over(endpoint)) {
@@ -35,7 +35,7 @@ abstract class FullDatabaseContract {
             Load other = Load.throughFailures(second, audited.random())) {
           first.awaitEachAcknowledged();
           other.awaitEachAcknowledged();
-          disk.leave(LEFT_BYTES);
+          disk.fillAllBut(LEFT_BYTES);
           first.awaitEachFull();
           other.awaitEachFull();
           assertReadsWork(audited.server());

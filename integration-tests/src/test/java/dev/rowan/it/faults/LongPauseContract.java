@@ -34,8 +34,8 @@ abstract class LongPauseContract {
 
   private static final Duration RENEW_PERIOD = Duration.ofSeconds(1);
   private static final long TTL_SECONDS = 5;
-  private static final long KEPT = 7;
-  private static final long LEFT_ALONE = 8;
+  private static final long RENEWED_LEASE = 7;
+  private static final long UNRENEWED_LEASE = 8;
   private static final int ATTEMPTS = 100;
 
   private long renewed = System.nanoTime();
@@ -60,7 +60,7 @@ abstract class LongPauseContract {
         Server paused = Rowan.over(endpoint);
         ResumingWatcher onPaused = ResumingWatcher.from(paused, 2);
         Client client = audited.server().client();
-        LeaseSession keeper = client.keepAlive();
+        LeaseSession keepAliveStream = client.keepAlive();
         StallDetector stalls = new StallDetector()) {
       List<Write> others = new ArrayList<>();
       List<Write> writes = new ArrayList<>();
@@ -68,23 +68,23 @@ abstract class LongPauseContract {
           Load second = Load.throughFailures(third, audited.random());
           Load load = Load.throughFailures(paused, audited.random())) {
         List.of(first, second, load).forEach(Load::awaitEachAcknowledged);
-        grant(paused, KEPT);
-        long stopped = pauseWhileHoldingLock(paused, keeper, endpoint);
+        grant(paused, RENEWED_LEASE);
+        long stopped = pauseWhileHoldingLock(paused, keepAliveStream, endpoint);
         try {
           whileRenewing(
-              keeper,
+              keepAliveStream,
               () -> {
                 first.awaitEachAcknowledged();
                 second.awaitEachAcknowledged();
                 assertThat(since(stopped)).isLessThan(OTHERS_WAIT_MAX.plus(stalls.longest()));
-                grant(third, LEFT_ALONE);
+                grant(third, UNRENEWED_LEASE);
               });
-          keepAlive(keeper, stopped);
+          keepAlive(keepAliveStream, stopped);
         } finally {
           paused.process().resume();
         }
         whileRenewing(
-            keeper,
+            keepAliveStream,
             () -> {
               List.of(first, second, load).forEach(Load::awaitEachAcknowledged);
               others.addAll(first.stop());
@@ -95,13 +95,13 @@ abstract class LongPauseContract {
       assertThat(others)
           .as("writes at the running instances")
           .noneMatch(write -> write.outcome() instanceof Write.Unknown);
-      renew(keeper);
+      renew(keepAliveStream);
       writes.addAll(others);
       audited.check(writes);
       audited.checkFullReplay();
       onPaused.awaitRevision(audited.revision());
       for (Server server : List.of(paused, third, audited.server())) {
-        assertThat(timeToLive(server, LEFT_ALONE)).isEqualTo(-1);
+        assertThat(timeToLive(server, UNRENEWED_LEASE)).isEqualTo(-1);
       }
     }
   }
@@ -110,9 +110,9 @@ abstract class LongPauseContract {
    * Suspends the instance while it holds a lock, and returns the {@link System#nanoTime} of the
    * suspension.
    */
-  private long pauseWhileHoldingLock(Server paused, LeaseSession keeper, String endpoint) {
+  private long pauseWhileHoldingLock(Server paused, LeaseSession keepAliveStream, String endpoint) {
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-      renew(keeper);
+      renew(keepAliveStream);
       paused.process().suspend();
       long stopped = System.nanoTime();
       if (holdsLock(endpoint)) {
@@ -127,24 +127,24 @@ abstract class LongPauseContract {
    * Keeps renewing the lease while {@code work} runs, because the work may take longer than the
    * lease's TTL.
    */
-  private void whileRenewing(LeaseSession keeper, Runnable work) {
+  private void whileRenewing(LeaseSession keepAliveStream, Runnable work) {
     CompletableFuture<?> done = CompletableFuture.runAsync(work, Thread.ofPlatform()::start);
     await()
         .pollDelay(Duration.ZERO)
         .pollInterval(RENEW_PERIOD)
         .until(() -> {
-          renew(keeper);
+          renew(keepAliveStream);
           return done.isDone();
         });
     done.join();
   }
 
-  private void keepAlive(LeaseSession keeper, long stopped) {
+  private void keepAlive(LeaseSession keepAliveStream, long stopped) {
     await()
         .atMost(PAUSE.multipliedBy(2))
         .pollInterval(RENEW_PERIOD)
         .until(() -> {
-          renew(keeper);
+          renew(keepAliveStream);
           return since(stopped).compareTo(PAUSE) >= 0;
         });
   }
@@ -153,9 +153,9 @@ abstract class LongPauseContract {
    * Renews the lease and asserts that it hasn't expired. Renewing an expired lease would return a
    * TTL of 0 (L-4).
    */
-  private void renew(LeaseSession keeper) {
-    keeper.renew(KEPT);
-    if (keeper.next()
+  private void renew(LeaseSession keepAliveStream) {
+    keepAliveStream.renew(RENEWED_LEASE);
+    if (keepAliveStream.next()
         instanceof Received.Response<LeaseKeepAliveResponse>(LeaseKeepAliveResponse response)) {
       assertThat(response.getTTL())
           .as("the TTL, %s after the previous renewal", since(renewed))

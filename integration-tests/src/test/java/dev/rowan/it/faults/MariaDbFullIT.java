@@ -9,7 +9,7 @@ import java.nio.file.Path;
 @Suite.Databases
 final class MariaDbFullIT extends FullDatabaseContract {
   @Override
-  DatabaseServer startWithTablesIn(Path folder) {
-    return MariaDbServer.startWithTablesIn(folder);
+  DatabaseServer startWithTablesIn(Path directory) {
+    return MariaDbServer.startWithTablesIn(directory);
   }
 }

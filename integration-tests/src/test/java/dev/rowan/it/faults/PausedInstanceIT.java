@@ -107,7 +107,7 @@ final class PausedInstanceIT {
    * Writes and compacts through the busy instance while the other instance is suspended. Returns
    * the compact revision.
    */
-  private long meanwhile() {
+  private long writeAndCompactDuringPause() {
     for (int i = 0; i < 50; i++) {
       put(onBusy, "a", "busy-" + i, 0);
     }
@@ -155,7 +155,7 @@ final class PausedInstanceIT {
       long compactRevision;
       Future<RangeResponse> asked;
       try {
-        compactRevision = meanwhile();
+        compactRevision = writeAndCompactDuringPause();
         asked = threads.submit(() -> all(onPaused));
       } finally {
         paused.process().resume();
@@ -169,7 +169,7 @@ final class PausedInstanceIT {
       assertThat(cancelled.getEventsList()).isEmpty();
       assertThat(timeToLive(onPaused, 7)).isEqualTo(-1);
       assertThat(timeToLive(onPaused, 8)).isPositive();
-      assertGoesOn(watch, compactRevision);
+      assertServesNormally(watch, compactRevision);
     }
     assertThat(paused.process().log()).contains("reloading the store");
   }
@@ -187,7 +187,7 @@ final class PausedInstanceIT {
     return ((Response<WatchResponse>) next).message();
   }
 
-  private void assertGoesOn(WatchSession watch, long compactRevision) {
+  private void assertServesNormally(WatchSession watch, long compactRevision) {
     assertThatThrownBy(
             () -> onPaused.kv().range(Requests.get("a").setRevision(compactRevision - 1).build()))
         .hasMessageContaining("has been compacted");
@@ -223,7 +223,7 @@ final class PausedInstanceIT {
       long compactRevision;
       Future<String> previous;
       try {
-        compactRevision = meanwhile();
+        compactRevision = writeAndCompactDuringPause();
         previous = threads.submit(this::putWithPrevious);
       } finally {
         paused.process().resume();

@@ -35,7 +35,7 @@ final class PgBouncerIT {
   /**
    * Part of the warning that Rowan logs if the database server doesn't sync its commits to disk.
    */
-  private static final String LOSS = "may lose acknowledged writes if it crashes";
+  private static final String NO_SYNC_WARNING = "may lose acknowledged writes if it crashes";
 
   /** The longest polling interval of one second, plus some slack for a busy machine. */
   private static final Duration EVENT_MAX = Duration.ofSeconds(3);
@@ -48,7 +48,7 @@ final class PgBouncerIT {
   @BeforeEach
   void start() {
     direct = PostgresServer.shared().newDatabase();
-    bouncer = PgBouncer.before(direct, POOL);
+    bouncer = PgBouncer.inFrontOf(direct, POOL);
     audited = AuditedServer.open(Rowan.over(bouncer.endpoint(direct)));
     second =
         Rowan.inOwnDirectory(
@@ -89,9 +89,9 @@ final class PgBouncerIT {
     }
     assertThat(second.process().log()).containsOnlyOnce("connected through a pooler");
     // This warning is expected, because the test database doesn't sync to disk.
-    assertThat(second.process().log()).contains(LOSS);
+    assertThat(second.process().log()).contains(NO_SYNC_WARNING);
     assertThat(second.process().log().lines())
-        .filteredOn(line -> !line.contains(LOSS))
+        .filteredOn(line -> !line.contains(NO_SYNC_WARNING))
         .noneMatch(line -> line.contains("\"level\":\"warn\""))
         .noneMatch(line -> line.contains("\"level\":\"error\""));
     assertThat(bouncer.log()).doesNotContain("WARNING", "prepared statement");

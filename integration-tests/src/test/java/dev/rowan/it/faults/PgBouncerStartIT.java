@@ -35,7 +35,7 @@ final class PgBouncerStartIT {
 
   @BeforeAll
   static void startBouncer() {
-    bouncer = PgBouncer.before(PostgresServer.shared().newDatabase(), POOL);
+    bouncer = PgBouncer.inFrontOf(PostgresServer.shared().newDatabase(), POOL);
   }
 
   @AfterAll
@@ -46,7 +46,7 @@ final class PgBouncerStartIT {
   }
 
   @BeforeEach
-  void leadThroughBouncer() {
+  void routeThroughBouncer() {
     endpoint = bouncer.endpoint(direct);
   }
 

@@ -69,7 +69,7 @@ final class PostgresFailoverIT extends FailoverContract {
         remote.kill();
         database.failOver();
         put(server, "on timeline 2");
-        database.reverse();
+        database.rejoinFailedPrimary();
         database.awaitReplication();
         database.failOver();
         long lost = put(server, "on timeline 3");
@@ -129,10 +129,10 @@ final class PostgresFailoverIT extends FailoverContract {
       put(server, "kept");
 
       database.stopReplication();
-      await().until(() -> Scrape.ask(server.port(), "/readyz").contains("failed"));
+      await().until(() -> Scrape.fetch(server.port(), "/readyz").contains("failed"));
 
       database.standby().startAgain();
-      await().until(() -> Scrape.ask(server.port(), "/readyz").equals("ok\n"));
+      await().until(() -> Scrape.fetch(server.port(), "/readyz").equals("ok\n"));
     }
   }
 

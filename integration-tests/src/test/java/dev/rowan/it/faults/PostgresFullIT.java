@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 @Suite.Databases
 final class PostgresFullIT extends FullDatabaseContract {
   @Override
-  DatabaseServer startWithTablesIn(Path folder) {
-    return PostgresServer.startWithTablesIn(folder);
+  DatabaseServer startWithTablesIn(Path directory) {
+    return PostgresServer.startWithTablesIn(directory);
   }
 
   /**
@@ -27,12 +27,12 @@ final class PostgresFullIT extends FullDatabaseContract {
   @Test
   void databaseCrashOnFullDiskLosesNoWrites() {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
-        DatabaseServer database = PostgresServer.startIn(disk.folder());
+        DatabaseServer database = PostgresServer.startIn(disk.directory());
         AuditedServer audited = AuditedServer.open(Rowan.over(database.newDatabase()))) {
       List<Write> writes;
       try (Load load = Load.throughFailures(audited.server(), audited.random())) {
         load.awaitEachAcknowledged();
-        disk.leave(LEFT_BYTES);
+        disk.fillAllBut(LEFT_BYTES);
         load.awaitEachFailedOrFull();
         database.kill();
         disk.makeRoom();

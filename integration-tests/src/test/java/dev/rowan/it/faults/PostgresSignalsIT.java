@@ -49,9 +49,9 @@ final class PostgresSignalsIT extends SignalsContract {
               .defragment(DefragmentRequest.getDefaultInstance());
       await().atMost(SOON).until(() -> vacuums(observer) == 1);
 
-      long asked = System.nanoTime();
+      long startNanos = System.nanoTime();
       int status = server.process().terminate();
-      Duration took = Duration.ofNanos(System.nanoTime() - asked);
+      Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
 
       assertThat(status).isZero();
       assertThat(took).isLessThan(STOP_MAX.plus(stalls.longest()));

@@ -37,10 +37,10 @@ final class QuorumFullDiskIT {
   void leaderWithFullDiskExitsWithoutLosingAcknowledgedWrites() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(DISK_MEGABYTES);
         QuorumGroup group = QuorumGroup.of(3)) {
-      Files.createSymbolicLink(group.folder(0).resolve("data"), disk.folder());
+      Files.createSymbolicLink(group.directory(0).resolve("data"), disk.directory());
       group.startAll();
-      lead(group, 0);
-      disk.leave(LEFT_BYTES);
+      makeLeader(group, 0);
+      disk.fillAllBut(LEFT_BYTES);
 
       Set<String> acknowledged = fill(group.member(0));
 
@@ -49,20 +49,20 @@ final class QuorumFullDiskIT {
       assertThat(full.log())
           .contains(
               "the member cannot go on with its data directory",
-              group.folder(0).resolve("data").toString(),
+              group.directory(0).resolve("data").toString(),
               "bytes are free",
               "restart the member");
       group.put(1, "while it is away", "1");
       acknowledged.add("while it is away");
-      assertHeld(group, 1, acknowledged);
+      assertContainsKeys(group, 1, acknowledged);
 
       disk.makeRoom();
       full.startAgain();
-      group.awaitSame();
+      group.awaitEqualHashes();
       group.kill(1);
       group.put(0, "without another", "1");
       acknowledged.add("without another");
-      assertHeld(group, 0, acknowledged);
+      assertContainsKeys(group, 0, acknowledged);
     }
   }
 
@@ -71,7 +71,7 @@ final class QuorumFullDiskIT {
   void historyIsTrimmedBeforeItFillsTheDisk() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(2 * DISK_MEGABYTES);
         QuorumGroup group = QuorumGroup.of(1)) {
-      Files.createSymbolicLink(group.folder(0).resolve("data"), disk.folder());
+      Files.createSymbolicLink(group.directory(0).resolve("data"), disk.directory());
       ServerProcess member =
           group.start(
               0, "--history-retention=1h", "--snapshot-count=100", "--snapshot-catchup-entries=10");
@@ -94,7 +94,7 @@ final class QuorumFullDiskIT {
     }
   }
 
-  private static void lead(QuorumGroup group, int target) {
+  private static void makeLeader(QuorumGroup group, int target) {
     long id = group.id(target);
     await()
         .atMost(Duration.ofSeconds(30))
@@ -130,7 +130,7 @@ final class QuorumFullDiskIT {
     return acknowledged;
   }
 
-  private static void assertHeld(QuorumGroup group, int member, Set<String> acknowledged) {
+  private static void assertContainsKeys(QuorumGroup group, int member, Set<String> acknowledged) {
     try (Client client = group.member(member).client()) {
       RangeResponse all = client.kv().range(Requests.all().setKeysOnly(true).build());
       Set<String> held = new HashSet<>();

@@ -34,7 +34,7 @@ final class SharedPortIT {
     String database = PostgresServer.shared().newDatabase();
     int metrics = Ports.free();
     try (Server first = Rowan.over(database, flags("first", metrics));
-        Server second = Rowan.beside(first, database, flags("second", metrics))) {
+        Server second = Rowan.onSamePort(first, database, flags("second", metrics))) {
       Set<Long> members = new HashSet<>();
       await().atMost(WAIT_MAX).until(() -> members.add(member(first)) && members.size() == 2);
       long revision;

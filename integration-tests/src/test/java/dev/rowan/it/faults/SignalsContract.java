@@ -29,9 +29,9 @@ abstract class SignalsContract {
         Load load = Load.untilFailure(audited.server(), audited.random());
         StallDetector stalls = new StallDetector()) {
       load.awaitAcknowledged(200);
-      long asked = System.nanoTime();
+      long startNanos = System.nanoTime();
       int status = audited.server().process().terminate();
-      Duration took = Duration.ofNanos(System.nanoTime() - asked);
+      Duration took = Duration.ofNanos(System.nanoTime() - startNanos);
       List<Write> writes = load.stop();
 
       assertThat(status).isZero();
@@ -61,7 +61,7 @@ abstract class SignalsContract {
       assertThat(watch.readThrough("created")).startsWith("HTTP/1.1 200");
       String rest = put.beginPost(10, "/v3/kv/put", "{\"key\":\"YQ==\",\"value\":\"MQ==\"}");
 
-      long asked = System.nanoTime();
+      long startNanos = System.nanoTime();
       CompletableFuture<Integer> status =
           CompletableFuture.supplyAsync(
               server.process()::terminate, task -> Thread.ofVirtual().start(task));
@@ -72,7 +72,7 @@ abstract class SignalsContract {
       assertThat(put.readToEnd()).startsWith("HTTP/1.1 200").contains("\"revision\":\"2\"");
       assertThat(watch.readToEnd()).as("the stream's last chunk").endsWith("\r\n0\r\n\r\n");
       assertThat(status.join()).isZero();
-      assertThat(Duration.ofNanos(System.nanoTime() - asked))
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isLessThan(STOP_MAX.plus(stalls.longest()));
       server.process().startAgain();
       try (Client client = server.client()) {

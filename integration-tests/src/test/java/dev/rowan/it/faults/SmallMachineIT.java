@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
-import dev.rowan.harness.Required;
+import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
@@ -57,7 +57,7 @@ final class SmallMachineIT {
           Integer.toString(limitBytes));
       return group;
     } catch (IOException e) {
-      throw Required.missing("only root on Linux may limit a process's memory: " + e);
+      throw RequiredPrograms.missing("only root on Linux may limit a process's memory: " + e);
     }
   }
 
@@ -67,7 +67,7 @@ final class SmallMachineIT {
   }
 
   private Server start() {
-    Path folder = Server.newFolder("small");
+    Path directory = Server.newDirectory("small");
     int port = Ports.free();
     List<String> command =
         List.of(
@@ -76,10 +76,10 @@ final class SmallMachineIT {
             "echo $$ >\"$0/cgroup.procs\" && exec env -u ROWAN_JAVA_OPTS \"$@\"",
             group.toString(),
             Launcher.script().toString(),
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:" + port);
-    ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
-    return new Server("small", process.awaitReady(), port, folder);
+    ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
+    return new Server("small", process.awaitReady(), port, directory);
   }
 
   @Test
@@ -106,7 +106,7 @@ final class SmallMachineIT {
       for (int i = 0; i < 100; i++) {
         client.kv().put(put.setKey(ByteString.copyFromUtf8("/small/" + i)).build());
       }
-      var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_MAX);
+      var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
 
       var lists = Stream.generate(() -> kv.range(LIST)).limit(20).toList();
 

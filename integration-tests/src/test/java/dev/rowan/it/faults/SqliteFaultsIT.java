@@ -42,7 +42,7 @@ final class SqliteFaultsIT {
   @Test
   void fullDiskRejectsWritesUntilSpaceIsFreedAndLosesNoData() {
     try (SmallDisk disk = SmallDisk.mount();
-        Server server = Rowan.over(endpoint(disk.folder()))) {
+        Server server = Rowan.over(endpoint(disk.directory()))) {
       List<Effect> written = new ArrayList<>();
       try (Client client = server.client()) {
         assertThat(fill(client, written))
@@ -56,9 +56,9 @@ final class SqliteFaultsIT {
             .ignoreException(StatusRuntimeException.class)
             .until(() -> put(client, written, "after"));
       }
-      assertHolds(server, written);
+      assertStoreContains(server, written);
       server.killAndStartAgain();
-      assertHolds(server, written);
+      assertStoreContains(server, written);
     }
   }
 
@@ -66,7 +66,7 @@ final class SqliteFaultsIT {
   @Test
   void snapshotWithoutEnoughDiskSpaceIsRejectedAndWritesContinue() throws IOException {
     try (SmallDisk disk = SmallDisk.mount();
-        Server server = Rowan.over(endpoint(disk.folder()));
+        Server server = Rowan.over(endpoint(disk.directory()));
         Client client = server.client()) {
       List<Effect> written = new ArrayList<>();
       for (int i = 0; i < 50; i++) {
@@ -81,8 +81,8 @@ final class SqliteFaultsIT {
           .hasMessageStartingWith("RESOURCE_EXHAUSTED: rowan: no room on the server's disk");
 
       put(client, written, "after");
-      assertHolds(server, written);
-      try (Stream<Path> files = Files.list(disk.folder())) {
+      assertStoreContains(server, written);
+      try (Stream<Path> files = Files.list(disk.directory())) {
         assertThat(files).noneMatch(file -> file.toString().contains("rowan-snapshot"));
       }
       assertThat(server.process().log()).contains("a snapshot found no room");
@@ -105,7 +105,7 @@ final class SqliteFaultsIT {
     return written.add(Effect.put(key, VALUE));
   }
 
-  private static void assertHolds(Server server, List<Effect> written) {
+  private static void assertStoreContains(Server server, List<Effect> written) {
     try (ResumingWatcher log = ResumingWatcher.from(server, 2)) {
       List<Effect> found =
           log.awaitRevision(written.size() + 1).stream()
@@ -121,40 +121,40 @@ final class SqliteFaultsIT {
 
   @Test
   void corruptPagesFailStartupWithSingleErrorLine() throws IOException {
-    Path folder = writtenFolder();
-    Path file = folder.resolve("rowan.db");
+    Path directory = writtenDirectory();
+    Path file = directory.resolve("rowan.db");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       byte[] garbage = new byte[(int) channel.size() - PAGE_BYTES];
       Arrays.fill(garbage, (byte) 0xa5);
       channel.write(ByteBuffer.wrap(garbage), PAGE_BYTES);
     }
 
-    assertEndsWith(endpoint(folder), file + "", "damaged");
+    assertStartupFailsWith(endpoint(directory), file + "", "damaged");
   }
 
   @Test
   void corruptHeaderFailsStartupWithSingleErrorLine() throws IOException {
-    Path folder = writtenFolder();
-    Path file = folder.resolve("rowan.db");
+    Path directory = writtenDirectory();
+    Path file = directory.resolve("rowan.db");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.wrap(new byte[PAGE_BYTES]), 0);
     }
 
-    assertEndsWith(endpoint(folder), file + "", "damaged");
+    assertStartupFailsWith(endpoint(directory), file + "", "damaged");
   }
 
   @Test
   void secondProcessOnSameFileExitsWithSingleErrorLine() {
     try (Server first = Rowan.overSqlite();
         Client client = first.client()) {
-      assertEndsWith(endpoint(first.folder()), "in use", "" + first.process().pid());
+      assertStartupFailsWith(endpoint(first.directory()), "in use", "" + first.process().pid());
 
       client.kv().put(Requests.put("key", "value").build());
     }
   }
 
   /** Starts a server, writes some keys, stops the server, and returns its directory. */
-  private static Path writtenFolder() {
+  private static Path writtenDirectory() {
     Server server = Rowan.overSqlite();
     try (Client client = server.client()) {
       for (int i = 0; i < 100; i++) {
@@ -162,17 +162,17 @@ final class SqliteFaultsIT {
       }
     }
     assertThat(server.process().terminate()).isZero();
-    return server.folder();
+    return server.directory();
   }
 
-  private static String endpoint(Path folder) {
-    return "sqlite://" + folder.resolve("rowan.db");
+  private static String endpoint(Path directory) {
+    return "sqlite://" + directory.resolve("rowan.db");
   }
 
-  private static void assertEndsWith(String endpoint, String... says) {
+  private static void assertStartupFailsWith(String endpoint, String... expectedTexts) {
     ServerProcess process = Rowan.launch(endpoint);
     assertThat(process.awaitExit()).isEqualTo(1);
     assertThat(process.log().lines()).as(process.log()).hasSize(1);
-    assertThat(process.log()).contains(says).contains("\"level\":\"fatal\"");
+    assertThat(process.log()).contains(expectedTexts).contains("\"level\":\"fatal\"");
   }
 }

@@ -38,13 +38,13 @@ final class StartIT {
   }
 
   @Test
-  void changedSourcesAreNotRebuiltWhileServerIsRunning(@TempDir Path folder) throws IOException {
-    Path script = Launcher.copy(folder);
+  void changedSourcesAreNotRebuiltWhileServerIsRunning(@TempDir Path directory) throws IOException {
+    Path script = Launcher.copy(directory);
     try (Server server = Launcher.start(script)) {
-      Files.createFile(folder.resolve("pom.xml"));
+      Files.createFile(directory.resolve("pom.xml"));
 
       ServerProcess second =
-          ServerProcess.start(List.of(script.toString(), "--version"), folder.resolve("log"));
+          ServerProcess.start(List.of(script.toString(), "--version"), directory.resolve("log"));
 
       assertThat(second.awaitExit()).isZero();
       assertThat(second.log())
@@ -54,10 +54,10 @@ final class StartIT {
   }
 
   @Test
-  void classCacheTrainingRunsInBackgroundAndIsRetriedIfKilled(@TempDir Path folder)
+  void classCacheTrainingRunsInBackgroundAndIsRetriedIfKilled(@TempDir Path directory)
       throws IOException {
-    Path script = Launcher.untrained(folder);
-    Path lock = folder.resolve(".mvn/building");
+    Path script = Launcher.untrained(directory);
+    Path lock = directory.resolve(".mvn/building");
     assertThat(Exec.output(script.toString(), "--help")).doesNotContain("rowan: ");
     assertThat(lock).doesNotExist();
 
@@ -76,10 +76,10 @@ final class StartIT {
   }
 
   @Test
-  void launcherSkipsTuningFlagThatJdkDoesNotSupport(@TempDir Path folder) throws IOException {
-    String script = Launcher.untrained(folder).toString();
+  void launcherSkipsTuningFlagThatJdkDoesNotSupport(@TempDir Path directory) throws IOException {
+    String script = Launcher.untrained(directory).toString();
     Files.writeString(
-        folder.resolve("shim/target/dist/jvm.options"),
+        directory.resolve("shim/target/dist/jvm.options"),
         "-XX:RemovedLimit=1\n",
         StandardOpenOption.APPEND);
 
@@ -131,17 +131,17 @@ final class StartIT {
   @ParameterizedTest
   @ValueSource(strings = {"LC_ALL=C", "LC_ALL= LC_CTYPE= LANG=POSIX", "LC_ALL= LC_CTYPE= LANG="})
   void nonAsciiFileNamesWorkInPosixLocale(String locale) {
-    Path folder = Server.newFolder("locale");
+    Path directory = Server.newDirectory("locale");
     String script =
         "exec env "
             + locale
             + " \"$0\" export \"$1/snapshot\" --data-dir=\"$1/$(printf '\\346\\225\\260')\"";
     List<String> command =
-        List.of("sh", "-c", script, Launcher.script().toString(), folder.toString());
+        List.of("sh", "-c", script, Launcher.script().toString(), directory.toString());
 
-    try (ServerProcess export = ServerProcess.start(command, folder.resolve("log"))) {
+    try (ServerProcess export = ServerProcess.start(command, directory.resolve("log"))) {
       assertThat(export.awaitExit()).isEqualTo(1);
-      assertThat(export.log()).contains("the file is missing or empty: " + folder);
+      assertThat(export.log()).contains("the file is missing or empty: " + directory);
     }
   }
 }

@@ -30,7 +30,7 @@ final class Writer {
   private final String name;
   private final RandomGenerator random;
   private final Client client;
-  private int made;
+  private int writeCount;
 
   Writer(String name, RandomGenerator random, Client client) {
     this.name = name;
@@ -40,7 +40,7 @@ final class Writer {
 
   /** Sends a write of a randomly chosen kind. */
   Write next() {
-    String value = name + "-" + made++;
+    String value = name + "-" + writeCount++;
     int kind = random.nextInt(100);
     if (kind < 40) {
       return put(key(), value);

@@ -50,17 +50,17 @@ final class HostileIT {
   private static final String WATCH = "/etcdserverpb.Watch/Watch";
 
   private Server server;
-  private Client other;
+  private Client wellBehavedClient;
 
   @BeforeAll
   void start() {
     server = Rowan.withHeap(HEAP_MIB);
-    other = server.client();
+    wellBehavedClient = server.client();
   }
 
   @AfterAll
   void stop() {
-    other.close();
+    wellBehavedClient.close();
     server.close();
   }
 
@@ -74,7 +74,7 @@ final class HostileIT {
 
   private void serveOther() {
     PutRequest put = PutRequest.newBuilder().setKey(bytes("other")).setValue(bytes("v")).build();
-    assertThat(other.kv().put(put).getHeader().getRevision()).isPositive();
+    assertThat(wellBehavedClient.kv().put(put).getHeader().getRevision()).isPositive();
   }
 
   private long rssMib() throws IOException {
@@ -236,7 +236,7 @@ final class HostileIT {
   void clientThatDoesNotConsumeResponsesIsDisconnected() throws IOException {
     ByteString large = ByteString.copyFrom(new byte[1_000_000]);
     PutRequest put = PutRequest.newBuilder().setKey(bytes("large")).setValue(large).build();
-    assertThat(other.kv().put(put)).isNotNull();
+    assertThat(wellBehavedClient.kv().put(put)).isNotNull();
     byte[] range = RangeRequest.newBuilder().setKey(bytes("large")).build().toByteArray();
     byte[] message =
         ByteBuffer.allocate(5 + range.length).put((byte) 0).putInt(range.length).put(range).array();

@@ -39,7 +39,7 @@ class LargeAnswersIT {
    * Raises the request timeout to 25 s, because the test is about memory, and a server with a small
    * heap is slow on a busy machine.
    */
-  private static final String PATIENT = "--election-timeout=10000";
+  private static final String LONG_TIMEOUT_FLAG = "--election-timeout=10000";
 
   private static final int KEYS = 110;
   private static final ByteString VALUE = ByteString.copyFrom(new byte[1_000_000]);
@@ -59,7 +59,7 @@ class LargeAnswersIT {
           case "MariaDB" -> MariaDbServer.shared().newDatabase();
           default -> Rowan.newFile();
         };
-    try (Server server = Rowan.overWithHeap(endpoint, HEAP_MIB, PATIENT);
+    try (Server server = Rowan.overWithHeap(endpoint, HEAP_MIB, LONG_TIMEOUT_FLAG);
         Client client = server.client()) {
       for (int i = 0; i < KEYS; i++) {
         var _ =
@@ -67,15 +67,15 @@ class LargeAnswersIT {
       }
 
       assertThatThrownBy(() -> client.kv().range(ALL)).hasMessageContaining("larger than max");
-      writesAreRejectedWhole(client);
+      assertOversizedWritesAreRejected(client);
       jsonIsLimited(server);
-      onlyTheWatcherOfAllPreviousValuesEnds(client);
+      assertOnlyOversizedWatcherIsCancelled(client);
 
       assertThat(server.process().isAlive()).isTrue();
     }
   }
 
-  private static void writesAreRejectedWhole(Client client) {
+  private static void assertOversizedWritesAreRejected(Client client) {
     var put = RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(bytes("k-new")));
     var range = RequestOp.newBuilder().setRequestRange(ALL);
     var txn = TxnRequest.newBuilder().addSuccess(put).addSuccess(range).build();
@@ -113,7 +113,7 @@ class LargeAnswersIT {
         HttpResponse.BodyHandlers.ofString());
   }
 
-  private static void onlyTheWatcherOfAllPreviousValuesEnds(Client client) {
+  private static void assertOnlyOversizedWatcherIsCancelled(Client client) {
     try (WatchSession all = client.watch();
         WatchSession one = client.watch()) {
       all.create(WatchCreateRequest.newBuilder().setKey(FROM).setRangeEnd(TO).setPrevKv(true));

@@ -24,7 +24,7 @@ final class EtcdHttpConformanceIT extends HttpConformanceContract {
   }
 
   @Override
-  Optional<String> judge(HttpCase one, Transcript answers) {
+  Optional<String> findDifference(HttpCase one, Transcript answers) {
     return Recording.differenceOfEtcd("HTTP " + one.name(), answers);
   }
 

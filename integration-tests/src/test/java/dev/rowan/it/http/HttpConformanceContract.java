@@ -34,7 +34,7 @@ abstract class HttpConformanceContract {
   }
 
   /** Returns how a case's responses differ from the expected ones, or empty if they match. */
-  Optional<String> judge(HttpCase one, Transcript answers) {
+  Optional<String> findDifference(HttpCase one, Transcript answers) {
     return Recording.difference("HTTP " + one.name(), answers);
   }
 
@@ -63,7 +63,7 @@ abstract class HttpConformanceContract {
       one.script().accept(side);
 
       assertThat(side.transcript().size()).isPositive();
-      assertThat(judge(one, side.transcript()).orElse("")).isEmpty();
+      assertThat(findDifference(one, side.transcript()).orElse("")).isEmpty();
     }
   }
 }

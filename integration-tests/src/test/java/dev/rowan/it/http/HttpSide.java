@@ -77,7 +77,7 @@ final class HttpSide implements AutoCloseable {
     return transcript;
   }
 
-  void note(String request, String answer) {
+  void recordStep(String request, String answer) {
     transcript.add(request, answer);
   }
 
@@ -97,7 +97,7 @@ final class HttpSide implements AutoCloseable {
   /** Sends a request, records the whole response, and returns its body. */
   String send(String method, String path, String body, String... headers) {
     HttpResponse<String> answer = answer(method, path, body, headers);
-    note(method + " " + path + " " + shortened(masked(body)), text(answer));
+    recordStep(method + " " + path + " " + shortened(masked(body)), text(answer));
     return answer.body();
   }
 
@@ -105,13 +105,13 @@ final class HttpSide implements AutoCloseable {
    * Posts a request that the server should reject. Records only the HTTP status and the error code,
    * because each server words the error message differently.
    */
-  void rejected(String path, String json) {
+  void postExpectingError(String path, String json) {
     HttpResponse<String> answer = answer("POST", path, json);
     String code = "no code";
     if (JsonParser.parseString(answer.body()) instanceof JsonObject error && error.has("code")) {
       code = error.get("code").toString();
     }
-    note("POST " + path + " " + shortened(json), answer.statusCode() + " code " + code);
+    recordStep("POST " + path + " " + shortened(json), answer.statusCode() + " code " + code);
   }
 
   /**
@@ -120,13 +120,14 @@ final class HttpSide implements AutoCloseable {
    */
   void shape(String path, String json) {
     HttpResponse<String> answer = answer("POST", path, json);
-    note("POST " + path, answer.statusCode() + " " + shape(JsonParser.parseString(answer.body())));
+    recordStep(
+        "POST " + path, answer.statusCode() + " " + shape(JsonParser.parseString(answer.body())));
   }
 
   /** Posts a streaming request, and records the given number of response lines as they arrive. */
   void stream(String path, String json, int lines) {
     HttpRequest request = request("POST", path, json);
-    note(
+    recordStep(
         "stream " + path + " " + masked(json),
         await(
             CompletableFuture.supplyAsync(

@@ -13,7 +13,7 @@ final class JsonCases {
 
   static List<HttpCase> cases() {
     return List.of(
-        new HttpCase("H-6 lenient forms of JSON are parsed", JsonCases::taken),
+        new HttpCase("H-6 lenient forms of JSON are parsed", JsonCases::accepted),
         new HttpCase("H-6 malformed JSON is rejected", JsonCases::rejected),
         new HttpCase(
             "H-6 requests with content type, timeout and authorization headers",
@@ -21,7 +21,7 @@ final class JsonCases {
         new HttpCase("C-9 oversized requests are rejected", JsonCases::large));
   }
 
-  private static void taken(HttpSide s) {
+  private static void accepted(HttpSide s) {
     for (String json :
         new String[] {
           "",
@@ -86,7 +86,7 @@ final class JsonCases {
           "{\"key\":\"YQ==\",\"x\":TRUE}",
           "{\"key\":\"YQ==\"/**/}"
         }) {
-      s.rejected(RANGE, json);
+      s.postExpectingError(RANGE, json);
     }
     s.post("/v3/kv/put", "{\"key\":\"YQ==\"");
   }
@@ -107,7 +107,7 @@ final class JsonCases {
     s.post("/v3/kv/put", put(1_572_800));
     s.post("/v3/kv/put", put(1_600_000));
     s.post("/v3/kv/put", put(3_000_000));
-    s.rejected("/v3/kv/put", put(12_000_000));
+    s.postExpectingError("/v3/kv/put", put(12_000_000));
     s.post("/v3/kv/deleterange", key("h"));
   }
 

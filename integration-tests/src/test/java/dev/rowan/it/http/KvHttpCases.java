@@ -85,7 +85,7 @@ final class KvHttpCases {
     s.post("/v3/kv/txn", "{\"success\":[{}]}");
     s.post("/v3/kv/txn", "{\"success\":[" + put + "," + put + "]}");
     s.post("/v3/kv/txn", "{\"compare\":[{}]}");
-    s.rejected("/v3/kv/txn", "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}");
+    s.postExpectingError("/v3/kv/txn", "{\"success\":[{\"request_put\":{},\"request_range\":{}}]}");
   }
 
   private static void compaction(HttpSide s) {
@@ -134,7 +134,7 @@ final class KvHttpCases {
     s.transcript().removeLast();
     var members = JsonParser.parseString(list).getAsJsonObject().getAsJsonArray("members");
     boolean named = members.get(0).getAsJsonObject().has("clientURLs");
-    s.note("members have client URLs", Boolean.toString(named));
+    s.recordStep("members have client URLs", Boolean.toString(named));
   }
 
   private static void bytes(HttpSide s) {

@@ -49,7 +49,7 @@ final class PageCases {
   private static void unordered(HttpSide s, String path) {
     String body = s.send("GET", path, "");
     s.transcript().removeLast();
-    s.note(path, body.lines().sorted().collect(Collectors.joining(", ")));
+    s.recordStep(path, body.lines().sorted().collect(Collectors.joining(", ")));
   }
 
   private static void origins(HttpSide s) {

@@ -40,8 +40,8 @@ import org.junit.jupiter.api.Test;
 @Suite.Clients
 final class ReverseProxyIT {
   private final Authority authority = new Authority();
-  private final Path folder = Server.newFolder("haproxy");
-  private final Path root = authority.writeRoot(folder);
+  private final Path directory = Server.newDirectory("haproxy");
+  private final Path root = authority.writeRoot(directory);
   private final int port = Ports.free();
   private final int statistics = Ports.free();
   private final List<AutoCloseable> started = new ArrayList<>();
@@ -50,10 +50,10 @@ final class ReverseProxyIT {
   @BeforeEach
   void start() throws Exception {
     List<String> command = new ArrayList<>(DebianPackages.program("haproxy", "/usr/sbin/haproxy"));
-    List<Path> pair = Authority.write(folder, "server", authority.server());
+    List<Path> pair = Authority.write(directory, "server", authority.server());
     Path both =
         Files.writeString(
-            folder.resolve("both.pem"),
+            directory.resolve("both.pem"),
             Files.readString(pair.getFirst()) + Files.readString(pair.getLast()));
     int behind = Ports.free();
     started.add(
@@ -83,9 +83,9 @@ final class ReverseProxyIT {
           stats uri /
         """
             .formatted(port, both, behind, root, statistics);
-    Path file = Files.writeString(folder.resolve("haproxy.cfg"), configuration);
+    Path file = Files.writeString(directory.resolve("haproxy.cfg"), configuration);
     command.addAll(List.of("-db", "-f", file.toString()));
-    ServerProcess proxy = ServerProcess.start(command, folder.resolve("log"));
+    ServerProcess proxy = ServerProcess.start(command, directory.resolve("log"));
     started.add(proxy);
     await()
         .atMost(Duration.ofSeconds(60))

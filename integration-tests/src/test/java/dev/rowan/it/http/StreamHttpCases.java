@@ -78,16 +78,16 @@ final class StreamHttpCases {
     WebSocket socket =
         HttpSide.await(
             s.client().newWebSocketBuilder().subprotocols("Bearer", "x").buildAsync(uri, lines));
-    s.note("protocol", socket.getSubprotocol());
+    s.recordStep("protocol", socket.getSubprotocol());
     HttpSide.await(socket.sendText(create("ws", ""), true));
-    s.note("created", s.masked(lines.next()));
+    s.recordStep("created", s.masked(lines.next()));
     s.post("/v3/kv/put", keyValue("ws", "1"));
-    s.note("event", s.masked(lines.next()));
+    s.recordStep("event", s.masked(lines.next()));
     HttpSide.await(socket.sendText("{\"cancel_request\":{}}", true));
-    s.note("cancelled", s.masked(lines.next()));
+    s.recordStep("cancelled", s.masked(lines.next()));
     socket.abort();
 
-    s.note("nothing", s.masked(rejection(s, uri.resolve("/v3/nothing"))));
+    s.recordStep("nothing", s.masked(rejection(s, uri.resolve("/v3/nothing"))));
   }
 
   /**

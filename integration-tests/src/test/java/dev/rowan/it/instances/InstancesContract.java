@@ -41,7 +41,7 @@ abstract class InstancesContract {
    * The timeout for a dead instance to be detected. Detection takes ten seconds from the last
    * heartbeat, and the rest is a margin for busy machines.
    */
-  private static final Duration GONE_MAX = Duration.ofSeconds(40);
+  private static final Duration MEMBERSHIP_CHANGE_MAX = Duration.ofSeconds(40);
 
   private static final int PUTS = 50;
 
@@ -90,7 +90,7 @@ abstract class InstancesContract {
   @Test
   void memberListAndLeaderAreUpdatedAsInstancesExit() {
     for (Client client : clients) {
-      await().atMost(GONE_MAX).until(() -> urls(client).size() == COUNT);
+      await().atMost(MEMBERSHIP_CHANGE_MAX).until(() -> urls(client).size() == COUNT);
       assertThat(urls(client)).containsExactlyInAnyOrderElementsOf(expectedUrls());
       assertThat(members(client)).extracting(Member::getName).containsOnly("default");
       assertThat(members(client))
@@ -105,13 +105,15 @@ abstract class InstancesContract {
 
     servers.getFirst().process().kill();
     Client second = clients.get(1);
-    await().atMost(GONE_MAX).until(() -> urls(second).size() == COUNT - 1);
+    await().atMost(MEMBERSHIP_CHANGE_MAX).until(() -> urls(second).size() == COUNT - 1);
     assertThat(leader(second)).isEqualTo(memberId(second));
     moveLeader(second, memberId(second));
 
     assertThat(servers.get(1).process().terminate()).isZero();
     Client last = clients.get(2);
-    await().atMost(GONE_MAX).until(() -> urls(last).equals(List.of(expectedUrls().get(2))));
+    await()
+        .atMost(MEMBERSHIP_CHANGE_MAX)
+        .until(() -> urls(last).equals(List.of(expectedUrls().get(2))));
     assertThat(leader(last)).isEqualTo(memberId(last));
   }
 
@@ -158,7 +160,7 @@ abstract class InstancesContract {
   @Test
   void physicalCompactionCompletesOnNonLeaderInstance() {
     Client last = clients.get(2);
-    await().atMost(GONE_MAX).until(() -> urls(last).size() == COUNT);
+    await().atMost(MEMBERSHIP_CHANGE_MAX).until(() -> urls(last).size() == COUNT);
     for (int i = 0; i < 100; i++) {
       clients.get(i % COUNT).kv().put(Requests.put("k", "v" + i).build());
     }

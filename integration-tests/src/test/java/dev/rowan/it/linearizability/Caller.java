@@ -107,8 +107,8 @@ final class Caller implements AutoCloseable {
     boolean unsent =
         status.getCause() instanceof ConnectException || Responses.isLearnerRejection(status);
     backOffIfDown(status);
-    boolean unread = request instanceof RangeRequest && outcome instanceof Unknown;
-    if (!unsent && !unread) {
+    boolean readWithoutResponse = request instanceof RangeRequest && outcome instanceof Unknown;
+    if (!unsent && !readWithoutResponse) {
       journal.add(
           incarnation,
           request,

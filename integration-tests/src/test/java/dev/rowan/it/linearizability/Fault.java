@@ -18,7 +18,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
   }
 
   /** Creates an instantaneous fault, which needs no action to end it. */
-  static Fault momentary(String name, Runnable moment) {
+  static Fault instantaneous(String name, Runnable moment) {
     return new Fault(name, moment, () -> {});
   }
 
@@ -32,7 +32,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
   /** Stores the most recently chosen fault. */
   private static final class Chosen {
     private final Supplier<Fault> choice;
-    private Fault fault = momentary("nothing yet", () -> {});
+    private Fault fault = instantaneous("nothing yet", () -> {});
 
     Chosen(Supplier<Fault> choice) {
       this.choice = choice;
@@ -46,7 +46,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
   }
 
   /** Returns a copy of this fault that requires the given instances to keep serving. */
-  Fault sparing(List<Instance> others) {
+  Fault withUnaffected(List<Instance> others) {
     return new Fault(name, begin, end, () -> others);
   }
 }

@@ -41,13 +41,13 @@ final class FaultInjector {
    * The total time spent injecting and removing faults, excluding any such change that is still in
    * progress.
    */
-  private long changingNanos;
+  private long transitionTotalNanos;
 
   /**
    * The time at which the current injection or removal of a fault started, or empty if none is in
    * progress.
    */
-  private OptionalLong changeNanos = OptionalLong.empty();
+  private OptionalLong transitionStartNanos = OptionalLong.empty();
 
   FaultInjector(Subject subject, SplittableRandom random) {
     this.subject = subject;
@@ -101,14 +101,14 @@ final class FaultInjector {
 
   private void change(Runnable change) {
     synchronized (this) {
-      changeNanos = OptionalLong.of(System.nanoTime());
+      transitionStartNanos = OptionalLong.of(System.nanoTime());
     }
     try {
       change.run();
     } finally {
       synchronized (this) {
-        changingNanos += System.nanoTime() - changeNanos.orElseThrow();
-        changeNanos = OptionalLong.empty();
+        transitionTotalNanos += System.nanoTime() - transitionStartNanos.orElseThrow();
+        transitionStartNanos = OptionalLong.empty();
       }
     }
   }
@@ -119,7 +119,7 @@ final class FaultInjector {
    * are served in that time. May be called from any thread.
    */
   synchronized long nanoTime() {
-    return changeNanos.orElseGet(System::nanoTime) - changingNanos;
+    return transitionStartNanos.orElseGet(System::nanoTime) - transitionTotalNanos;
   }
 
   private static void awaitResponses(

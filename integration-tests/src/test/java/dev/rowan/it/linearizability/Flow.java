@@ -9,9 +9,9 @@ import java.util.concurrent.locks.ReentrantLock;
 /** One direction of a network link. Forwards, delays or drops bytes. Thread-safe. */
 final class Flow {
   /** The added latency, which is longer than a commit and much shorter than the request timeout. */
-  private static final Duration LATE = Duration.ofMillis(100);
+  private static final Duration LATENCY = Duration.ofMillis(100);
 
-  private static final int FLAKY_LATE_MILLIS_MAX = 200;
+  private static final int FLAKY_LATENCY_MILLIS_MAX = 200;
 
   private static final Random RANDOM = new Random(Seed.get());
 
@@ -24,7 +24,7 @@ final class Flow {
   enum Mode {
     /** Forwards bytes. */
     PASS,
-    /** Forwards bytes after {@link Flow#LATE}. */
+    /** Forwards bytes after {@link Flow#LATENCY}. */
     DELAY,
     /** Holds bytes back, as when packets are lost and retransmitted. */
     HOLD,
@@ -70,9 +70,9 @@ final class Flow {
     lock.lock();
     try {
       if (mode == Mode.DELAY) {
-        delay(LATE);
+        delay(LATENCY);
       } else if (mode == Mode.FLAKY && RANDOM.nextInt(4) == 0) {
-        delay(Duration.ofMillis(RANDOM.nextInt(FLAKY_LATE_MILLIS_MAX)));
+        delay(Duration.ofMillis(RANDOM.nextInt(FLAKY_LATENCY_MILLIS_MAX)));
       }
       while (mode == Mode.HOLD && !closed) {
         changed.await();

@@ -123,6 +123,6 @@ final class Instance {
 
   @Override
   public String toString() {
-    return "instance " + number + ", " + server.folder();
+    return "instance " + number + ", " + server.directory();
   }
 }

@@ -63,10 +63,10 @@ final class Instances {
       faults.add(instance.killFault());
       faults.add(instance.suspendFault());
     }
-    faults.add(Fault.momentary("cut all connections", database::cutConnections));
-    faults.add(Fault.momentary("cut all connections", database::cutConnections));
+    faults.add(Fault.instantaneous("cut all connections", database::cutConnections));
+    faults.add(Fault.instantaneous("cut all connections", database::cutConnections));
     faults.add(new Fault("kill the database", database::kill, database::startAgain));
-    faults.add(new Fault("hang the database", database::hang, database::goOn));
+    faults.add(new Fault("hang the database", database::hang, database::resume));
     faults.addAll(network);
     return faults;
   }

@@ -98,7 +98,7 @@ final class LeaseHolder implements AutoCloseable {
    * Returns whether this client has held at least one lease with a key. May be called from any
    * thread.
    */
-  boolean hasHeld() {
+  boolean hasHeldLease() {
     return granted;
   }
 

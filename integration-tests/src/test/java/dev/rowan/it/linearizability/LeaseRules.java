@@ -29,9 +29,9 @@ final class LeaseRules {
   /** The grant and the revocations of one lease. */
   private static final class Lifetime {
     private @Nullable Operation grant;
-    private @Nullable Placed granted;
+    private @Nullable OrderedOperation granted;
     private final List<Operation> revokes = new ArrayList<>();
-    private @Nullable Placed revoked;
+    private @Nullable OrderedOperation revoked;
 
     /** Returns whether the lease may have been absent at some point during the operation. */
     boolean mayBeAbsent(Operation asked) {
@@ -41,7 +41,7 @@ final class LeaseRules {
     }
   }
 
-  LeaseRules(List<Operation> operations, List<Placed> placed, List<String> findings) {
+  LeaseRules(List<Operation> operations, List<OrderedOperation> placed, List<String> findings) {
     this.findings = findings;
     for (Operation operation : operations) {
       boolean rejected = operation.outcome() instanceof Rejected;
@@ -58,7 +58,7 @@ final class LeaseRules {
     return lifetimes.computeIfAbsent(leaseId, _ -> new Lifetime());
   }
 
-  private void place(Placed placed) {
+  private void place(OrderedOperation placed) {
     if (placed.operation().request() instanceof LeaseGrantRequest grant) {
       lifetime(grant.getID()).granted = placed;
     } else if (placed.operation().request() instanceof LeaseRevokeRequest revoke) {
@@ -76,7 +76,7 @@ final class LeaseRules {
       for (Event event : log.events(revision)) {
         long leaseId = event.getKv().getLease();
         if (leaseId != 0) {
-          check(lifetime(leaseId), Placed.at(revision), event);
+          check(lifetime(leaseId), OrderedOperation.at(revision), event);
         }
       }
     }
@@ -86,10 +86,10 @@ final class LeaseRules {
     String text = Operation.text(event);
     if (lifetime.grant == null) {
       findings.add("attached to a lease that was never granted: " + text);
-    } else if (lifetime.granted != null && place < lifetime.granted.place()) {
+    } else if (lifetime.granted != null && place < lifetime.granted.position()) {
       findings.add("attached to a lease before its grant, " + lifetime.granted + ": " + text);
     }
-    if (lifetime.revoked != null && place > lifetime.revoked.place()) {
+    if (lifetime.revoked != null && place > lifetime.revoked.position()) {
       findings.add("attached to a lease after its revocation, " + lifetime.revoked + ": " + text);
     }
   }
@@ -122,7 +122,7 @@ final class LeaseRules {
             && only.granted.operation().returned() < operation.invoked()
             && only.revokes.size() == 1) {
           all.add(
-              new Observation(operation.returned(), only.revoked.place(), operation.toString()));
+              new Observation(operation.returned(), only.revoked.position(), operation.toString()));
         }
       }
     }

@@ -58,7 +58,7 @@ final class Linearizability {
   private final List<Operation> operations;
   private final long compacted;
   private final List<String> findings = new ArrayList<>();
-  private final List<Placed> placed = new ArrayList<>();
+  private final List<OrderedOperation> placed = new ArrayList<>();
   private final Claims claims;
 
   private Linearizability(Log log, List<Operation> operations, long compacted) {
@@ -91,7 +91,7 @@ final class Linearizability {
     for (Operation operation : operations) {
       Long revision = claims.revisionOf(operation);
       if (operation.outcome() instanceof Unknown && revision != null) {
-        placed.add(new Placed(operation, revision, true));
+        placed.add(new OrderedOperation(operation, revision, true));
       }
     }
     LeaseRules leases = new LeaseRules(operations, placed, findings);
@@ -103,8 +103,8 @@ final class Linearizability {
     return findings;
   }
 
-  private static Observation observation(Placed one) {
-    return new Observation(one.operation().returned(), one.place(), one.operation().toString());
+  private static Observation observation(OrderedOperation one) {
+    return new Observation(one.operation().returned(), one.position(), one.operation().toString());
   }
 
   private void checkResponse(Operation operation, Message response) {
@@ -116,7 +116,7 @@ final class Linearizability {
       return;
     }
     boolean wrote = claims.wrote(operation, revision);
-    placed.add(new Placed(operation, revision, wrote));
+    placed.add(new OrderedOperation(operation, revision, wrote));
     Model.Result expected = Model.apply(operation.request(), log, wrote ? revision - 1 : revision);
     if (!expected.response().equals(Responses.normalize(response))) {
       findings.add(
@@ -131,12 +131,12 @@ final class Linearizability {
 
   private void checkOrder(RealTime time) {
     time.check(placed.stream().filter(one -> !one.operation().serializable()).toList(), findings);
-    Map<String, List<Placed>> byInstance =
+    Map<String, List<OrderedOperation>> byInstance =
         placed.stream()
             .filter(one -> one.operation().outcome() instanceof Succeeded)
             .filter(one -> !one.operation().instance().isEmpty())
             .collect(Collectors.groupingBy(one -> one.operation().instance()));
-    for (List<Placed> own : byInstance.values()) {
+    for (List<OrderedOperation> own : byInstance.values()) {
       List<Observation> observations = own.stream().map(Linearizability::observation).toList();
       new RealTime(observations, log.last())
           .check(own.stream().filter(one -> one.operation().serializable()).toList(), findings);

@@ -77,13 +77,13 @@ abstract class LinearizabilityContract {
       RandomRun run = new RandomRun(subject, random, compacting);
       List<String> findings = run.run(time, eachFault());
       if (!findings.isEmpty()) {
-        Path folder = Server.newFolder("linearizability");
-        Files.write(folder.resolve("findings"), findings);
+        Path directory = Server.newDirectory("linearizability");
+        Files.write(directory.resolve("findings"), findings);
         Files.write(
-            folder.resolve("operations"),
+            directory.resolve("operations"),
             run.operations().stream().map(Operation::toString).toList());
         assertThat(findings.subList(0, Math.min(findings.size(), FINDINGS_SHOWN_MAX)))
-            .as("%s, details in %s", Seed.option(seed), folder)
+            .as("%s, details in %s", Seed.option(seed), directory)
             .isEmpty();
       }
     }

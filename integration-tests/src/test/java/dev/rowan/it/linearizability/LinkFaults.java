@@ -38,7 +38,7 @@ final class LinkFaults {
         faults.onAllLinks("all links are flaky", Mode.FLAKY),
         faults.onAllLinks("all links are blocked", Mode.HOLD),
         faults.onAllLinks("all links are slow", Mode.DELAY),
-        Fault.momentary("all connections are cut", faults.network::cut));
+        Fault.instantaneous("all connections are cut", faults.network::cut));
   }
 
   private void cutOff(int member) {
@@ -68,7 +68,7 @@ final class LinkFaults {
         () -> {
           int member = which.getAsInt();
           return new Fault("member " + member, () -> what.accept(member), this::heal)
-              .sparing(quorum.others(member));
+              .withUnaffected(quorum.others(member));
         });
   }
 
@@ -88,7 +88,8 @@ final class LinkFaults {
                 network.set(follower, leader, toLeader ? Mode.HOLD : Mode.PASS);
               };
           Instance third = quorum.instance(quorum.third(leader, follower));
-          return new Fault(leader + " and " + follower, begin, this::heal).sparing(List.of(third));
+          return new Fault(leader + " and " + follower, begin, this::heal)
+              .withUnaffected(List.of(third));
         });
   }
 

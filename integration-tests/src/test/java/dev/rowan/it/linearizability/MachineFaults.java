@@ -27,18 +27,18 @@ final class MachineFaults {
    */
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(2);
 
-  private static final Duration FORCE = Duration.ofMillis(300);
-  private static final Duration COMMIT = Duration.ofMillis(20);
+  private static final Duration FSYNC_DELAY = Duration.ofMillis(300);
+  private static final Duration COMMIT_DELAY = Duration.ofMillis(20);
 
   /** The duration of a disk hang, which exceeds the election timeout. */
   private static final Duration HANG = Duration.ofSeconds(3);
 
   /** A member with a slow disk must call fsync within this time. */
-  private static final Duration FORCED_MAX = Duration.ofSeconds(20);
+  private static final Duration FSYNC_WAIT_MAX = Duration.ofSeconds(20);
 
-  private final Path folder = Server.newFolder("dials");
+  private final Path directory = Server.newDirectory("dials");
   private final List<FaultSettings> settings =
-      Stream.of("0", "1", "2").map(name -> FaultSettings.open(folder.resolve(name))).toList();
+      Stream.of("0", "1", "2").map(name -> FaultSettings.open(directory.resolve(name))).toList();
   private final Quorum quorum;
 
   /** Starts a quorum with no faults active. */
@@ -46,7 +46,7 @@ final class MachineFaults {
     quorum =
         Quorum.of((slot, cluster, state) ->
             Quorum.rowan(
-                AgentJar.flags(folder.resolve(Integer.toString(slot.number()))),
+                AgentJar.flags(directory.resolve(Integer.toString(slot.number()))),
                 slot,
                 cluster,
                 state,
@@ -65,8 +65,8 @@ final class MachineFaults {
         clockFault("the leader's clock jumps back", only(leader, JUMP.negated())),
         clockFault("a follower's clock jumps ahead", only(follower, JUMP)),
         clockFault("all clocks jump apart", () -> number -> JUMP.multipliedBy(number - 1L)),
-        diskFault("the leader's disk is slow", FORCE, leader),
-        diskFault("a follower's disk is slow", FORCE, follower),
+        diskFault("the leader's disk is slow", FSYNC_DELAY, leader),
+        diskFault("a follower's disk is slow", FSYNC_DELAY, follower),
         diskFault("the leader's disk hangs", HANG, leader),
         allDisksFault());
   }
@@ -93,7 +93,7 @@ final class MachineFaults {
                   IntStream.range(0, settings.size()).mapToObj(chosen).toList().toString(),
                   () -> setAndVerifyClocks(chosen),
                   () -> onAllMembers(one -> one.setClockOffset(Duration.ZERO)))
-              .sparing(quorum.instances());
+              .withUnaffected(quorum.instances());
         });
   }
 
@@ -116,19 +116,19 @@ final class MachineFaults {
           long before = slow.delayedForces();
           return new Fault(
                   "member " + member,
-                  () -> slow.setDiskDelays(force, COMMIT),
+                  () -> slow.setDiskDelays(force, COMMIT_DELAY),
                   () -> {
-                    await(name).atMost(FORCED_MAX).until(() -> slow.delayedForces() > before);
+                    await(name).atMost(FSYNC_WAIT_MAX).until(() -> slow.delayedForces() > before);
                     slow.setDiskDelays(Duration.ZERO, Duration.ZERO);
                   })
-              .sparing(quorum.others(member));
+              .withUnaffected(quorum.others(member));
         });
   }
 
   private Fault allDisksFault() {
     return new Fault(
         "all disks are slow",
-        () -> onAllMembers(one -> one.setDiskDelays(FORCE, COMMIT)),
+        () -> onAllMembers(one -> one.setDiskDelays(FSYNC_DELAY, COMMIT_DELAY)),
         () -> onAllMembers(one -> one.setDiskDelays(Duration.ZERO, Duration.ZERO)),
         quorum::instances);
   }

@@ -31,10 +31,10 @@ final class MemberFaults {
   static List<Fault> of(Quorum quorum) {
     MemberFaults faults = new MemberFaults(quorum);
     return List.of(
-        Fault.momentary("a follower is replaced", () -> faults.replace(quorum.follower())),
-        Fault.momentary("the leader is replaced", () -> faults.replace(quorum.leader())),
-        Fault.momentary("the leader is replaced in a quorum of four", faults::growAndShrink),
-        Fault.momentary("leadership moves", faults::moveLeader));
+        Fault.instantaneous("a follower is replaced", () -> faults.replace(quorum.follower())),
+        Fault.instantaneous("the leader is replaced", () -> faults.replace(quorum.leader())),
+        Fault.instantaneous("the leader is replaced in a quorum of four", faults::growAndShrink),
+        Fault.instantaneous("leadership moves", faults::moveLeader));
   }
 
   /**
@@ -117,7 +117,7 @@ final class MemberFaults {
    * Retries a request until the condition is true, because a response may be lost or a membership
    * change may be temporarily rejected.
    */
-  private void retryUntil(String what, int via, Consumer<Client> request, Holds holds) {
+  private void retryUntil(String what, int via, Consumer<Client> request, Condition condition) {
     await(what)
         .atMost(CHANGE_MAX)
         .pollInterval(Duration.ofMillis(100))
@@ -127,13 +127,13 @@ final class MemberFaults {
           } catch (StatusRuntimeException e) {
             System.out.println("  " + what + ": " + e.getStatus());
           }
-          return holds.asExpected();
+          return condition.isMet();
         });
   }
 
   @FunctionalInterface
-  private interface Holds {
-    boolean asExpected();
+  private interface Condition {
+    boolean isMet();
   }
 
   private Optional<Long> id(int via, int slot) {

@@ -132,7 +132,7 @@ final class Model {
   }
 
   private TxnResponse txn(TxnRequest request) {
-    boolean succeeded = request.getCompareList().stream().allMatch(this::holds);
+    boolean succeeded = request.getCompareList().stream().allMatch(this::isTrue);
     TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(succeeded);
     for (RequestOp op : succeeded ? request.getSuccessList() : request.getFailureList()) {
       response.addResponses(op(op));
@@ -152,7 +152,7 @@ final class Model {
     };
   }
 
-  private boolean holds(Compare compare) {
+  private boolean isTrue(Compare compare) {
     KeyValue found = state.get(compare.getKey());
     if (found == null && compare.getTarget() == Compare.CompareTarget.VALUE) {
       return false;

@@ -49,7 +49,7 @@ final class Network implements AutoCloseable {
     return Sockets.otherEnd(connection)
         .flatMap(name ->
             IntStream.range(0, flows.size())
-                .filter(member -> Sockets.has(pids.applyAsLong(member), name))
+                .filter(member -> Sockets.hasOpen(pids.applyAsLong(member), name))
                 .boxed()
                 .findAny())
         .map(caller -> new Route(flows.get(caller).get(called), flows.get(called).get(caller)));

@@ -5,12 +5,12 @@ package dev.rowan.it.linearizability;
  * order.
  *
  * @param time the time of the observation, from {@link System#nanoTime}
- * @param place the observed position; see {@link Placed}
- * @param by a description of the observer, for use in findings
+ * @param position the observed position; see {@link OrderedOperation}
+ * @param observer a description of the observer, for use in findings
  */
-record Observation(long time, long place, String by) {
+record Observation(long time, long position, String observer) {
   /** Creates the observation that a client received a revision. */
-  static Observation of(long time, long revision, String by) {
-    return new Observation(time, Placed.after(revision), by);
+  static Observation of(long time, long revision, String observer) {
+    return new Observation(time, OrderedOperation.after(revision), observer);
   }
 }

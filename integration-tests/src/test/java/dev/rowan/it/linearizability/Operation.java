@@ -37,7 +37,7 @@ record Operation(
 
   @Override
   public String toString() {
-    String told =
+    String outcomeText =
         switch (outcome) {
           case Succeeded(Message response) -> text(response);
           case Rejected(Status.Code code, String text) -> code + " " + text;
@@ -51,7 +51,7 @@ record Operation(
             instance.isEmpty() ? "?" : instance,
             invoked,
             returned == Long.MAX_VALUE ? "?" : returned,
-            told);
+            outcomeText);
   }
 
   /** Renders a message on one line, truncated to a readable length. */

@@ -32,7 +32,7 @@ final class ProcessFaults {
         name,
         () -> {
           int number = which.getAsInt();
-          return what.apply(quorum.instance(number)).sparing(quorum.others(number));
+          return what.apply(quorum.instance(number)).withUnaffected(quorum.others(number));
         });
   }
 

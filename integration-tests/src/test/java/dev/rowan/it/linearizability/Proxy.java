@@ -101,7 +101,7 @@ final class Proxy implements AutoCloseable {
 
   /** Returns a fault that cuts every connection. */
   Fault cutFault() {
-    return Fault.momentary("network cut", this::cutAll);
+    return Fault.instantaneous("network cut", this::cutAll);
   }
 
   void cutAll() {

@@ -83,14 +83,20 @@ final class Quorum implements AutoCloseable {
 
   /** Starts a Rowan member with additional JVM flags. */
   static Server rowan(List<String> jvm, Slot slot, String cluster, String state, String... flags) {
-    return Rowan.member(jvm, slot.name(), slot.port(), slot.listen(), cluster, with(state, flags));
+    return Rowan.member(
+        jvm, slot.name(), slot.port(), slot.peerPort(), cluster, with(state, flags));
   }
 
   /** Starts a quorum of etcd members. */
   static Quorum ofEtcd(String... flags) {
     return of((slot, cluster, state) ->
         Etcd.member(
-            slot.name(), slot.port(), slot.listen(), cluster, slot.peerUrl(), with(state, flags)));
+            slot.name(),
+            slot.port(),
+            slot.peerPort(),
+            cluster,
+            slot.peerUrl(),
+            with(state, flags)));
   }
 
   private static String[] with(String state, String... flags) {

@@ -51,11 +51,11 @@ final class QuorumFollowersIT {
   @Test
   void watchesOnFollowersSurviveLeaderCrash() {
     try (Quorum quorum = Quorum.ofRowan()) {
-      watchWhileTheLeaderEnds(quorum);
+      watchWhileLeaderIsKilled(quorum);
     }
   }
 
-  private static void watchWhileTheLeaderEnds(Quorum quorum) {
+  private static void watchWhileLeaderIsKilled(Quorum quorum) {
     int leader = quorum.leader();
     List<Client> clients = quorum.others(leader).stream().map(Instance::client).toList();
     List<WatchSession> watches = clients.stream().map(Client::watch).toList();
@@ -110,17 +110,16 @@ final class QuorumFollowersIT {
   void restartedMemberCatchesUpByFullCopyDuringWrites()
       throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
-      int away = quorum.follower();
-      ServerProcess process = quorum.instance(away).server().process();
+      int stopped = quorum.follower();
+      ServerProcess process = quorum.instance(stopped).server().process();
       process.kill();
 
-      catchUp(quorum, away, process::startAgain);
+      catchUp(quorum, stopped, process::startAgain);
     }
   }
 
   @Test
-  void newMemberCatchesUpByFullCopyDuringWrites()
-      throws InterruptedException, ExecutionException {
+  void newMemberCatchesUpByFullCopyDuringWrites() throws InterruptedException, ExecutionException {
     try (Quorum quorum = Quorum.ofRowan(SHORT_LOG)) {
       int slot = quorum.follower();
 
@@ -132,11 +131,11 @@ final class QuorumFollowersIT {
    * Makes a member miss more entries than the Raft log retains. Then checks that the member catches
    * up after rejoining, while writes continue.
    */
-  private static void catchUp(Quorum quorum, int behind, Runnable comeBack)
+  private static void catchUp(Quorum quorum, int behind, Runnable rejoin)
       throws InterruptedException, ExecutionException {
     try (Client client = quorum.others(behind).getFirst().client()) {
       write(client, MISSED);
-      whileWriting(client, comeBack);
+      whileWriting(client, rejoin);
     }
     assertThat(quorum.instance(behind).server().process().log().contains(CAUGHT_UP))
         .as(CAUGHT_UP)

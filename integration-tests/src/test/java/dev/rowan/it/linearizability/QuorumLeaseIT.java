@@ -93,6 +93,6 @@ final class QuorumLeaseIT {
   private static void awaitLeases(List<LeaseHolder> holders) {
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> holders.stream().allMatch(LeaseHolder::hasHeld));
+        .until(() -> holders.stream().allMatch(LeaseHolder::hasHeldLease));
   }
 }

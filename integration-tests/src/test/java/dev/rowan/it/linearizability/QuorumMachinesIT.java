@@ -48,10 +48,10 @@ final class QuorumMachinesIT extends LinearizabilityContract {
       awaitPublished(client);
       for (int fast = 0; fast < quorum.instances().size(); fast++) {
         machines.slowDown(SLOW, quorum.others(fast));
-        long asked = System.nanoTime();
+        long startNanos = System.nanoTime();
         var _ = client.kv().put(Requests.put("a", "b").build());
 
-        assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThan(SLOW);
+        assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(SLOW);
         machines.slowDown(Duration.ZERO, quorum.instances());
       }
     }
@@ -65,10 +65,11 @@ final class QuorumMachinesIT extends LinearizabilityContract {
         Client client = quorum.instance(quorum.leader()).client()) {
       awaitPublished(client);
       machines.slowDown(VERY_SLOW, quorum.others(quorum.leader()));
-      long asked = System.nanoTime();
+      long startNanos = System.nanoTime();
       var _ = client.kv().put(Requests.put("a", "b").build());
 
-      assertThat(Duration.ofNanos(System.nanoTime() - asked)).isGreaterThanOrEqualTo(VERY_SLOW);
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isGreaterThanOrEqualTo(VERY_SLOW);
     }
   }
 

@@ -111,7 +111,7 @@ final class RandomRun {
    * Returns whether the run should continue. The first round of faults has no overall time limit,
    * because each fault has its own timeouts.
    */
-  private boolean continues(
+  private boolean shouldContinue(
       Duration took, Duration time, boolean eachFault, FaultInjector injector) {
     return took.compareTo(time) < 0
         || (eachFault && !injector.hasInjectedAll())
@@ -133,7 +133,7 @@ final class RandomRun {
     Future<Integer> faults = threads.submit(() -> injector.run(stop));
     long began = System.nanoTime();
     Duration took = Duration.ZERO;
-    while (!faults.isDone() && continues(took, time, eachFault, injector)) {
+    while (!faults.isDone() && shouldContinue(took, time, eachFault, injector)) {
       startRandomWatch(threads);
       compactSometimes();
       var _ = stop.await(random.nextLong(100, 1500), TimeUnit.MILLISECONDS);

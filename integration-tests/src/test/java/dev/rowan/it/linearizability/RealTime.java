@@ -24,7 +24,7 @@ final class RealTime {
     firstSeen = new long[(int) last + 2];
     java.util.Arrays.fill(firstSeen, Long.MAX_VALUE);
     for (Observation observation : observations) {
-      int revision = (int) Math.min(last, observation.place() / 2);
+      int revision = (int) Math.min(last, observation.position() / 2);
       firstSeen[revision] = Math.min(firstSeen[revision], observation.time());
     }
     for (int revision = (int) last; revision > 0; revision--) {
@@ -41,28 +41,28 @@ final class RealTime {
    * Adds a finding for each operation that started after a client had already observed a later
    * position in the order.
    */
-  void check(List<Placed> operations, List<String> findings) {
-    List<Placed> byStart =
+  void check(List<OrderedOperation> operations, List<String> findings) {
+    List<OrderedOperation> byStart =
         operations.stream()
             .sorted(Comparator.comparingLong(placed -> placed.operation().invoked()))
             .toList();
     @Nullable Observation furthest = null;
     int next = 0;
-    for (Placed placed : byStart) {
+    for (OrderedOperation placed : byStart) {
       long invoked = placed.operation().invoked();
       for (; next < observations.size() && observations.get(next).time() < invoked; next++) {
         Observation observation = observations.get(next);
-        if (furthest == null || observation.place() > furthest.place()) {
+        if (furthest == null || observation.position() > furthest.position()) {
           furthest = observation;
         }
       }
-      if (furthest != null && placed.place() < furthest.place()) {
+      if (furthest != null && placed.position() < furthest.position()) {
         findings.add(
             "real-time order violated: at revision %d, but started after revision %d had been seen by %s: %s"
                 .formatted(
                     placed.revision(),
-                    Objects.requireNonNull(furthest).place() / 2,
-                    furthest.by(),
+                    Objects.requireNonNull(furthest).position() / 2,
+                    furthest.observer(),
                     placed.operation()));
       }
     }

@@ -44,7 +44,7 @@ final class RequestMaker {
   private final SplittableRandom random;
   private final Leases leases;
   private final Map<ByteString, KeyValue> known = new HashMap<>();
-  private int made;
+  private int putCount;
 
   RequestMaker(String name, SplittableRandom random, Leases leases) {
     this.name = name;
@@ -82,7 +82,7 @@ final class RequestMaker {
   }
 
   private PutRequest.Builder put(String key) {
-    String value = name + "-" + made++;
+    String value = name + "-" + putCount++;
     if (percent(8)) {
       value += "-" + ".".repeat(random.nextInt(LARGE_CHARS));
     }

@@ -7,10 +7,10 @@ import dev.rowan.it.Server;
  *
  * @param number the slot's number, starting at 0
  * @param port the client port
- * @param listen the peer port
+ * @param peerPort the peer port
  * @param peerUrl the URL that the other members connect to
  */
-record Slot(int number, int port, int listen, String peerUrl) {
+record Slot(int number, int port, int peerPort, String peerUrl) {
   /** Starts a member in a slot. */
   @FunctionalInterface
   interface Start {

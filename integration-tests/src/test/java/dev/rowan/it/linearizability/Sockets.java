@@ -58,9 +58,9 @@ final class Sockets {
   }
 
   /** Returns whether any of the process's open file descriptors links to the given name. */
-  static boolean has(long pid, String name) {
+  static boolean hasOpen(long pid, String name) {
     try (Stream<Path> files = Files.list(Path.of("/proc", Long.toString(pid), "fd"))) {
-      return files.anyMatch(file -> leadsTo(file, name));
+      return files.anyMatch(file -> linksTo(file, name));
     } catch (NoSuchFileException e) {
       return false;
     } catch (IOException e) {
@@ -68,7 +68,7 @@ final class Sockets {
     }
   }
 
-  private static boolean leadsTo(Path file, String name) {
+  private static boolean linksTo(Path file, String name) {
     try {
       return Files.readSymbolicLink(file).toString().equals(name);
     } catch (IOException e) {

@@ -209,8 +209,10 @@ final class WatchRules {
     }
     for (int i = 0; i < events.size(); i++) {
       Event wanted = expected.get(i);
-      boolean mayLack = revision(wanted) - 1 < compacted && !events.get(i).hasPrevKv();
-      if (!events.get(i).equals(mayLack ? wanted.toBuilder().clearPrevKv().build() : wanted)) {
+      boolean prevKvMayBeMissing = revision(wanted) - 1 < compacted && !events.get(i).hasPrevKv();
+      if (!events
+          .get(i)
+          .equals(prevKvMayBeMissing ? wanted.toBuilder().clearPrevKv().build() : wanted)) {
         return false;
       }
     }
@@ -222,14 +224,14 @@ final class WatchRules {
   }
 
   private void addFinding(String what, WatchResponse response) {
-    findings.add(what + ": " + Operation.text(response) + " at " + place());
+    findings.add(what + ": " + Operation.text(response) + " at " + context());
   }
 
   private void addFinding(String what, List<Event> events) {
-    findings.add(what + ": " + events.stream().map(Operation::text).toList() + " at " + place());
+    findings.add(what + ": " + events.stream().map(Operation::text).toList() + " at " + context());
   }
 
-  private String place() {
+  private String context() {
     return record.name() + " {" + Operation.text(record.request()) + "}, next " + next;
   }
 }

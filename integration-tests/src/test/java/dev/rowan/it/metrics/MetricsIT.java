@@ -58,14 +58,14 @@ class MetricsIT {
    * The etcd counters that Rowan has to export as gauges, because its metrics library requires
    * counter names to end in _total.
    */
-  private static final Set<String> GAUGES_INSTEAD =
+  private static final Set<String> COUNTERS_EXPORTED_AS_GAUGES =
       Set.of(
           "etcd_server_learner_promote_successes",
           "etcd_server_health_success",
           "etcd_server_health_failures");
 
   /** Matches the metrics that only quorum members export. */
-  private static final Pattern OF_A_QUORUM =
+  private static final Pattern QUORUM_ONLY =
       Pattern.compile(
           "etcd_network_(active_peers|known_peers|peer_|snapshot_)|etcd_snap_|rowan_early_elections"
               + "|etcd_server_(slow_)?read_indexes");
@@ -80,20 +80,20 @@ class MetricsIT {
   private Scrape actual;
 
   @BeforeAll
-  void callBothAlike() {
+  void sendSameCallsToBoth() {
     etcd = Etcd.start("--metrics=extensive");
     rowan =
         Rowan.overSqlite(
             "--metrics=extensive",
             "--listen-metrics-urls=http://127.0.0.1:" + metricsPort,
-            "--backup-url=file://" + Server.newFolder("archive"));
+            "--backup-url=file://" + Server.newDirectory("archive"));
     call(etcd);
     call(rowan);
     await()
         .atMost(Duration.ofSeconds(20))
         .until(() -> Scrape.of(metricsPort).value("rowan_watchers") == 0);
-    assertThat(Scrape.ask(etcd.port(), "/readyz")).isEqualTo("ok\n");
-    assertThat(Scrape.ask(rowan.port(), "/readyz")).isEqualTo("ok\n");
+    assertThat(Scrape.fetch(etcd.port(), "/readyz")).isEqualTo("ok\n");
+    assertThat(Scrape.fetch(rowan.port(), "/readyz")).isEqualTo("ok\n");
     expected = Scrape.of(etcd.port());
     actual = Scrape.of(metricsPort);
   }
@@ -167,14 +167,15 @@ class MetricsIT {
     Map<String, String> types =
         actual.types().entrySet().stream()
             .filter(metric -> expected.names().contains(metric.getKey()))
-            .filter(metric -> !GAUGES_INSTEAD.contains(metric.getKey()))
+            .filter(metric -> !COUNTERS_EXPORTED_AS_GAUGES.contains(metric.getKey()))
             .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
 
     assertThat(types).hasSizeGreaterThan(50);
     assertThat(expected.types()).containsAllEntriesOf(types);
     assertThat(actual.types())
         .containsAllEntriesOf(
-            GAUGES_INSTEAD.stream().collect(Collectors.toMap(name -> name, name -> "gauge")));
+            COUNTERS_EXPORTED_AS_GAUGES.stream()
+                .collect(Collectors.toMap(name -> name, name -> "gauge")));
   }
 
   /**
@@ -208,15 +209,15 @@ class MetricsIT {
             "grpc_server_msg_sent_total",
             "grpc_server_handling_seconds_count")) {
       for (String service : List.of("etcdserverpb.KV", "etcdserverpb.Lease")) {
-        assertThat(occurred(actual, counter, service))
+        assertThat(nonZeroSeries(actual, counter, service))
             .as(counter)
             .isNotEmpty()
-            .isEqualTo(occurred(expected, counter, service));
+            .isEqualTo(nonZeroSeries(expected, counter, service));
       }
     }
   }
 
-  private static Map<String, Double> occurred(Scrape scrape, String counter, String service) {
+  private static Map<String, Double> nonZeroSeries(Scrape scrape, String counter, String service) {
     return scrape.series().entrySet().stream()
         .filter(series -> series.getKey().startsWith(counter + "{"))
         .filter(series -> service(series.getKey()).equals(service) && series.getValue() > 0)
@@ -288,7 +289,7 @@ class MetricsIT {
   void seriesUsedByRowanDashboardAndAlertsAreExported() throws IOException {
     assertThat(Queries.missing(actual))
         .isNotEmpty()
-        .allMatch(query -> OF_A_QUORUM.matcher(query).lookingAt() || Queries.isConditional(query));
+        .allMatch(query -> QUORUM_ONLY.matcher(query).lookingAt() || Queries.isConditional(query));
   }
 
   @Test
@@ -317,9 +318,9 @@ class MetricsIT {
 
       Scrape scrape = Scrape.of(flooded.port());
 
-      assertThat(Queries.missing(scrape)).noneMatch(Queries::isOfOwner);
+      assertThat(Queries.missing(scrape)).noneMatch(Queries::isQuotaOwnerMetric);
       assertThat(Queries.named())
-          .filteredOn(Queries::isOfOwner)
+          .filteredOn(Queries::isQuotaOwnerMetric)
           .hasSize(5)
           .isSubsetOf(scrape.names());
     }

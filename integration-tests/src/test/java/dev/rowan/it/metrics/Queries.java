@@ -27,13 +27,13 @@ final class Queries {
 
   private static final Path TROUBLESHOOTING = Path.of("../docs/troubleshooting.md");
   private static final Path METRICS = Path.of("../docs/metrics.md");
-  private static final Path OF_ETCD = Path.of("../docs/dev/etcd-metrics.md");
+  private static final Path ETCD_METRICS = Path.of("../docs/dev/etcd-metrics.md");
 
   /** The labels that Prometheus adds to every target that it scrapes. */
-  private static final Set<String> OF_TARGETS = Set.of("job", "instance");
+  private static final Set<String> TARGET_LABELS = Set.of("job", "instance");
 
   /** The metric that Prometheus itself generates for each target. */
-  private static final String SCRAPED = "up";
+  private static final String UP_METRIC = "up";
 
   private static final Set<String> OPERATORS = Set.of("and", "or", "unless", "bool", "offset");
 
@@ -52,7 +52,7 @@ final class Queries {
   private Queries() {}
 
   /** A PromQL expression, and the text of the panel or alert that contains it. */
-  private record Query(String expression, String around) {}
+  private record Query(String expression, String surroundingText) {}
 
   private static List<Query> all() throws IOException {
     List<Query> all = new ArrayList<>();
@@ -108,7 +108,7 @@ final class Queries {
    * Returns whether the string starts with the name of a per-owner quota metric. Such metrics exist
    * only while an owner's usage is growing or has a limit.
    */
-  static boolean isOfOwner(String text) {
+  static boolean isQuotaOwnerMetric(String text) {
     return text.matches("rowan_quota_(growth|seconds|refused|limit)_.*");
   }
 
@@ -117,16 +117,16 @@ final class Queries {
    * such metrics on a separate server.
    */
   static boolean isConditional(String text) {
-    return isOfFollower(text) || isOfOwner(text);
+    return isOfFollower(text) || isQuotaOwnerMetric(text);
   }
 
   /**
    * Returns the series and labels that are used in an expression or its surrounding text, but are
    * not exported.
    */
-  static Set<String> missing(String expression, String around, Scrape scrape) {
+  static Set<String> missing(String expression, String surroundingText, Scrape scrape) {
     Set<String> missing = new TreeSet<>();
-    missing(new Query(expression, around), scrape, missing);
+    missing(new Query(expression, surroundingText), scrape, missing);
     return missing;
   }
 
@@ -138,16 +138,16 @@ final class Queries {
         used.add(label.strip());
       }
     }
-    Matcher template = TEMPLATE.matcher(query.around);
+    Matcher template = TEMPLATE.matcher(query.surroundingText);
     while (template.find()) {
       used.add(template.group(1));
     }
-    used.removeAll(OF_TARGETS);
+    used.removeAll(TARGET_LABELS);
     String plain = RANGE.matcher(grouping.replaceAll("")).replaceAll("");
     Matcher selector = SELECTOR.matcher(plain);
     boolean found = true;
     while (selector.find()) {
-      if (!OPERATORS.contains(selector.group(1)) && !SCRAPED.equals(selector.group(1))) {
+      if (!OPERATORS.contains(selector.group(1)) && !UP_METRIC.equals(selector.group(1))) {
         List<Map<String, String>> series = selected(selector, scrape);
         found &= !series.isEmpty();
         series.forEach(labels -> used.removeAll(labels.keySet()));
@@ -189,7 +189,7 @@ final class Queries {
     return MATCHER
         .matcher(matchers)
         .results()
-        .filter(matcher -> !OF_TARGETS.contains(matcher.group(1)))
+        .filter(matcher -> !TARGET_LABELS.contains(matcher.group(1)))
         .allMatch(matcher -> {
           String value = labels.get(matcher.group(1));
           String wanted = matcher.group(3);
@@ -209,7 +209,7 @@ final class Queries {
    */
   static Set<String> named() throws IOException {
     String metrics =
-        Files.readString(METRICS) + Files.readString(OF_ETCD).split("## Left out", 2)[0];
+        Files.readString(METRICS) + Files.readString(ETCD_METRICS).split("## Left out", 2)[0];
     Set<String> named = new TreeSet<>();
     CODE.matcher(Files.readString(TROUBLESHOOTING) + metrics)
         .results()

@@ -37,7 +37,7 @@ final class QuorumMetricsIT {
   private static final String[] FLAGS = SteadyLeader.flags("--metrics=extensive");
 
   /** The phrase that marks a metric in the documentation as exported only by quorum members. */
-  private static final String OF_A_QUORUM = "Exported in a quorum only";
+  private static final String QUORUM_ONLY_REASON = "Exported in a quorum only";
 
   /** A metric that, according to the documentation, not even quorum members export. */
   private static final String HEARTBEATS = "etcd_server_heartbeat_send_failures_total";
@@ -48,13 +48,13 @@ final class QuorumMetricsIT {
   private List<Scrape> actual = List.of();
 
   @BeforeAll
-  void callBothAlike() {
+  void sendSameCallsToBoth() {
     etcd.addAll(leaderFirst(Etcd.quorum(MEMBERS, FLAGS)));
-    String backup = "--backup-url=file://" + Server.newFolder("archive");
+    String backup = "--backup-url=file://" + Server.newDirectory("archive");
     rowan.addAll(
         leaderFirst(Rowan.quorum(MEMBERS, SteadyLeader.flags("--metrics=extensive", backup))));
-    expected = measured(etcd);
-    actual = measured(rowan);
+    expected = callAndScrape(etcd);
+    actual = callAndScrape(rowan);
   }
 
   private static List<Server> leaderFirst(List<Server> members) {
@@ -65,7 +65,7 @@ final class QuorumMetricsIT {
     return sorted;
   }
 
-  private static List<Scrape> measured(List<Server> members) {
+  private static List<Scrape> callAndScrape(List<Server> members) {
     for (Server member : members) {
       try (Client client = member.client()) {
         for (int i = 0; i < PUTS; i++) {
@@ -74,7 +74,7 @@ final class QuorumMetricsIT {
         var _ = client.kv().range(Requests.all().build());
       }
     }
-    members.forEach(member -> assertThat(Scrape.ask(member.port(), "/readyz")).isEqualTo("ok\n"));
+    members.forEach(member -> assertThat(Scrape.fetch(member.port(), "/readyz")).isEqualTo("ok\n"));
     // The round-trip metric takes a while to appear, because members are pinged only every few
     // seconds.
     for (Server member : members) {
@@ -98,7 +98,7 @@ final class QuorumMetricsIT {
     Map<String, String> reasons = MetricsIT.leftOut();
     Set<String> listed =
         reasons.entrySet().stream()
-            .filter(row -> !row.getValue().startsWith(OF_A_QUORUM))
+            .filter(row -> !row.getValue().startsWith(QUORUM_ONLY_REASON))
             .map(Map.Entry::getKey)
             .filter(name -> !name.startsWith("go_"))
             .collect(Collectors.toCollection(TreeSet::new));

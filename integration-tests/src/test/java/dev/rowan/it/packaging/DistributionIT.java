@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Suite.Packages
 final class DistributionIT {
   /** Makes the JVM exit if it can't use the AOT class cache. */
-  private static final String CACHE_OR_END = "ROWAN_JAVA_OPTS=-XX:AOTMode=on";
+  private static final String REQUIRE_AOT_CACHE = "ROWAN_JAVA_OPTS=-XX:AOTMode=on";
 
   /**
    * An abstract socket name is used, because a path in the test directory may be too long for a
@@ -38,15 +38,15 @@ final class DistributionIT {
 
   private static final Path UNIT_PAGE = Path.of("../docs/systems/etcd-unit.md");
 
-  private static Path folder = Path.of("");
+  private static Path directory = Path.of("");
   private static Path tree = Path.of("");
 
   @BeforeAll
   static void unpack() throws IOException {
     Path tar = Packages.distribution();
-    folder = Server.newFolder("distribution");
-    Packages.unpack(tar, folder);
-    tree = folder.resolve(tar.getFileName().toString().replace(".tar.gz", ""));
+    directory = Server.newDirectory("distribution");
+    Packages.unpack(tar, directory);
+    tree = directory.resolve(tar.getFileName().toString().replace(".tar.gz", ""));
   }
 
   /** Deletes the unpacked distribution, which takes up hundreds of megabytes. The logs are kept. */
@@ -56,11 +56,11 @@ final class DistributionIT {
   }
 
   private static List<String> rowan(String... arguments) {
-    return rowan(List.of(CACHE_OR_END), arguments);
+    return rowan(List.of(REQUIRE_AOT_CACHE), arguments);
   }
 
   private static List<String> rowan(List<String> variables, String... arguments) {
-    return Packages.bare(
+    return Packages.withCleanEnvironment(
         variables,
         Stream.concat(Stream.of(tree.resolve("bin/rowan").toString()), Stream.of(arguments))
             .toList());
@@ -73,16 +73,16 @@ final class DistributionIT {
         ServerProcess server =
             ServerProcess.start(
                 rowan(
-                    List.of(CACHE_OR_END, "NOTIFY_SOCKET=" + NOTIFY_SOCKET),
-                    "--data-dir=" + folder.resolve("data"),
+                    List.of(REQUIRE_AOT_CACHE, "NOTIFY_SOCKET=" + NOTIFY_SOCKET),
+                    "--data-dir=" + directory.resolve("data"),
                     "--listen-client-urls=http://127.0.0.1:" + port),
-                folder.resolve("log"))) {
+                directory.resolve("log"))) {
       server.awaitReady();
 
       assertThat(systemd.received()).isEqualTo("READY=1");
-      assertThat(Packages.etcdctl(folder, "127.0.0.1:" + port, "put", "greeting", "hello"))
+      assertThat(Packages.etcdctl(directory, "127.0.0.1:" + port, "put", "greeting", "hello"))
           .isEqualTo("OK\n");
-      assertThat(Packages.etcdctl(folder, "127.0.0.1:" + port, "get", "greeting"))
+      assertThat(Packages.etcdctl(directory, "127.0.0.1:" + port, "get", "greeting"))
           .isEqualTo("greeting\nhello\n");
       assertThat(server.terminate()).isZero();
     }
@@ -97,10 +97,12 @@ final class DistributionIT {
   @ParameterizedTest
   @ValueSource(strings = {"bin/kine", "bin/rowan"})
   void invokingAsKineRunsKineSubcommand(String program) throws IOException {
-    Path place = Server.newFolder("kine");
+    Path place = Server.newDirectory("kine");
     Path link = Files.createSymbolicLink(place.resolve("kine"), tree.resolve(program));
 
-    assertThat(Packages.run(Packages.bare(List.of(), List.of(link.toString(), "--help"))))
+    assertThat(
+            Packages.run(
+                Packages.withCleanEnvironment(List.of(), List.of(link.toString(), "--help"))))
         .contains("Usage: rowan kine");
   }
 
@@ -141,7 +143,8 @@ final class DistributionIT {
 
   @Test
   void systemdUnitIsValidAndHardened() throws IOException {
-    Path unit = Files.copy(tree.resolve("systemd/rowan.service"), folder.resolve("rowan.service"));
+    Path unit =
+        Files.copy(tree.resolve("systemd/rowan.service"), directory.resolve("rowan.service"));
     String text = Files.readString(unit).replace("/opt/rowan", tree.toString());
     Files.writeString(unit, text);
     if (Files.isExecutable(Path.of("/usr/bin/systemd-analyze"))) {
@@ -170,33 +173,36 @@ final class DistributionIT {
     Path etcd = DebianPackages.unpacked("etcd-server").root();
     String unit = Files.readString(etcd.resolve("lib/systemd/system/etcd.service"));
     String page = Files.readString(UNIT_PAGE);
-    Path data = Files.createDirectory(folder.resolve("etcd"));
-    UnaryOperator<String> here =
+    Path data = Files.createDirectory(directory.resolve("etcd"));
+    UnaryOperator<String> localize =
         text ->
             text.replace("/opt/rowan", tree.toString())
                 .replace("/usr/bin/etcd", etcd.resolve("usr/bin/etcd").toString())
                 .replace("/var/lib/etcd", data.toString());
     int port = Ports.free();
-    try (ServerProcess server = service(here.apply(unit), port, "etcd.log")) {
+    try (ServerProcess server = service(localize.apply(unit), port, "etcd.log")) {
       server.awaitReady();
-      assertThat(Packages.etcdctl(folder, "127.0.0.1:" + port, "put", "greeting", "hello"))
+      assertThat(Packages.etcdctl(directory, "127.0.0.1:" + port, "put", "greeting", "hello"))
           .isEqualTo("OK\n");
       server.terminate();
     }
 
-    String move = found("(?m)^sudo -u etcd (/opt/rowan/bin/rowan import .*)$", page);
-    assertThat(Packages.run(Packages.bare(List.of(), List.of("sh", "-c", here.apply(move)))))
+    String move = firstMatch("(?m)^sudo -u etcd (/opt/rowan/bin/rowan import .*)$", page);
+    assertThat(
+            Packages.run(
+                Packages.withCleanEnvironment(
+                    List.of(), List.of("sh", "-c", localize.apply(move)))))
         .contains("restored into ");
-    String changed = unit + found("(?ms)^```\n(\\[Service\\]\n.*?)^```$", page);
-    try (ServerProcess server = service(here.apply(changed), port, "etcd-unit.log")) {
+    String changed = unit + firstMatch("(?ms)^```\n(\\[Service\\]\n.*?)^```$", page);
+    try (ServerProcess server = service(localize.apply(changed), port, "etcd-unit.log")) {
       server.awaitReady();
-      assertThat(Packages.etcdctl(folder, "127.0.0.1:" + port, "get", "greeting"))
+      assertThat(Packages.etcdctl(directory, "127.0.0.1:" + port, "get", "greeting"))
           .isEqualTo("greeting\nhello\n");
       assertThat(server.terminate()).isZero();
     }
   }
 
-  private static String found(String pattern, String text) {
+  private static String firstMatch(String pattern, String text) {
     Matcher matcher = Pattern.compile(pattern).matcher(text);
     assertThat(matcher.find()).as(pattern).isTrue();
     return matcher.group(1);
@@ -223,6 +229,7 @@ final class DistributionIT {
       }
     }
     return ServerProcess.start(
-        Packages.bare(variables, List.of("sh", "-c", "exec " + command)), folder.resolve(log));
+        Packages.withCleanEnvironment(variables, List.of("sh", "-c", "exec " + command)),
+        directory.resolve(log));
   }
 }

@@ -39,14 +39,14 @@ final class ImageIT {
    */
   private static final boolean MAY_MOUNT = mayMount();
 
-  private static Path folder = Path.of("");
+  private static Path directory = Path.of("");
   private static Path root = Path.of("");
   private static JsonObject config = new JsonObject();
 
   @BeforeAll
   static void unpack() throws IOException {
-    folder = Server.newFolder("image");
-    UnpackedImage image = UnpackedImage.of(Packages.image(), folder);
+    directory = Server.newDirectory("image");
+    UnpackedImage image = UnpackedImage.of(Packages.image(), directory);
     config = image.config();
     root = image.root();
     for (String mounted : List.of("proc", "dev")) {
@@ -58,7 +58,7 @@ final class ImageIT {
   }
 
   private static boolean mayMount() {
-    Path tried = Server.newFolder("mount");
+    Path mountPoint = Server.newDirectory("mount");
     List<String> mount =
         List.of(
             "unshare",
@@ -66,7 +66,7 @@ final class ImageIT {
             "sh",
             "-c",
             "mount --rbind /proc \"$0\" && command -v chroot && [ \"$(id -u)\" = 0 ]",
-            tried.toString());
+            mountPoint.toString());
     try {
       return !Packages.run(mount).isEmpty();
     } catch (IOException e) {
@@ -84,17 +84,17 @@ final class ImageIT {
    * Wraps a command so that it runs as it would in a container: with the image's files and user,
    * and with /proc and /dev mounted.
    */
-  private static List<String> contained(String... command) throws IOException {
-    return containedWith("", "", command);
+  private static List<String> inContainer(String... command) throws IOException {
+    return inContainerWith("", "", command);
   }
 
   /**
-   * Like {@link #contained}, but with a volume and environment variables.
+   * Like {@link #inContainer}, but with a volume and environment variables.
    *
    * @param volume the directory at which the volume is mounted, or empty for no volume
    * @param variables variable assignments, written as they would be in front of a shell command
    */
-  private static List<String> containedWith(String volume, String variables, String... command)
+  private static List<String> inContainerWith(String volume, String variables, String... command)
       throws IOException {
     if (!MAY_MOUNT) {
       throw new IllegalStateException("running the image needs root, with the right to mount");
@@ -128,7 +128,7 @@ final class ImageIT {
   void imageIsBuiltForHostArchitectureAndRunsAsNonRoot() {
     JsonObject run = config.getAsJsonObject("config");
 
-    assertThat(config.get("architecture").getAsString()).isEqualTo(Packages.machine());
+    assertThat(config.get("architecture").getAsString()).isEqualTo(Packages.architecture());
     assertThat(config.get("os").getAsString()).isEqualTo("linux");
     assertThat(run.get("User").getAsString()).isEqualTo("65532:65532");
     assertThat(run.getAsJsonArray("Entrypoint")).hasToString("[\"/bin/rowan\"]");
@@ -193,14 +193,14 @@ final class ImageIT {
     String variables = "LANG=C ETCD_DATA_DIR=\"$(printf 'data/\\346\\225\\260')\"";
     try (ServerProcess server =
         ServerProcess.start(
-            containedWith(
+            inContainerWith(
                 "", variables, "/bin/rowan", "--listen-client-urls=http://127.0.0.1:" + port),
-            folder.resolve("log"))) {
+            directory.resolve("log"))) {
       server.awaitReady();
 
-      assertThat(Packages.etcdctl(folder, "127.0.0.1:" + port, "put", "greeting", "hello"))
+      assertThat(Packages.etcdctl(directory, "127.0.0.1:" + port, "put", "greeting", "hello"))
           .isEqualTo("OK\n");
-      assertThat(Packages.etcdctl(folder, "127.0.0.1:" + port, "get", "greeting"))
+      assertThat(Packages.etcdctl(directory, "127.0.0.1:" + port, "get", "greeting"))
           .isEqualTo("greeting\nhello\n");
       assertThat(root.resolve("var/lib/rowan/data")).isNotEmptyDirectory();
       assertThat(server.terminate()).isZero();
@@ -210,10 +210,10 @@ final class ImageIT {
   /** Compose files written for etcd's image use these tools in their health checks. */
   @Test
   void imageContainsEtcdctlAndEtcdutl() throws IOException {
-    assertThat(Packages.run(contained("etcdctl", "version"))).startsWith("etcdctl version: 3.7.");
-    assertThat(Packages.run(contained("/bin/rowan", "etcdctl", "version")))
+    assertThat(Packages.run(inContainer("etcdctl", "version"))).startsWith("etcdctl version: 3.7.");
+    assertThat(Packages.run(inContainer("/bin/rowan", "etcdctl", "version")))
         .startsWith("etcdctl version: 3.7.");
-    assertThat(Packages.run(contained("/usr/local/bin/etcdutl", "version")))
+    assertThat(Packages.run(inContainer("/usr/local/bin/etcdutl", "version")))
         .startsWith("etcdutl version: 3.7.");
   }
 
@@ -227,12 +227,12 @@ final class ImageIT {
     Path uds = volume("uds");
     try (ServerProcess server =
         ServerProcess.start(
-            contained(
+            inContainer(
                 program,
                 "--listen-address=unix:///uds/kine.sock",
                 "--endpoint=sqlite:///uds/state.db",
                 "--metrics-bind-address=0"),
-            folder.resolve("kine.log"))) {
+            directory.resolve("kine.log"))) {
       server.awaitReady();
 
       // The socket is addressed by a relative path, because its absolute path may be too long.
@@ -255,7 +255,7 @@ final class ImageIT {
     for (String program : List.of("/bin/rowan", "/bin/kine")) {
       try (ServerProcess server =
           ServerProcess.start(
-              containedWith("db", variables, program), folder.resolve("volume.log"))) {
+              inContainerWith("db", variables, program), directory.resolve("volume.log"))) {
         server.awaitReady();
 
         assertThat(Packages.etcdctl(db, "unix://kine.sock", "put", program, "")).isEqualTo("OK\n");
@@ -287,8 +287,8 @@ final class ImageIT {
     String port = "ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + Ports.free();
     try (ServerProcess server =
         ServerProcess.start(
-            containedWith(volume, port, "/usr/local/bin/etcd"),
-            Server.newFolder("in").resolve("log"))) {
+            inContainerWith(volume, port, "/usr/local/bin/etcd"),
+            Server.newDirectory("in").resolve("log"))) {
       assertThatThrownBy(server::awaitReady).isNotNull();
       assertThat(server.awaitExit()).as(server.log()).isEqualTo(1);
       return server.log();
@@ -306,7 +306,7 @@ final class ImageIT {
       Function<Path, String> inside = file -> "/" + root.relativize(file);
       try (ServerProcess server =
           ServerProcess.start(
-              contained(
+              inContainer(
                   "/bin/kine",
                   "--listen-address=unix:///" + name + "/kine.sock",
                   "--endpoint=" + database.endpoint(),
@@ -314,7 +314,7 @@ final class ImageIT {
                   "--cert-file=" + inside.apply(database.certificate()),
                   "--key-file=" + inside.apply(database.key()),
                   "--metrics-bind-address=0"),
-              folder.resolve(name + ".log"))) {
+              directory.resolve(name + ".log"))) {
         server.awaitReady();
 
         assertThat(Packages.etcdctl(certs, "unix://kine.sock", "put", "greeting", "hello"))
@@ -331,7 +331,7 @@ final class ImageIT {
     Files.createSymbolicLink(secret.resolve("server.key"), Path.of("..data/server.key"));
     Path copy = volume("certs").resolve("server.key");
 
-    Packages.run(contained("sh", "-c", "cp /kine/*.* /certs && chmod -R 600 /certs/*.*"));
+    Packages.run(inContainer("sh", "-c", "cp /kine/*.* /certs && chmod -R 600 /certs/*.*"));
 
     assertThat(copy).hasContent("key").isRegularFile();
     assertThat(Files.getPosixFilePermissions(copy, LinkOption.NOFOLLOW_LINKS))
@@ -340,7 +340,7 @@ final class ImageIT {
 
   @Test
   void etcdCommandIsAliasForRowan() throws IOException {
-    assertThat(Packages.run(contained("etcd", "--version")))
-        .isEqualTo(Packages.run(contained("/bin/rowan", "--version")));
+    assertThat(Packages.run(inContainer("etcd", "--version")))
+        .isEqualTo(Packages.run(inContainer("/bin/rowan", "--version")));
   }
 }

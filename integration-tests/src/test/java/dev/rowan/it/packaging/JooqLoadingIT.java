@@ -49,7 +49,7 @@ final class JooqLoadingIT {
 
   @Test
   void backupToDirectoryDoesNotLoadJooqAwsOrTink() throws IOException {
-    String url = "--backup-url=file://" + Server.newFolder("archive");
+    String url = "--backup-url=file://" + Server.newDirectory("archive");
 
     assertThat(loadedClasses(Rowan.newFile(), url)).isEmpty();
   }
@@ -59,8 +59,8 @@ final class JooqLoadingIT {
    * loaded from optional libraries.
    */
   private static String loadedClasses(String endpoint, String... flags) throws IOException {
-    Path folder = Server.newFolder("jooq");
-    Path classes = folder.resolve("classes");
+    Path directory = Server.newDirectory("jooq");
+    Path classes = directory.resolve("classes");
     int port = Ports.free();
     List<String> arguments =
         new ArrayList<>(
@@ -70,7 +70,7 @@ final class JooqLoadingIT {
         List.of(
             "-XX:TieredStopAtLevel=1", "-Xlog:class+load:file=" + classes + ":none:filecount=0");
     try (ServerProcess server =
-            ServerProcess.start(Launcher.command(jvm, arguments), folder.resolve("log"))
+            ServerProcess.start(Launcher.command(jvm, arguments), directory.resolve("log"))
                 .awaitReady();
         Client client = Client.connect(port)) {
       client.kv().put(Requests.put("a", "1").build());

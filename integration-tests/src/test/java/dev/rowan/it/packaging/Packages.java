@@ -1,6 +1,6 @@
 package dev.rowan.it.packaging;
 
-import dev.rowan.harness.Required;
+import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.it.Etcdctl;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /** Locates the packages that the build produced, and runs external programs on them. */
 final class Packages {
-  private static final Path FOLDER =
+  private static final Path DIRECTORY =
       Path.of(System.getProperty("rowan.packages", "../packaging/target"))
           .toAbsolutePath()
           .normalize();
@@ -23,46 +23,47 @@ final class Packages {
   private Packages() {}
 
   static Path distribution() {
-    return find("-linux-" + machine() + ".tar.gz");
+    return find("-linux-" + architecture() + ".tar.gz");
   }
 
   static Path image() {
-    return find("-linux-" + machine() + "-image.tar");
+    return find("-linux-" + architecture() + "-image.tar");
   }
 
   /** Returns this machine's CPU architecture, as it appears in package names. */
-  static String machine() {
+  static String architecture() {
     return System.getProperty("os.arch", "").equals("aarch64") ? "arm64" : "amd64";
   }
 
   private static Path find(String end) {
     List<Path> found = List.of();
-    if (Files.exists(FOLDER)) {
-      try (Stream<Path> files = Files.list(FOLDER)) {
+    if (Files.exists(DIRECTORY)) {
+      try (Stream<Path> files = Files.list(DIRECTORY)) {
         found = files.filter(file -> file.toString().endsWith(end)).toList();
       } catch (IOException e) {
         throw new IllegalStateException(e);
       }
     }
     if (found.size() != 1) {
-      throw Required.missing("not packaged, as without -Ppackages: " + FOLDER + "/*" + end);
+      throw RequiredPrograms.missing(
+          "not packaged, as without -Ppackages: " + DIRECTORY + "/*" + end);
     }
     return found.getFirst();
   }
 
-  static void unpack(Path tar, Path folder) throws IOException {
-    run(List.of("tar", "-xpf", tar.toString(), "-C", folder.toString()));
+  static void unpack(Path tar, Path directory) throws IOException {
+    run(List.of("tar", "-xpf", tar.toString(), "-C", directory.toString()));
   }
 
   /**
    * Deletes a directory tree, unless the path is relative. A test that found no package passes an
    * empty path, which would otherwise delete the working directory.
    */
-  static void delete(Path folder) throws IOException {
-    if (!folder.isAbsolute() || !Files.exists(folder)) {
+  static void delete(Path directory) throws IOException {
+    if (!directory.isAbsolute() || !Files.exists(directory)) {
       return;
     }
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }
@@ -74,12 +75,12 @@ final class Packages {
     return run(Path.of("."), command);
   }
 
-  static String run(Path folder, List<String> command) throws IOException {
-    return run(folder, new ProcessBuilder(command));
+  static String run(Path directory, List<String> command) throws IOException {
+    return run(directory, new ProcessBuilder(command));
   }
 
-  private static String run(Path folder, ProcessBuilder command) throws IOException {
-    Process process = command.directory(folder.toFile()).redirectErrorStream(true).start();
+  private static String run(Path directory, ProcessBuilder command) throws IOException {
+    Process process = command.directory(directory.toFile()).redirectErrorStream(true).start();
     process.getOutputStream().close();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     int status = process.onExit().join().exitValue();
@@ -101,7 +102,7 @@ final class Packages {
   /**
    * Wraps a command so that its environment contains only a minimal PATH and the given variables.
    */
-  static List<String> bare(List<String> variables, List<String> command) {
+  static List<String> withCleanEnvironment(List<String> variables, List<String> command) {
     List<String> all = new ArrayList<>(List.of("env", "-i", "PATH=/usr/bin:/bin"));
     all.addAll(variables);
     all.addAll(command);

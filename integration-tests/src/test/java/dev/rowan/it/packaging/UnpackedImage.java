@@ -15,12 +15,12 @@ import java.nio.file.Path;
  */
 record UnpackedImage(Path root, JsonObject config) {
   /** Unpacks an image into the given directory. */
-  static UnpackedImage of(Path tar, Path folder) throws IOException {
-    Path layout = Files.createDirectory(folder.resolve("layout"));
+  static UnpackedImage of(Path tar, Path directory) throws IOException {
+    Path layout = Files.createDirectory(directory.resolve("layout"));
     Packages.unpack(tar, layout);
     JsonObject index = json(layout.resolve("index.json"));
     JsonObject manifest = blob(layout, index.getAsJsonArray("manifests").get(0));
-    Path root = Files.createDirectory(folder.resolve("root"));
+    Path root = Files.createDirectory(directory.resolve("root"));
     for (JsonElement layer : manifest.getAsJsonArray("layers")) {
       Packages.unpack(path(layout, layer), root);
     }

@@ -68,7 +68,7 @@ final class EmbeddingPageIT {
         .formatted(peerPort);
   }
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   private static String block(String mark) throws IOException {
     Matcher block =
@@ -80,7 +80,7 @@ final class EmbeddingPageIT {
 
   @BeforeAll
   static void install() throws Exception {
-    Path copy = Files.createDirectory(folder.resolve("rowan"));
+    Path copy = Files.createDirectory(directory.resolve("rowan"));
     var _ =
         run(
             ROOT,
@@ -116,7 +116,7 @@ final class EmbeddingPageIT {
   }
 
   private static Path project(String name, String parent, String dependencies) throws IOException {
-    Path project = folder.resolve(name);
+    Path project = directory.resolve(name);
     Path tests = Files.createDirectories(project.resolve("src/test/java"));
     Files.writeString(tests.resolve("GreetingTest.java"), block("java"));
     Files.writeString(project.resolve("pom.xml"), pom(parent, dependencies));
@@ -140,7 +140,7 @@ final class EmbeddingPageIT {
         .put(
             "MAVEN_ARGS",
             "-B -ntp -Dmaven.repo.local=%s/repository -Dmaven.repo.local.tail=%s/.m2/repository"
-                .formatted(folder, System.getProperty("user.home")));
+                .formatted(directory, System.getProperty("user.home")));
     Process process = shell.start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor()).as(output).isZero();

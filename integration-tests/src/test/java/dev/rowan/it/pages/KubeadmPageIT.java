@@ -29,7 +29,7 @@ final class KubeadmPageIT {
       Pattern.compile("(?s)/opt/rowan/bin/rowan (restore .*?)\n```");
 
   private final Authority authority = new Authority();
-  private final Path pki = Server.newFolder("pki");
+  private final Path pki = Server.newDirectory("pki");
   private final Path ca = authority.writeRoot(pki);
   private final String peer = "https://127.0.0.1:" + Ports.free();
   private final int port = Ports.free();
@@ -87,14 +87,14 @@ final class KubeadmPageIT {
       String plain = "--endpoints=http://127.0.0.1:" + etcd.port();
       assertThat(etcdctl(plain, "put", "greeting", "hello")).isEqualTo("OK\n");
       Etcd.stop(etcd);
-      Path data = etcd.folder().resolve("data");
+      Path data = etcd.directory().resolve("data");
 
       ServerProcess restored = Rowan.command(restore(data));
       assertThat(restored.awaitExit()).as(restored.log()).isZero();
 
       try (ServerProcess rowan = Rowan.command(pod(data)).awaitReady()) {
-        assertThat(Scrape.ask(probes, "/livez")).isEqualTo("ok\n");
-        assertThat(Scrape.ask(probes, "/readyz")).isEqualTo("ok\n");
+        assertThat(Scrape.fetch(probes, "/livez")).isEqualTo("ok\n");
+        assertThat(Scrape.fetch(probes, "/readyz")).isEqualTo("ok\n");
         List<Path> pair =
             Authority.write(pki, "client", authority.client("kube-apiserver-etcd-client"));
         assertThat(

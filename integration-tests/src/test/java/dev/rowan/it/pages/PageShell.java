@@ -31,19 +31,19 @@ final class PageShell implements AutoCloseable {
   private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1:(\\d+)");
 
   /** The script's preamble, which kills any remaining background processes when the shell exits. */
-  private static final String BEGIN = "trap 'kill -9 $(jobs -p) 2>/dev/null' EXIT\nset -eu\n";
+  private static final String PREAMBLE = "trap 'kill -9 $(jobs -p) 2>/dev/null' EXIT\nset -eu\n";
 
   private static final String DONE = "every command was run";
   private static final Duration ALL_MAX = Duration.ofMinutes(5);
 
-  private final Path folder;
+  private final Path directory;
   private final Map<String, Integer> ports = new HashMap<>();
   private @Nullable Process shell;
 
   /** Creates a shell for a page that starts its own servers. */
   PageShell(String name) throws IOException {
-    folder = Server.newFolder("page-" + name);
-    Files.createSymbolicLink(folder.resolve("rowan"), Launcher.script());
+    directory = Server.newDirectory("page-" + name);
+    Files.createSymbolicLink(directory.resolve("rowan"), Launcher.script());
   }
 
   /** Creates a shell for a page whose commands connect to an already running server. */
@@ -52,18 +52,20 @@ final class PageShell implements AutoCloseable {
     ports.put(CLIENT_PORT, server.port());
   }
 
-  Path folder() {
-    return folder;
+  Path directory() {
+    return directory;
   }
 
   /** Runs the commands and returns their output. Fails the test if any command fails. */
   String run(String commands) throws IOException, InterruptedException {
-    Path output = folder.resolve("log");
+    Path output = directory.resolve("log");
     String clients = "127.0.0.1:" + port(CLIENT_PORT);
     ProcessBuilder builder =
         new ProcessBuilder(
-                "sh", "-c", BEGIN + here(commands) + "\necho " + DONE + "\nread end_of_the_test")
-            .directory(folder.toFile())
+                "sh",
+                "-c",
+                PREAMBLE + withLocalPorts(commands) + "\necho " + DONE + "\nread end_of_the_test")
+            .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile());
     assertThat(GoBinaries.path(GoProgram.ETCDUTL))
@@ -85,7 +87,7 @@ final class PageShell implements AutoCloseable {
     return printed.substring(0, printed.indexOf(DONE));
   }
 
-  private String here(String commands) {
+  private String withLocalPorts(String commands) {
     return ADDRESS
         .matcher(commands)
         .replaceAll(address -> Matcher.quoteReplacement("127.0.0.1:" + port(address.group(1))));

@@ -36,7 +36,7 @@ class PagesIT {
       Set.of("", "sh", "shell", "console", "yaml", "xml", "java", "kotlin");
 
   /** The pages whose commands this class runs. */
-  private static final Set<String> RUN =
+  private static final Set<String> TESTED_PAGES =
       Set.of(
           "README.md",
           "docs/history.md",
@@ -94,7 +94,7 @@ class PagesIT {
       }
     }
 
-    assertThat(withCommands).isEqualTo(RUN);
+    assertThat(withCommands).isEqualTo(TESTED_PAGES);
   }
 
   /**
@@ -118,7 +118,7 @@ class PagesIT {
       assertThat(printed)
           .contains(
               "ready to serve client requests", "OK\ngreeting\nhello\n", "\"health\":\"true\"");
-      assertThat(shell.folder().resolve("default.rowan/rowan.db")).exists();
+      assertThat(shell.directory().resolve("default.rowan/rowan.db")).exists();
     }
   }
 
@@ -158,7 +158,7 @@ class PagesIT {
       String printed = shell.run(blocks("docs/migrate.md"));
 
       assertThat(printed).contains("\"Count\" : 2");
-      assertThat(shell.folder().resolve("default.etcd/member/snap/db")).exists();
+      assertThat(shell.directory().resolve("default.etcd/member/snap/db")).exists();
     }
   }
 
@@ -170,7 +170,7 @@ class PagesIT {
       String printed = shell.run(blocks("docs/operations.md"));
 
       assertThat(printed).contains("restored");
-      assertThat(shell.folder().resolve("default.rowan/rowan.db")).exists();
+      assertThat(shell.directory().resolve("default.rowan/rowan.db")).exists();
     }
   }
 
@@ -196,8 +196,8 @@ class PagesIT {
                   .formatted(restore));
 
       assertThat(printed).contains("refused, and data is old");
-      assertThat(shell.folder().resolve("data/rowan.db")).exists();
-      assertThat(shell.folder().resolve("before-TOKEN/marker")).hasContent("old");
+      assertThat(shell.directory().resolve("data/rowan.db")).exists();
+      assertThat(shell.directory().resolve("before-TOKEN/marker")).hasContent("old");
     }
   }
 
@@ -216,11 +216,11 @@ class PagesIT {
   void kamajiTenantCannotReadAnotherTenantsKeys() throws Exception {
     Authority authority = new Authority();
     try (PageShell shell = new PageShell("kamaji")) {
-      Path folder = shell.folder();
-      Files.move(authority.writeRoot(folder), folder.resolve("ca.crt"));
-      write(folder, "server", authority.server());
+      Path directory = shell.directory();
+      Files.move(authority.writeRoot(directory), directory.resolve("ca.crt"));
+      write(directory, "server", authority.server());
       for (String client : List.of("root", "blue", "green")) {
-        write(folder, client, authority.client(client));
+        write(directory, client, authority.client(client));
       }
       String commands = blocks("docs/systems/kamaji.md");
       String printed = shell.run(commands + TENANTS);
@@ -234,9 +234,10 @@ class PagesIT {
     }
   }
 
-  private static void write(Path folder, String name, X509Bundle certificate) throws IOException {
+  private static void write(Path directory, String name, X509Bundle certificate)
+      throws IOException {
     Files.move(
-        Authority.write(folder, name, certificate).getFirst(), folder.resolve(name + ".crt"));
+        Authority.write(directory, name, certificate).getFirst(), directory.resolve(name + ".crt"));
   }
 
   @Test

@@ -24,15 +24,15 @@ final class LeaderlessScripts {
 
   private LeaderlessScripts() {}
 
-  static void majorityGone(Trio trio) {
-    Channel demanding = requiringALeader(trio.client(SURVIVOR).channel());
+  static void majorityUnavailable(ThreeMembers trio) {
+    Channel requiringLeader = requiringALeader(trio.client(SURVIVOR).channel());
     try (WatchSession stream =
-            new WatchSession(StreamSession.open(demanding, WatchGrpc.getWatchMethod()));
-        WatchSession patient = trio.client(SURVIVOR).watch()) {
+            new WatchSession(StreamSession.open(requiringLeader, WatchGrpc.getWatchMethod()));
+        WatchSession plainWatch = trio.client(SURVIVOR).watch()) {
       stream.create(Requests.watch("a"));
       trio.note("created", WatchScripts.text(trio, stream.next()));
-      patient.create(Requests.watch("a"));
-      trio.note("created", WatchScripts.text(trio, patient.next()));
+      plainWatch.create(Requests.watch("a"));
+      trio.note("created", WatchScripts.text(trio, plainWatch.next()));
       trio.server(0).process().kill();
       trio.server(2).process().kill();
       trio.note("with hasleader", WatchScripts.text(trio, stream.next()));
@@ -41,15 +41,15 @@ final class LeaderlessScripts {
       trio.note("errors", status.getErrorsList());
       trio.note(
           "get with hasleader",
-          () -> KVGrpc.newBlockingStub(demanding).range(Requests.get("a").build()));
+          () -> KVGrpc.newBlockingStub(requiringLeader).range(Requests.get("a").build()));
       trio.note(
           "serializable get with hasleader",
           () ->
-              KVGrpc.newBlockingStub(demanding)
+              KVGrpc.newBlockingStub(requiringLeader)
                   .range(Requests.get("a").setSerializable(true).build()));
       trio.note(
           "put with hasleader",
-          () -> KVGrpc.newBlockingStub(demanding).put(Requests.put("a", "").build()));
+          () -> KVGrpc.newBlockingStub(requiringLeader).put(Requests.put("a", "").build()));
       trio.note(
           "serializable get",
           () -> trio.client(SURVIVOR).kv().range(Requests.get("a").setSerializable(true).build()));
@@ -63,9 +63,9 @@ final class LeaderlessScripts {
       trio.note("get", () -> trio.client(SURVIVOR).kv().range(Requests.get("a").build()));
       trio.note("put", () -> outcome(put));
       for (String page : new String[] {"/health", "/health?serializable=true", "/livez"}) {
-        trio.note(page, Scrape.ask(trio.server(SURVIVOR).port(), page).strip());
+        trio.note(page, Scrape.fetch(trio.server(SURVIVOR).port(), page).strip());
       }
-      trio.note("still watching", patient.poll(Duration.ZERO).isEmpty());
+      trio.note("still watching", plainWatch.poll(Duration.ZERO).isEmpty());
     }
   }
 

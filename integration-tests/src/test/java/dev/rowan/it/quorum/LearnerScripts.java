@@ -33,12 +33,12 @@ final class LearnerScripts {
   private static final int LEADER = 0;
   private static final int FOLLOWER = 1;
   private static final int LEARNER = 3;
-  private static final String BEHIND =
+  private static final String NOT_IN_SYNC_ERROR =
       "etcdserver: can only promote a learner member which is in sync with leader";
 
   private LearnerScripts() {}
 
-  static void joins(Trio trio) {
+  static void joins(ThreeMembers trio) {
     int port = trio.newPeer();
     MemberAddResponse added =
         MemberScripts.add(trio, FOLLOWER, MemberScripts.addRequest(true, port));
@@ -66,13 +66,13 @@ final class LearnerScripts {
     rejections(trio);
   }
 
-  private static MemberPromoteResponse promote(Trio trio, int at, long id) {
+  private static MemberPromoteResponse promote(ThreeMembers trio, int at, long id) {
     return trio.client(at)
         .cluster()
         .memberPromote(MemberPromoteRequest.newBuilder().setID(id).build());
   }
 
-  private static void rejections(Trio trio) {
+  private static void rejections(ThreeMembers trio) {
     var _ = trio.client(LEADER).kv().put(Requests.put("learned", "v").build());
     Client learner = trio.client(LEARNER);
     trio.awaitUntil(() ->
@@ -135,14 +135,14 @@ final class LearnerScripts {
     return calls;
   }
 
-  static void isPromotedAndLeaves(Trio trio) {
+  static void isPromotedAndLeaves(ThreeMembers trio) {
     long id = trio.status(LEARNER).getHeader().getMemberId();
     trio.awaitUntil(() -> {
       try {
         trio.note("promoted", trio.members(promote(trio, FOLLOWER, id).getMembersList()));
         return true;
       } catch (StatusRuntimeException e) {
-        if (BEHIND.equals(e.getStatus().getDescription())) {
+        if (NOT_IN_SYNC_ERROR.equals(e.getStatus().getDescription())) {
           return false;
         }
         throw e;

@@ -27,7 +27,7 @@ final class LeaseScripts {
 
   private LeaseScripts() {}
 
-  static void grantedAndKept(Trio trio) {
+  static void grantRenewAndRevoke(ThreeMembers trio) {
     trio.note("granted", () -> trio.client(1).lease().leaseGrant(grantRequest(LEASE, TTL_SECONDS)));
     for (int i = 0; i < trio.size(); i++) {
       int at = i;
@@ -63,7 +63,7 @@ final class LeaseScripts {
     return LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(ttlSeconds).build();
   }
 
-  private static void timeToLive(Trio trio, int at) {
+  private static void timeToLive(ThreeMembers trio, int at) {
     LeaseTimeToLiveResponse answer =
         trio.client(at)
             .lease()
@@ -74,7 +74,7 @@ final class LeaseScripts {
     trio.note("lease", () -> answer.toBuilder().clearKeys().clearTTL().build());
   }
 
-  private static void keepAlive(Trio trio, int at) {
+  private static void keepAlive(ThreeMembers trio, int at) {
     try (LeaseSession session = trio.client(at).keepAlive()) {
       session.renew(LEASE);
       if (session.next() instanceof Received.Response<LeaseKeepAliveResponse>(var message)) {
@@ -86,7 +86,7 @@ final class LeaseScripts {
   }
 
   /** Lets a lease expire, and records the deletion that a watcher on each member receives. */
-  static void ended(Trio trio) {
+  static void expiry(ThreeMembers trio) {
     List<WatchSession> watches = new ArrayList<>();
     for (int i = 0; i < trio.size(); i++) {
       WatchSession watch = trio.client(i).watch();

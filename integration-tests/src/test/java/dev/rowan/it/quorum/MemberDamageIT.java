@@ -2,7 +2,7 @@ package dev.rowan.it.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
 import java.io.IOException;
@@ -37,14 +37,14 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Quorum
 final class MemberDamageIT {
   private static final int HEADER_BYTES = 100;
-  private static final String WHAT_TO_DO = "remove this one from the cluster";
+  private static final String REMEDY = "remove this one from the cluster";
 
   private QuorumGroup group;
   private int damaged;
   private long damagedId;
 
   /** An undamaged copy of the member's data, taken before the test. */
-  private Path whole;
+  private Path undamagedCopy;
 
   @BeforeAll
   void startQuorum() {
@@ -59,12 +59,12 @@ final class MemberDamageIT {
   }
 
   @BeforeEach
-  void stopAndCopy(@TempDir Path folder) {
+  void stopAndCopy(@TempDir Path directory) {
     if (group.member(damaged).process().isAlive()) {
       stopAfterSomeEntries();
     }
-    whole = folder.resolve("data");
-    Folders.copy(data(), whole);
+    undamagedCopy = directory.resolve("data");
+    Directories.copy(data(), undamagedCopy);
   }
 
   /**
@@ -75,7 +75,7 @@ final class MemberDamageIT {
   void repair() throws IOException {
     if (!group.member(damaged).process().isAlive()) {
       QuorumGroup.delete(data());
-      Folders.copy(whole, data());
+      Directories.copy(undamagedCopy, data());
     }
   }
 
@@ -91,7 +91,7 @@ final class MemberDamageIT {
   }
 
   private Path data() {
-    return group.folder(damaged).resolve("data");
+    return group.directory(damaged).resolve("data");
   }
 
   private Path newestSegment() throws IOException {
@@ -123,7 +123,7 @@ final class MemberDamageIT {
    * Starts the damaged member, asserts that it exits with an error, and returns the last line of
    * its log.
    */
-  private String rejection() {
+  private String startupError() {
     ServerProcess process = group.start(damaged);
     assertThat(process.awaitExit()).as(process.log()).isEqualTo(1);
     String log = process.log().strip();
@@ -149,7 +149,7 @@ final class MemberDamageIT {
     group.start(damaged).awaitReady();
 
     group.put(damaged, "after", "1");
-    group.awaitSame();
+    group.awaitEqualHashes();
   }
 
   /**
@@ -163,7 +163,7 @@ final class MemberDamageIT {
       channel.truncate(end(segment) - 100);
     }
 
-    assertThat(rejection()).contains("which was already applied", WHAT_TO_DO);
+    assertThat(startupError()).contains("which was already applied", REMEDY);
   }
 
   /** Also checks that the remedy in the error message works. */
@@ -172,17 +172,17 @@ final class MemberDamageIT {
   void memberWithCorruptLogFailsToStartButCanBeReplaced() throws Exception {
     Path segment = newestSegment();
     int middle = end(segment) / 2;
-    byte there = Files.readAllBytes(segment)[middle];
-    overwrite(segment, middle, new byte[] {(byte) (there ^ 0x10)});
+    byte original = Files.readAllBytes(segment)[middle];
+    overwrite(segment, middle, new byte[] {(byte) (original ^ 0x10)});
 
-    assertThat(rejection())
-        .contains(segment.getFileName().toString(), "the file is damaged at byte", WHAT_TO_DO);
+    assertThat(startupError())
+        .contains(segment.getFileName().toString(), "the file is damaged at byte", REMEDY);
 
     group.remove(group.leader(), damagedId);
     QuorumGroup.delete(data());
     group.joinAgain(group.leader(), damaged);
     group.put(damaged, "after", "1");
-    group.awaitSame();
+    group.awaitEqualHashes();
   }
 
   @Test
@@ -192,7 +192,7 @@ final class MemberDamageIT {
     Arrays.fill(noise, (byte) 0xA5);
     overwrite(database, HEADER_BYTES, noise);
 
-    assertThat(rejection()).contains(database.toString(), WHAT_TO_DO);
+    assertThat(startupError()).contains(database.toString(), REMEDY);
   }
 
   /** The database can be rebuilt only as long as the Raft log still contains all of its entries. */
@@ -203,7 +203,7 @@ final class MemberDamageIT {
     group.start(damaged).awaitReady();
 
     group.put(damaged, "after", "1");
-    group.awaitSame();
+    group.awaitEqualHashes();
   }
 
   @Test
@@ -216,7 +216,7 @@ final class MemberDamageIT {
     stopAfterSomeEntries();
     deleteDatabase();
 
-    assertThat(rejection()).contains("entries starting at 0 are missing", WHAT_TO_DO);
+    assertThat(startupError()).contains("entries starting at 0 are missing", REMEDY);
   }
 
   /**
@@ -228,12 +228,12 @@ final class MemberDamageIT {
   void startupFailsWithoutRaftLogWhetherOrNotPeersAreRunning() throws Exception {
     QuorumGroup.delete(data().resolve("raft"));
 
-    assertThat(rejection()).contains("has already been bootstrapped");
+    assertThat(startupError()).contains("has already been bootstrapped");
 
     List<Integer> others = List.of((damaged + 1) % 3, (damaged + 2) % 3);
     others.forEach(group::kill);
     try {
-      assertThat(rejection()).contains("is missing, though its state is at entry", WHAT_TO_DO);
+      assertThat(startupError()).contains("is missing, though its state is at entry", REMEDY);
     } finally {
       // Both members are started before waiting, because neither becomes ready until the other is
       // running.

@@ -25,7 +25,7 @@ final class MemberEndIT {
   /** The message is the same as etcd's. */
   private static final String REMOVED = "the member has been permanently removed from the cluster";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration WAIT_MAX = Duration.ofSeconds(60);
 
   private static String lastLine(ServerProcess process) {
     String log = process.log().strip();
@@ -40,53 +40,54 @@ final class MemberEndIT {
   void removedFollowerExitsAndRefusesToRestart() {
     try (QuorumGroup group = QuorumGroup.started(3)) {
       int leader = group.leader();
-      int gone = group.follower();
-      group.put(gone, "a", "1");
+      int removed = group.follower();
+      group.put(removed, "a", "1");
 
-      group.remove(leader, group.id(gone));
+      group.remove(leader, group.id(removed));
 
-      ServerProcess process = group.member(gone).process();
+      ServerProcess process = group.member(removed).process();
       assertThat(process.awaitExit()).isZero();
-      assertThat(process.log()).contains(REMOVED, group.folder(gone).resolve("data").toString());
+      assertThat(process.log())
+          .contains(REMOVED, group.directory(removed).resolve("data").toString());
       group.put(leader, "b", "2");
-      assertNotStartedAgain(group, gone);
+      assertRefusesToRestart(group, removed);
     }
   }
 
   @Test
   void removedLeaderExitsAndOtherMembersKeepServing() {
     try (QuorumGroup group = QuorumGroup.started(3)) {
-      int gone = group.leader();
+      int removed = group.leader();
       int other = group.follower();
       group.put(other, "a", "1");
 
-      group.remove(other, group.id(gone));
+      group.remove(other, group.id(removed));
 
-      assertThat(group.member(gone).process().awaitExit()).isZero();
-      assertThat(group.member(gone).process().log()).contains(REMOVED);
+      assertThat(group.member(removed).process().awaitExit()).isZero();
+      assertThat(group.member(removed).process().log()).contains(REMOVED);
       group.put(other, "b", "2");
-      group.awaitSame();
-      assertNotStartedAgain(group, gone);
+      group.awaitEqualHashes();
+      assertRefusesToRestart(group, removed);
     }
   }
 
   @Test
   void memberRemovedWhileDownRefusesToRestart() {
     try (QuorumGroup group = QuorumGroup.started(3)) {
-      int gone = group.follower();
+      int removed = group.follower();
       int leader = group.leader();
-      long id = group.id(gone);
-      group.kill(gone);
+      long id = group.id(removed);
+      group.kill(removed);
 
       group.remove(leader, id);
 
-      assertNotStartedAgain(group, gone);
+      assertRefusesToRestart(group, removed);
       group.put(leader, "b", "2");
     }
   }
 
-  private static void assertNotStartedAgain(QuorumGroup group, int gone) {
-    ServerProcess again = group.start(gone);
+  private static void assertRefusesToRestart(QuorumGroup group, int removed) {
+    ServerProcess again = group.start(removed);
     assertThat(again.awaitExit()).as(again.log()).isEqualTo(1);
     assertThat(lastLine(again)).contains("fatal", REMOVED, "must be deleted");
   }
@@ -117,7 +118,7 @@ final class MemberEndIT {
               begun.complete(null);
             }
           });
-      begun.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      begun.get(WAIT_MAX.toSeconds(), TimeUnit.SECONDS);
 
       ServerProcess stopped = group.member(leader).process();
       assertThat(stopped.terminate()).isZero();
@@ -125,7 +126,7 @@ final class MemberEndIT {
       int next = group.leader();
       StatusResponse after = group.status(next);
       enough.complete(null);
-      assertThat(written.get(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isPositive();
+      assertThat(written.get(WAIT_MAX.toSeconds(), TimeUnit.SECONDS)).isPositive();
       assertThat(stopped.log())
           .contains("transferred leadership", "\"to\":\"" + Long.toHexString(group.id(next)));
       assertThat(after.getRaftTerm()).as("one election").isEqualTo(before.getRaftTerm() + 1);
@@ -146,8 +147,8 @@ final class MemberEndIT {
   void memberWaitingForPeersCanBeStopped() {
     try (QuorumGroup group = QuorumGroup.of(3)) {
       ServerProcess process = group.start(0);
-      Path begun = group.folder(0).resolve("data").resolve("raft").resolve("member");
-      await().atMost(PATIENCE).until(() -> Files.exists(begun));
+      Path begun = group.directory(0).resolve("data").resolve("raft").resolve("member");
+      await().atMost(WAIT_MAX).until(() -> Files.exists(begun));
 
       assertThat(process.terminate()).isZero();
       assertThat(process.log()).contains("stopping").doesNotContain("ready to serve");

@@ -25,12 +25,12 @@ final class MemberIdsIT {
     int peerPort = Ports.free();
     List<String> urls = List.of("http://127.0.0.1:" + peerPort);
     try (Server etcd =
-            Etcd.over(Server.newFolder("etcd"), peerPort, "--initial-cluster-token=its-own");
+            Etcd.over(Server.newDirectory("etcd"), peerPort, "--initial-cluster-token=its-own");
         Client client = etcd.client()) {
       ResponseHeader header =
           client.cluster().memberList(MemberListRequest.getDefaultInstance()).getHeader();
 
-      long id = MemberIds.first(urls, "its-own");
+      long id = MemberIds.initialMemberId(urls, "its-own");
       assertThat(header.getMemberId()).isEqualTo(id);
       assertThat(header.getClusterId()).isEqualTo(MemberIds.cluster(List.of(id)));
 
@@ -46,7 +46,7 @@ final class MemberIdsIT {
       assertThat(LongStream.rangeClosed(before.getEpochSecond(), Instant.now().getEpochSecond()))
           .as("the second in which it was added")
           .anyMatch(second ->
-              MemberIds.added(added, Instant.ofEpochSecond(second), taken -> false)
+              MemberIds.addedMemberId(added, Instant.ofEpochSecond(second), taken -> false)
                   == answer.getMember().getID());
     }
   }

@@ -31,27 +31,27 @@ final class MemberScripts {
    * Removes a member. Retries while the cluster is unavailable, because a heartbeat may be late on
    * a busy machine. If a response was lost, the retry finds the member already removed.
    */
-  static List<Member> remove(Trio trio, int at, long id) {
+  static List<Member> remove(ThreeMembers trio, int at, long id) {
     MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
     List<Member> left = new ArrayList<>();
-    AtomicBoolean tried = new AtomicBoolean();
+    AtomicBoolean retried = new AtomicBoolean();
     trio.awaitUntil(() -> {
       try {
         left.addAll(trio.client(at).cluster().memberRemove(request).getMembersList());
         return true;
       } catch (StatusRuntimeException e) {
-        boolean gone = tried.get() && e.getStatus().getCode() == Status.Code.NOT_FOUND;
+        boolean gone = retried.get() && e.getStatus().getCode() == Status.Code.NOT_FOUND;
         if (!gone && e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
           throw e;
         }
-        tried.set(true);
+        retried.set(true);
         return gone;
       }
     });
     return left.isEmpty() ? trio.members(at).getMembersList() : left;
   }
 
-  static void list(Trio trio) {
+  static void list(ThreeMembers trio) {
     for (int i = 0; i < trio.size(); i++) {
       for (boolean linearizable : new boolean[] {false, true}) {
         MemberListRequest request =
@@ -73,7 +73,7 @@ final class MemberScripts {
     }
   }
 
-  static void status(Trio trio) {
+  static void status(ThreeMembers trio) {
     for (int i = 0; i < trio.size(); i++) {
       StatusResponse status = trio.status(i);
       trio.note("status of", trio.text(status.getHeader()));
@@ -89,7 +89,7 @@ final class MemberScripts {
     }
   }
 
-  private static long leader(Trio trio) {
+  private static long leader(ThreeMembers trio) {
     return trio.status(LEADER).getHeader().getMemberId();
   }
 
@@ -97,7 +97,7 @@ final class MemberScripts {
    * Adds a member. Retries while etcd reports an unhealthy cluster, as it does for a few seconds
    * after startup.
    */
-  static MemberAddResponse add(Trio trio, int at, MemberAddRequest request) {
+  static MemberAddResponse add(ThreeMembers trio, int at, MemberAddRequest request) {
     MemberAddResponse[] added = new MemberAddResponse[1];
     trio.awaitUntil(() -> {
       try {
@@ -116,12 +116,12 @@ final class MemberScripts {
   static MemberAddRequest addRequest(boolean learner, int... peerPorts) {
     MemberAddRequest.Builder request = MemberAddRequest.newBuilder().setIsLearner(learner);
     for (int port : peerPorts) {
-      request.addPeerURLs(Trio.url(port));
+      request.addPeerURLs(ThreeMembers.url(port));
     }
     return request.build();
   }
 
-  static void rejectedChanges(Trio trio) {
+  static void rejectedChanges(ThreeMembers trio) {
     Member follower = member(trio, FOLLOWER);
     Member other = member(trio, OTHER);
     for (int i = 0; i < trio.size(); i++) {
@@ -158,7 +158,7 @@ final class MemberScripts {
     }
   }
 
-  static Member member(Trio trio, int number) {
+  static Member member(ThreeMembers trio, int number) {
     long id = trio.status(number).getHeader().getMemberId();
     return trio.members(LEADER).getMembersList().stream()
         .filter(member -> member.getID() == id)
@@ -166,7 +166,7 @@ final class MemberScripts {
         .orElseThrow();
   }
 
-  static void addedAndRemoved(Trio trio) {
+  static void addedAndRemoved(ThreeMembers trio) {
     int port = trio.newPeer();
     MemberAddResponse added = add(trio, FOLLOWER, addRequest(false, port));
     trio.name(added.getMember().getID(), "D");
@@ -180,8 +180,8 @@ final class MemberScripts {
     MemberUpdateRequest moved =
         MemberUpdateRequest.newBuilder()
             .setID(added.getMember().getID())
-            .addPeerURLs(Trio.url(port))
-            .addPeerURLs(Trio.url(trio.newPeer()))
+            .addPeerURLs(ThreeMembers.url(port))
+            .addPeerURLs(ThreeMembers.url(trio.newPeer()))
             .build();
     trio.note(
         "moved", trio.members(trio.client(OTHER).cluster().memberUpdate(moved).getMembersList()));
@@ -196,7 +196,7 @@ final class MemberScripts {
   }
 
   /** While only three members are running, a cluster may grow to five members, but not to six. */
-  static void tooFewStarted(Trio trio) {
+  static void tooFewStarted(ThreeMembers trio) {
     int[] ports = {trio.newPeer(), trio.newPeer(), trio.newPeer()};
     MemberAddResponse first = add(trio, LEADER, addRequest(false, ports[0]));
     trio.name(first.getMember().getID(), "first");
@@ -223,7 +223,7 @@ final class MemberScripts {
     }
   }
 
-  static void moveLeader(Trio trio) {
+  static void moveLeader(ThreeMembers trio) {
     long follower = member(trio, FOLLOWER).getID();
     trio.note("at a follower", () -> move(trio, FOLLOWER, follower));
     trio.note("to nobody", () -> move(trio, LEADER, 404));
@@ -238,7 +238,7 @@ final class MemberScripts {
     status(trio);
   }
 
-  private static MoveLeaderResponse move(Trio trio, int at, long target) {
+  private static MoveLeaderResponse move(ThreeMembers trio, int at, long target) {
     return trio.client(at)
         .maintenance()
         .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());

@@ -3,7 +3,7 @@ package dev.rowan.it.quorum;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.rowan.harness.Suite;
-import dev.rowan.it.quorum.Trio.Kind;
+import dev.rowan.it.quorum.ThreeMembers.Kind;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -26,13 +26,13 @@ import org.junit.jupiter.api.TestMethodOrder;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Suite.Quorum
 final class QuorumCallsIT {
-  private Trio etcd;
-  private Trio rowan;
+  private ThreeMembers etcd;
+  private ThreeMembers rowan;
 
   @BeforeAll
   void startBoth() {
-    etcd = new Trio(Kind.ETCD);
-    rowan = new Trio(Kind.ROWAN);
+    etcd = new ThreeMembers(Kind.ETCD);
+    rowan = new ThreeMembers(Kind.ROWAN);
   }
 
   @AfterAll
@@ -44,52 +44,52 @@ final class QuorumCallsIT {
   @Test
   @Order(1)
   void memberListAndStatusMatchEtcdOnEveryMember() {
-    bothSay(MemberScripts::list);
-    bothSay(MemberScripts::status);
+    assertSameResponses(MemberScripts::list);
+    assertSameResponses(MemberScripts::status);
   }
 
   @Test
   @Order(2)
   void leaseOperationsMatchEtcdOnEveryMember() {
-    bothSay(LeaseScripts::grantedAndKept);
-    bothSay(LeaseScripts::ended);
+    assertSameResponses(LeaseScripts::grantRenewAndRevoke);
+    assertSameResponses(LeaseScripts::expiry);
   }
 
   @Test
   @Order(3)
   void watchEventsAndHashesMatchEtcdOnEveryMember() {
-    bothSay(WatchScripts::everywhere);
-    bothSay(WatchScripts::hashes);
+    assertSameResponses(WatchScripts::everywhere);
+    assertSameResponses(WatchScripts::hashes);
   }
 
   @Test
   @Order(4)
   void addingUpdatingAndRemovingMembersMatchesEtcd() {
-    bothSay(MemberScripts::rejectedChanges);
-    bothSay(MemberScripts::addedAndRemoved);
-    bothSay(MemberScripts::tooFewStarted);
+    assertSameResponses(MemberScripts::rejectedChanges);
+    assertSameResponses(MemberScripts::addedAndRemoved);
+    assertSameResponses(MemberScripts::tooFewStarted);
   }
 
   @Test
   @Order(5)
   void moveLeaderMatchesEtcd() {
-    bothSay(MemberScripts::moveLeader);
+    assertSameResponses(MemberScripts::moveLeader);
   }
 
   @Test
   @Order(6)
   void addingAndPromotingLearnerMatchesEtcd() {
-    bothSay(LearnerScripts::joins);
-    bothSay(LearnerScripts::isPromotedAndLeaves);
+    assertSameResponses(LearnerScripts::joins);
+    assertSameResponses(LearnerScripts::isPromotedAndLeaves);
   }
 
   @Test
   @Order(7)
   void responsesWithoutMajorityMatchEtcd() {
-    bothSay(LeaderlessScripts::majorityGone);
+    assertSameResponses(LeaderlessScripts::majorityUnavailable);
   }
 
-  private void bothSay(Consumer<Trio> script) {
+  private void assertSameResponses(Consumer<ThreeMembers> script) {
     int from = etcd.notes().size();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       CompletableFuture<Void> other =

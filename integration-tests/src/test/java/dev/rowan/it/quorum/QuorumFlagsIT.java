@@ -49,21 +49,21 @@ final class QuorumFlagsIT {
   }
 
   private static ServerProcess rowan(String... flags) {
-    return Rowan.launch("sqlite://" + Server.newFolder("rowan").resolve("rowan.db"), flags);
+    return Rowan.launch("sqlite://" + Server.newDirectory("rowan").resolve("rowan.db"), flags);
   }
 
   private static ServerProcess etcd(String... flags) {
-    Path folder = Server.newFolder("etcd");
+    Path directory = Server.newDirectory("etcd");
     String clientUrl = "http://127.0.0.1:" + Ports.free();
     List<String> command =
         new ArrayList<>(
             List.of(
                 GoBinaries.path(GoProgram.ETCD).toString(),
-                "--data-dir=" + folder.resolve("data"),
+                "--data-dir=" + directory.resolve("data"),
                 "--listen-client-urls=" + clientUrl,
                 "--advertise-client-urls=" + clientUrl));
     command.addAll(Arrays.asList(flags));
-    return ServerProcess.start(command, folder.resolve("log"));
+    return ServerProcess.start(command, directory.resolve("log"));
   }
 
   /** Waits for the process to exit with an error, and returns its log. */

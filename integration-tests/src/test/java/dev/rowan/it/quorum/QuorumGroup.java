@@ -40,16 +40,16 @@ public final class QuorumGroup implements AutoCloseable {
 
   private final List<Integer> peerPorts = new ArrayList<>();
   private final List<Integer> ports = new ArrayList<>();
-  private final List<Path> folders = new ArrayList<>();
+  private final List<Path> directories = new ArrayList<>();
   private final List<Server> servers = new ArrayList<>();
-  private final int first;
+  private final int initialMembers;
   private final List<String> flags;
 
-  private QuorumGroup(int first, String... flags) {
-    this.first = first;
+  private QuorumGroup(int initialMembers, String... flags) {
+    this.initialMembers = initialMembers;
     this.flags = List.of(flags);
-    for (int i = 0; i < first; i++) {
-      allocatePlace();
+    for (int i = 0; i < initialMembers; i++) {
+      allocateSlot();
     }
   }
 
@@ -71,31 +71,31 @@ public final class QuorumGroup implements AutoCloseable {
 
   /** Starts the initial members, and waits until they are ready. */
   public void startAll() {
-    for (int i = 0; i < first; i++) {
+    for (int i = 0; i < initialMembers; i++) {
       start(i);
     }
     servers.forEach(server -> server.process().awaitReady());
   }
 
-  private int allocatePlace() {
-    int place = folders.size();
+  private int allocateSlot() {
+    int slot = directories.size();
     peerPorts.add(Ports.free());
     ports.add(Ports.free());
-    folders.add(Server.newFolder("rowan-member"));
-    return place;
+    directories.add(Server.newDirectory("rowan-member"));
+    return slot;
   }
 
   /**
    * Returns the directory that contains a member's log file and its data directory, {@code data}.
    */
-  public Path folder(int i) {
-    return folders.get(i);
+  public Path directory(int i) {
+    return directories.get(i);
   }
 
   /** Deletes a directory of a stopped member, as an operator would. */
-  public static void delete(Path folder) throws IOException {
+  public static void delete(Path directory) throws IOException {
     List<Path> files;
-    try (Stream<Path> found = Files.walk(folder)) {
+    try (Stream<Path> found = Files.walk(directory)) {
       files = found.sorted(Comparator.reverseOrder()).toList();
     }
     for (Path file : files) {
@@ -108,7 +108,7 @@ public final class QuorumGroup implements AutoCloseable {
     return List.of(
         "--name=m" + i,
         "--initial-advertise-peer-urls=" + peerUrl(i),
-        "--initial-cluster=" + cluster(first));
+        "--initial-cluster=" + cluster(initialMembers));
   }
 
   private String cluster(int members) {
@@ -127,7 +127,7 @@ public final class QuorumGroup implements AutoCloseable {
     all.add("--listen-peer-urls=" + peerUrl(i));
     all.addAll(flags);
     all.addAll(List.of(more));
-    Server started = Rowan.member(folders.get(i), ports.get(i), all.toArray(String[]::new));
+    Server started = Rowan.member(directories.get(i), ports.get(i), all.toArray(String[]::new));
     if (i < servers.size()) {
       servers.set(i, started);
     } else {
@@ -240,20 +240,20 @@ public final class QuorumGroup implements AutoCloseable {
    * Adds a member through member {@code at}, starts it, and returns its number once it is ready.
    */
   public int join(int at) {
-    int place = allocatePlace();
-    add(at, place);
-    return place;
+    int slot = allocateSlot();
+    add(at, slot);
+    return slot;
   }
 
   /**
    * Adds a replacement for a removed member. The old member's data must already have been deleted.
    */
-  public void joinAgain(int at, int place) {
-    add(at, place);
+  public void joinAgain(int at, int slot) {
+    add(at, slot);
   }
 
-  private void add(int at, int place) {
-    String url = peerUrl(place);
+  private void add(int at, int slot) {
+    String url = peerUrl(slot);
     MemberAddRequest request = MemberAddRequest.newBuilder().addPeerURLs(url).build();
     String cluster =
         changeMembership(
@@ -261,23 +261,23 @@ public final class QuorumGroup implements AutoCloseable {
                 client -> client.cluster().memberAdd(request),
                 members -> members.stream().anyMatch(one -> one.getPeerURLsList().contains(url)))
             .stream()
-            .map(member -> nameOf(member, place) + "=" + member.getPeerURLs(0))
+            .map(member -> nameOf(member, slot) + "=" + member.getPeerURLs(0))
             .collect(Collectors.joining(","));
-    start(place, "--initial-cluster=" + cluster, "--initial-cluster-state=existing").awaitReady();
+    start(slot, "--initial-cluster=" + cluster, "--initial-cluster-state=existing").awaitReady();
     try (Client client = member(at).client()) {
       var list = MemberListRequest.newBuilder().setLinearizable(true).build();
       assertThat(client.cluster().memberList(list).getMembersList())
           .as("a ready member counts as started")
-          .anyMatch(one -> one.getName().equals("m" + place));
+          .anyMatch(one -> one.getName().equals("m" + slot));
     }
   }
 
-  private static String nameOf(Member member, int place) {
-    return member.getName().isEmpty() ? "m" + place : member.getName();
+  private static String nameOf(Member member, int slot) {
+    return member.getName().isEmpty() ? "m" + slot : member.getName();
   }
 
   /** Waits until all running members have the same hash at the leader's current revision. */
-  public void awaitSame() {
+  public void awaitEqualHashes() {
     long revision = status(leader()).getHeader().getRevision();
     await()
         .atMost(WAIT_MAX)

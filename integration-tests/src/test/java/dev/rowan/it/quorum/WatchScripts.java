@@ -13,7 +13,7 @@ import java.util.List;
 final class WatchScripts {
   private WatchScripts() {}
 
-  static void everywhere(Trio trio) {
+  static void everywhere(ThreeMembers trio) {
     long from = trio.client(0).kv().range(Requests.get("w").build()).getHeader().getRevision() + 1;
     List<WatchSession> watches = new ArrayList<>();
     for (int i = 0; i < trio.size(); i++) {
@@ -46,7 +46,7 @@ final class WatchScripts {
   /**
    * Records each member's hash. All members must have the same hash, and Rowan's must equal etcd's.
    */
-  static void hashes(Trio trio) {
+  static void hashes(ThreeMembers trio) {
     long revision = trio.client(0).kv().range(Requests.get("w").build()).getHeader().getRevision();
     for (int i = 0; i < trio.size(); i++) {
       int at = i;
@@ -61,7 +61,7 @@ final class WatchScripts {
     return Requests.get("w").setSerializable(true).build();
   }
 
-  static String text(Trio trio, Received<WatchResponse> received) {
+  static String text(ThreeMembers trio, Received<WatchResponse> received) {
     return switch (received) {
       case Received.Response<WatchResponse>(WatchResponse message) -> trio.text(message);
       case Received.End<WatchResponse>(var status) ->

@@ -31,7 +31,7 @@ final class Machine implements AutoCloseable {
   private static final Map<String, Integer> PORTS = new HashMap<>();
 
   private final String name;
-  private final Path folder = Server.newFolder("runbook");
+  private final Path dir = Server.newDirectory("runbook");
   private final Path credentials;
   private final Map<String, String> variables = new LinkedHashMap<>();
   private String ip;
@@ -52,19 +52,19 @@ final class Machine implements AutoCloseable {
   }
 
   Path data() {
-    return Path.of(here("DATA"));
+    return Path.of(localize("DATA"));
   }
 
   /**
    * Fills in the runbook's placeholders, and replaces its addresses and directories with local
    * ones.
    */
-  String here(String text) {
+  String localize(String text) {
     String filled =
         text.replaceAll("\\bNAME\\b", name)
             .replaceAll("\\bIP\\b", ip)
             .replaceAll("\\bDATA\\b", "/var/lib/rowan/default.rowan")
-            .replace("/var/lib/rowan", folder.resolve("rowan").toString())
+            .replace("/var/lib/rowan", dir.resolve("rowan").toString())
             .replace("/run/credentials/rowan.service", credentials.toString())
             .replace("/opt/rowan/bin/rowan", Launcher.script().toString());
     return ADDRESS.matcher(filled).replaceAll(address -> "127.0.0.1:" + port(address.group()));
@@ -84,18 +84,19 @@ final class Machine implements AutoCloseable {
   void set(String line) {
     int equals = line.indexOf('=');
     variables.put(
-        line.substring(0, equals), here(line.substring(equals + 1).replaceAll("^\"|\"$", "")));
+        line.substring(0, equals), localize(line.substring(equals + 1).replaceAll("^\"|\"$", "")));
   }
 
   /** Starts the service, and returns without waiting for it to be ready. */
   ServerProcess start() throws IOException {
-    assertThat(runs()).as("%s runs", name).isFalse();
-    Path directory = Path.of(here(unit("WorkingDirectory").replace("%S", "/var/lib")));
+    assertThat(isRunning()).as("%s runs", name).isFalse();
+    Path directory = Path.of(localize(unit("WorkingDirectory").replace("%S", "/var/lib")));
     List<String> command = new ArrayList<>();
-    command.addAll(List.of("sh", "-c", "cd \"$0\" && exec env \"$@\" " + here(unit("ExecStart"))));
+    command.addAll(
+        List.of("sh", "-c", "cd \"$0\" && exec env \"$@\" " + localize(unit("ExecStart"))));
     command.add(Files.createDirectories(directory).toString());
     variables.forEach((variable, value) -> command.add(variable + "=" + value));
-    process = ServerProcess.start(command, folder.resolve("log"));
+    process = ServerProcess.start(command, dir.resolve("log"));
     return process;
   }
 
@@ -107,18 +108,18 @@ final class Machine implements AutoCloseable {
         .orElseThrow();
   }
 
-  boolean runs() {
+  boolean isRunning() {
     return process != null && process.isAlive();
   }
 
   void stop() {
-    if (runs()) {
+    if (isRunning()) {
       assertThat(server().process().terminate()).as("status of %s", name).isZero();
     }
   }
 
   Server server() {
-    return new Server(name, Objects.requireNonNull(process), port(ip + ":2379"), folder);
+    return new Server(name, Objects.requireNonNull(process), port(ip + ":2379"), dir);
   }
 
   @Override

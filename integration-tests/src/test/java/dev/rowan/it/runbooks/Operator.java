@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
  * "On b, then c:", the instructions apply to those members instead.
  */
 final class Operator {
-  private static final Pattern PLACE = Pattern.compile("^On ([^:]+):");
+  private static final Pattern HOST_PREFIX = Pattern.compile("^On ([^:]+):");
   private static final Pattern INSTRUCTION =
       Pattern.compile(
           "(?<wait>Wait for |Repeat )?`(?<code>[^`]+)`|\\]\\(#(?<runbook>[a-z-]+)\\)"
@@ -35,7 +35,7 @@ final class Operator {
 
   private final Runbooks runbooks;
   private final List<Machine> machines;
-  private final Path folder = Server.newFolder("operator");
+  private final Path directory = Server.newDirectory("operator");
   private final Set<Row> followed = new HashSet<>();
 
   /** The output of the last command. */
@@ -68,16 +68,16 @@ final class Operator {
     }
     List<Machine> stopped = named(row.stop());
     stopped.forEach(Machine::stop);
-    Matcher place = PLACE.matcher(row.run());
-    List<Machine> places = place.find() ? named(place.group(1)) : stopped;
-    if (places.isEmpty()) {
-      places = machines.subList(0, 1);
+    Matcher hostPrefix = HOST_PREFIX.matcher(row.run());
+    List<Machine> hosts = hostPrefix.find() ? named(hostPrefix.group(1)) : stopped;
+    if (hosts.isEmpty()) {
+      hosts = machines.subList(0, 1);
     }
     // Run the steps before "Wait for" on all hosts first, because the condition can't be met until
     // every host has run them.
     String[] parts = row.run().split("(?=Wait for `)", 2);
     for (String part : parts) {
-      for (Machine machine : places) {
+      for (Machine machine : hosts) {
         run(part, machine);
       }
     }
@@ -128,7 +128,8 @@ final class Operator {
     } else if (code.contains("systemctl")) {
       throw new IllegalArgumentException("the test has no stand-in for " + code);
     } else {
-      printed = shell(machine.here(code.contains(" ID") ? code.replace("ID", id(machine)) : code));
+      printed =
+          shell(machine.localize(code.contains(" ID") ? code.replace("ID", id(machine)) : code));
     }
   }
 
@@ -142,15 +143,15 @@ final class Operator {
 
   /** Runs a command that must succeed, with etcdctl pointed at the running members. */
   String shell(String command) {
-    ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(folder.toFile());
+    ProcessBuilder shell = new ProcessBuilder("sh", "-c", command).directory(directory.toFile());
     shell.environment().put("ETCDCTL_ENDPOINTS", endpoints());
     return Exec.output(Etcdctl.prepare(shell));
   }
 
   private String endpoints() {
     return machines.stream()
-        .filter(Machine::runs)
-        .map(machine -> machine.here("http://IP:2379"))
+        .filter(Machine::isRunning)
+        .map(machine -> machine.localize("http://IP:2379"))
         .collect(joining(","));
   }
 }

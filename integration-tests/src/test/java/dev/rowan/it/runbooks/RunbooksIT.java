@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 final class RunbooksIT {
   private static final String REPLACE = "replace-a-lost-member";
 
-  private final Path credentials = Server.newFolder("credentials");
+  private final Path credentials = Server.newDirectory("credentials");
   private final Machine a = new Machine("a", "10.0.0.1", credentials);
   private final Machine b = new Machine("b", "10.0.0.2", credentials);
   private final Machine c = new Machine("c", "10.0.0.3", credentials);
@@ -59,7 +59,7 @@ final class RunbooksIT {
     aMemberMoves();
     theMembersChangeToTls();
     operator.follow("upgrade");
-    assertWhole();
+    assertQuorumHealthy();
 
     assertThat(operator.followed()).containsExactlyInAnyOrderElementsOf(runbooks.steps());
   }
@@ -72,18 +72,18 @@ final class RunbooksIT {
     a.start().awaitReady();
     write();
     assertThatThrownBy(
-            () -> operator.shell(b.here("etcdctl member add b --peer-urls=http://IP:2380")))
+            () -> operator.shell(b.localize("etcdctl member add b --peer-urls=http://IP:2380")))
         .hasMessageContaining("--initial-cluster");
 
     operator.follow("from-one-member-to-three");
-    assertWhole();
+    assertQuorumHealthy();
   }
 
   private void aMemberIsDown() throws IOException {
     c.server().process().kill();
 
     operator.follow(runbooks.row(REPLACE, "its data is whole"));
-    assertWhole();
+    assertQuorumHealthy();
   }
 
   private void aMemberHasADamagedLog() throws IOException {
@@ -106,7 +106,7 @@ final class RunbooksIT {
     assertThat(rejected.log()).contains(String.valueOf(file.getFileName()));
 
     operator.follow(runbooks.row(REPLACE, "a damaged file"));
-    assertWhole();
+    assertQuorumHealthy();
   }
 
   private void theMajorityIsLost() throws IOException {
@@ -114,7 +114,7 @@ final class RunbooksIT {
     c.server().process().kill();
 
     operator.follow("when-the-majority-is-lost-for-good");
-    assertWhole();
+    assertQuorumHealthy();
   }
 
   /** The backup was taken from the last surviving member, so it doesn't contain the last write. */
@@ -123,7 +123,7 @@ final class RunbooksIT {
     written.removeLast();
 
     operator.follow("backup-and-restore");
-    assertWhole();
+    assertQuorumHealthy();
   }
 
   private void aMemberMoves() throws IOException {
@@ -131,7 +131,7 @@ final class RunbooksIT {
     c.moveTo("10.0.0.9");
 
     operator.follow("change-a-members-address");
-    assertWhole();
+    assertQuorumHealthy();
   }
 
   private void theMembersChangeToTls() throws IOException {
@@ -141,9 +141,10 @@ final class RunbooksIT {
     Files.move(authority.writeRoot(credentials), credentials.resolve("peers-ca.crt"));
 
     operator.follow("change-to-tls");
-    assertWhole();
+    assertQuorumHealthy();
     for (Machine machine : machines) {
-      assertThat(operator.shell("etcdctl member list")).contains(machine.here("https://IP:2380"));
+      assertThat(operator.shell("etcdctl member list"))
+          .contains(machine.localize("https://IP:2380"));
     }
   }
 
@@ -151,7 +152,7 @@ final class RunbooksIT {
    * Asserts that the quorum has three running members, that each stores all keys, and that a write
    * succeeds.
    */
-  private void assertWhole() {
+  private void assertQuorumHealthy() {
     for (Machine machine : machines) {
       try (Client client = machine.server().client()) {
         assertThat(client.kv().range(Requests.all().build()).getKvsList())
@@ -163,7 +164,8 @@ final class RunbooksIT {
     assertThat(members.lines()).hasSize(3);
     for (Machine machine : machines) {
       assertThat(members)
-          .containsPattern(machine.here("started, NAME, https?://IP:2380, http://IP:2379, false"));
+          .containsPattern(
+              machine.localize("started, NAME, https?://IP:2380, http://IP:2379, false"));
     }
     write();
   }

@@ -13,7 +13,7 @@ final class EtcdSequenceIT extends SequenceContract {
   }
 
   @Override
-  protected int usualSequences() {
+  protected int defaultSequenceCount() {
     return 5;
   }
 }

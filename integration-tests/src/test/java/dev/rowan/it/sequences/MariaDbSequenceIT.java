@@ -13,7 +13,7 @@ final class MariaDbSequenceIT extends SequenceContract {
   }
 
   @Override
-  protected int usualSequences() {
+  protected int defaultSequenceCount() {
     return 5;
   }
 }

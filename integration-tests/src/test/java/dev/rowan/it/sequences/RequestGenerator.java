@@ -39,7 +39,7 @@ final class RequestGenerator {
    * Sets the current revision and the compact revision. Later requests choose revisions near these
    * two.
    */
-  void at(long newRevision, long newCompactRevision) {
+  void setRevisions(long newRevision, long newCompactRevision) {
     revision = newRevision;
     compactRevision = newCompactRevision;
   }
@@ -127,7 +127,7 @@ final class RequestGenerator {
    * Returns a request for RangeStream. A sort target always comes with a sort order, because
    * otherwise etcd's stream is neither ascending nor descending.
    */
-  RangeRequest.Builder streamed() {
+  RangeRequest.Builder rangeForStream() {
     RangeRequest.Builder range = range();
     return range.getSortOrderValue() == 0 ? range.clearSortTarget() : range;
   }

@@ -64,7 +64,7 @@ final class Sequence implements AutoCloseable {
 
   private Optional<String> run(int steps) {
     for (int i = 0; i < steps; i++) {
-      requests.at(revision(), compactRevision);
+      requests.setRevisions(revision(), compactRevision);
       step();
       Optional<String> difference =
           etcd.transcript().difference(subject.name(), subject.transcript());
@@ -88,7 +88,7 @@ final class Sequence implements AutoCloseable {
       var range = requests.range();
       both(side -> side.range(range));
     } else if (kind < 55) {
-      var range = requests.streamed();
+      var range = requests.rangeForStream();
       both(side -> side.rangeStream(range));
     } else if (kind < 80) {
       var txn = requests.txn();
@@ -145,8 +145,8 @@ final class Sequence implements AutoCloseable {
     } else if (!watchers.isEmpty()) {
       settle();
       Watcher watcher = choice.of(watchers);
-      watcher.etcd.shutAll();
-      watcher.subject.shutAll();
+      watcher.etcd.cancelAll();
+      watcher.subject.cancelAll();
     }
   }
 

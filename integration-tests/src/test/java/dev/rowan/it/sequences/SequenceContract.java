@@ -32,12 +32,12 @@ public abstract class SequenceContract {
   protected abstract Server startSubject();
 
   /** Returns the number of sequences to run if {@code -Drowan.sequences} is not set. */
-  protected int usualSequences() {
+  protected int defaultSequenceCount() {
     return 20;
   }
 
   private int sequences() {
-    return Integer.getInteger("rowan.sequences", usualSequences());
+    return Integer.getInteger("rowan.sequences", defaultSequenceCount());
   }
 
   @TestFactory

@@ -35,9 +35,9 @@ final class EtcdRestoreIT {
   private static final long BUMP = 10_000_000;
 
   private static Path snapshot;
-  private static Picture saved;
+  private static VisibleState saved;
 
-  private final Path data = Server.newFolder("restored").resolve("data");
+  private final Path data = Server.newDirectory("restored").resolve("data");
 
   @BeforeAll
   static void save() {
@@ -48,7 +48,7 @@ final class EtcdRestoreIT {
       Tools.etcdctl(etcd, "lease", "grant", "900");
       Tools.etcdctl(etcd, "compact", "" + COMPACTED, "--physical");
       snapshot = Tools.save(etcd);
-      saved = Picture.of(etcd, COMPACTED);
+      saved = VisibleState.of(etcd, COMPACTED);
     }
   }
 
@@ -66,7 +66,7 @@ final class EtcdRestoreIT {
   void restoredDirectoryIsImportedOnlyOnce() {
     Tools.etcdutlRestore(snapshot, data, List.of());
     try (Server rowan = start(data, List.of())) {
-      assertThat(Picture.of(rowan, COMPACTED)).isEqualTo(saved);
+      assertThat(VisibleState.of(rowan, COMPACTED)).isEqualTo(saved);
       Tools.etcdctl(rowan, "put", "later", "1");
       rowan.restart();
       assertThat(revision(rowan)).isEqualTo(REVISION + 1);
@@ -107,13 +107,13 @@ final class EtcdRestoreIT {
   void restoredMembersFormAQuorum() {
     try (QuorumGroup group = QuorumGroup.of(3)) {
       for (int i = 0; i < 3; i++) {
-        Tools.etcdutlRestore(snapshot, group.folder(i).resolve("data"), group.flags(i));
+        Tools.etcdutlRestore(snapshot, group.directory(i).resolve("data"), group.flags(i));
       }
       group.startAll();
-      assertThat(Picture.of(group.member(2), COMPACTED)).isEqualTo(saved);
+      assertThat(VisibleState.of(group.member(2), COMPACTED)).isEqualTo(saved);
       group.put(1, "later", "1");
       group.member(0).killAndStartAgain();
-      group.awaitSame();
+      group.awaitEqualHashes();
       assertThat(Tools.etcdctl(group.member(0), "member", "list").lines()).hasSize(3);
     }
   }
@@ -122,7 +122,7 @@ final class EtcdRestoreIT {
   void directoryAlreadyUsedByEtcdIsNotImported() {
     try (Server etcd = Tools.etcdOver(snapshot)) {
       Etcd.stop(etcd);
-      assertThatThrownBy(() -> start(etcd.folder().resolve("data"), List.of()).close())
+      assertThatThrownBy(() -> start(etcd.directory().resolve("data"), List.of()).close())
           .hasMessageContaining("has the data of an etcd");
     }
   }

@@ -32,7 +32,7 @@ final class FewConnectionsIT {
     server.execute("CREATE ROLE " + user + " LOGIN CREATEDB CONNECTION LIMIT " + limit);
     String endpoint =
         server.newDatabase().replace("postgres@", user + "@").replaceFirst("[^/]*$", user);
-    doesAllItsWork(endpoint + option(limit, known));
+    assertFullyFunctional(endpoint + option(limit, known));
   }
 
   @ParameterizedTest
@@ -42,18 +42,18 @@ final class FewConnectionsIT {
     String user = "few" + limit;
     server.execute("CREATE USER " + user + " WITH MAX_USER_CONNECTIONS " + limit);
     server.execute("GRANT ALL ON *.* TO " + user);
-    doesAllItsWork(server.newDatabase().replace("root@", user + "@") + option(limit, known));
+    assertFullyFunctional(server.newDatabase().replace("root@", user + "@") + option(limit, known));
   }
 
   @Test
   void instanceWorksWithSmallSessionModePooler() {
     String direct = PostgresServer.shared().newDatabase();
     try (PgBouncer bouncer = PgBouncer.inSessionMode(direct, 2)) {
-      doesAllItsWork(bouncer.endpoint(direct) + option(2, true));
+      assertFullyFunctional(bouncer.endpoint(direct) + option(2, true));
     }
   }
 
-  private static void doesAllItsWork(String endpoint) {
+  private static void assertFullyFunctional(String endpoint) {
     Path snapshot;
     try (Server source = Embedded.overSqlite()) {
       Tools.etcdctl(source, "put", "a", "1");

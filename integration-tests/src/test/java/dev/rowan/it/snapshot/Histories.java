@@ -40,12 +40,12 @@ final class Histories {
     history.manyKeys();
     history.everyByte("before");
     history.largeValues('x');
-    history.livesAndLeases();
+    history.recreateKeysAndSwapLeases();
     long compactRevision = history.delete("life");
     history.compact(compactRevision);
     history.everyByte("after");
     history.largeValues('y');
-    history.livesAndLeases();
+    history.recreateKeysAndSwapLeases();
     history.revoke(78);
     history.delete("life");
     return compactRevision;
@@ -55,7 +55,7 @@ final class Histories {
    * Creates, updates and deletes a key, and then compacts. The store ends up empty, but at a later
    * revision.
    */
-  static void writeNothingThatLives(Client client) {
+  static void writeAndCompactDeletedKey(Client client) {
     Histories history = new Histories(client);
     history.send(put("life", "1"));
     history.send(put("life", "2"));
@@ -93,14 +93,14 @@ final class Histories {
     }
   }
 
-  private void largeValues(char filling) {
+  private void largeValues(char bulkLoad) {
     for (int i = 0; i < 4; i++) {
-      ByteString value = ByteString.copyFromUtf8(("" + filling).repeat(LARGE_BYTES + i));
+      ByteString value = ByteString.copyFromUtf8(("" + bulkLoad).repeat(LARGE_BYTES + i));
       send(put("large/" + i % 3, "").setValue(value));
     }
   }
 
-  private void livesAndLeases() {
+  private void recreateKeysAndSwapLeases() {
     for (int i = 0; i < 5; i++) {
       send(put("life", "" + i).setLease(77));
       send(put("life", "" + i).setLease(78));

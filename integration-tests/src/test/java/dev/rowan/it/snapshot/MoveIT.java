@@ -32,7 +32,7 @@ final class MoveIT {
   }
 
   private static String newFile() {
-    return "sqlite://" + Server.newFolder("move").resolve("rowan.db");
+    return "sqlite://" + Server.newDirectory("move").resolve("rowan.db");
   }
 
   /**
@@ -43,8 +43,8 @@ final class MoveIT {
   void storeSurvivesRoundTripThroughImportCopyAndExport() throws Exception {
     String file = newFile();
     String database = PostgresServer.shared().newDatabase();
-    Path exported = Server.newFolder("exported").resolve("snapshot.db");
-    Picture before;
+    Path exported = Server.newDirectory("exported").resolve("snapshot.db");
+    VisibleState before;
     long compactRevision;
     try (Server etcd = Etcd.start()) {
       try (Client client = etcd.client()) {
@@ -52,10 +52,10 @@ final class MoveIT {
       }
       assertThat(Embedded.output("import", "--from", url(etcd), "--endpoint=" + file))
           .contains("imported into ", "HashKV at revision", "matches the source");
-      before = Picture.of(etcd, compactRevision);
+      before = VisibleState.of(etcd, compactRevision);
     }
     try (Server rowan = Embedded.over(file)) {
-      assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
+      assertThat(VisibleState.of(rowan, compactRevision)).isEqualTo(before);
       assertThat(Embedded.failure("copy", file, database)).contains("rowan.db");
     }
     assertThat(Embedded.output("copy", file, database)).contains("copied into postgres://");
@@ -63,10 +63,10 @@ final class MoveIT {
     assertThat(Embedded.output("export", exported.toString(), "--endpoint=" + database))
         .contains("exported to ");
     try (Server rowan = Embedded.over(database)) {
-      assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
+      assertThat(VisibleState.of(rowan, compactRevision)).isEqualTo(before);
     }
     try (Server etcd = Tools.etcdOver(exported)) {
-      assertThat(Picture.of(etcd, compactRevision)).isEqualTo(before);
+      assertThat(VisibleState.of(etcd, compactRevision)).isEqualTo(before);
     }
   }
 
@@ -76,8 +76,8 @@ final class MoveIT {
    */
   @Test
   void importAcceptsHostNameWithUnderscore() throws Exception {
-    Path folder = Server.newFolder("names");
-    Path names = Files.writeString(folder.resolve("hosts"), "127.0.0.1 my_etcd\n");
+    Path directory = Server.newDirectory("names");
+    Path names = Files.writeString(directory.resolve("hosts"), "127.0.0.1 my_etcd\n");
     try (Server etcd = Etcd.start()) {
       List<String> command =
           List.of(
@@ -88,7 +88,7 @@ final class MoveIT {
               "--from=http://my_etcd:" + etcd.port(),
               "--endpoint=" + newFile());
 
-      ServerProcess process = ServerProcess.start(command, folder.resolve("log"));
+      ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
 
       assertThat(process.awaitExit()).as(process.log()).isZero();
     }
@@ -181,7 +181,7 @@ final class MoveIT {
   @Test
   void importAuthenticatesWithClientCertificate() {
     Authority authority = new Authority();
-    Path files = Server.newFolder("certificates");
+    Path files = Server.newDirectory("certificates");
     Path ca = authority.writeRoot(files);
     List<Path> pair = Authority.write(files, "server", authority.server());
     List<Path> own = Authority.write(files, "client", authority.client("mover"));
@@ -247,8 +247,8 @@ final class MoveIT {
 
   @Test
   void failedImportLeavesNoFilesBehind() {
-    Path folder = Server.newFolder("move");
-    Path file = folder.resolve("new").resolve("rowan.db");
+    Path directory = Server.newDirectory("move");
+    Path file = directory.resolve("new").resolve("rowan.db");
 
     assertThat(
             Embedded.failure(
@@ -256,6 +256,6 @@ final class MoveIT {
         .contains("taking a snapshot at http://127.0.0.1:1: ");
 
     assertThat(Files.exists(file.getParent())).isFalse();
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 }

@@ -13,7 +13,7 @@ final class PostgresSnapshotStreamIT extends SnapshotStreamContract {
   }
 
   @Override
-  Path spoolFolder(String endpoint) {
+  Path spoolDirectory(String endpoint) {
     return Path.of(System.getProperty("java.io.tmpdir"));
   }
 }

@@ -43,7 +43,7 @@ final class PredecessorIT {
   private static final String POSTGRES_COLUMNS =
       "id BIGSERIAL PRIMARY KEY, name TEXT COLLATE \"C\", value bytea";
 
-  private static String fails(String... arguments) {
+  private static String startupError(String... arguments) {
     return rejection(Rowan.command(List.of(arguments)));
   }
 
@@ -69,7 +69,7 @@ final class PredecessorIT {
 
   /** Copies a data directory, because a test server deletes its data when it is closed. */
   private static Path copy(Path data) throws IOException {
-    Path copy = Server.newFolder("copy");
+    Path copy = Server.newDirectory("copy");
     try (Stream<Path> files = Files.walk(data)) {
       for (Path file : files.toList()) {
         if (!file.equals(data)) {
@@ -82,41 +82,42 @@ final class PredecessorIT {
 
   @Test
   void startupErrorSuggestsWorkingImportCommandForEtcdData() throws Exception {
-    Path folder = Server.newFolder("etcd");
-    Picture before;
+    Path directory = Server.newDirectory("etcd");
+    VisibleState before;
     long compactRevision;
     Path data;
-    try (Server etcd = Etcd.over(folder, Ports.free())) {
+    try (Server etcd = Etcd.over(directory, Ports.free())) {
       try (Client client = etcd.client()) {
         compactRevision = Histories.write(client);
       }
-      before = Picture.of(etcd, compactRevision);
+      before = VisibleState.of(etcd, compactRevision);
       assertThat(
-              Embedded.failure("import", "--from", folder.resolve("data").toString(), "--name=x"))
+              Embedded.failure(
+                  "import", "--from", directory.resolve("data").toString(), "--name=x"))
           .contains("is in use: stop etcd, or import from its URL");
       Etcd.stop(etcd);
-      data = copy(folder.resolve("data"));
+      data = copy(directory.resolve("data"));
     }
 
-    String rejection = fails("--data-dir=" + data);
+    String rejection = startupError("--data-dir=" + data);
     assertThat(rejection)
         .contains(data + " has the data of an etcd. To import it, run: rowan import");
     assertThat(run(command(rejection))).contains("restored into ");
 
     try (Server rowan = Embedded.over("sqlite://" + data.resolve("rowan.db"))) {
-      assertThat(Picture.of(rowan, compactRevision)).isEqualTo(before);
+      assertThat(VisibleState.of(rowan, compactRevision)).isEqualTo(before);
     }
   }
 
   /** Uses the flags that kubeadm passes: a single member, with --initial-cluster. */
   @Test
   void startupErrorSuggestsWorkingImportCommandForEtcdMember() throws Exception {
-    Path folder = Server.newFolder("etcd");
+    Path directory = Server.newDirectory("etcd");
     Path data;
-    try (Server etcd = Etcd.over(folder, Ports.free())) {
+    try (Server etcd = Etcd.over(directory, Ports.free())) {
       Tools.etcdctl(etcd, "put", "greeting", "hello");
       Etcd.stop(etcd);
-      data = copy(folder.resolve("data"));
+      data = copy(directory.resolve("data"));
     }
     String peer = "http://127.0.0.1:" + Ports.free();
     String[] flags = {
@@ -129,13 +130,13 @@ final class PredecessorIT {
 
     List<String> joining = new ArrayList<>(List.of(flags));
     joining.add("--initial-cluster-state=existing");
-    String rejection = fails(joining.toArray(String[]::new));
+    String rejection = startupError(joining.toArray(String[]::new));
     assertThat(rejection)
         .contains(
             "lists no member other than node1. "
                 + data
                 + " has the data of an etcd. To import it, run:")
-        .contains(String.join(" ", command(fails(flags))));
+        .contains(String.join(" ", command(startupError(flags))));
     assertThat(run(command(rejection))).contains("restored into ");
 
     int port = Ports.free();
@@ -152,12 +153,12 @@ final class PredecessorIT {
 
   @Test
   void importFailsIfEtcdHasChangesOnlyInItsWal() throws Exception {
-    Path folder = Server.newFolder("etcd");
+    Path directory = Server.newDirectory("etcd");
     int peerPort = Ports.free();
-    String endpoint = "--endpoint=sqlite://" + Server.newFolder("killed").resolve("rowan.db");
-    Path data = folder.resolve("data");
-    String log = "--wal-dir=" + folder.resolve("wal");
-    try (Server etcd = Etcd.over(folder, peerPort, "--backend-batch-interval=1h", log)) {
+    String endpoint = "--endpoint=sqlite://" + Server.newDirectory("killed").resolve("rowan.db");
+    Path data = directory.resolve("data");
+    String log = "--wal-dir=" + directory.resolve("wal");
+    try (Server etcd = Etcd.over(directory, peerPort, "--backend-batch-interval=1h", log)) {
       Tools.etcdctl(etcd, "put", "greeting", "hello");
       etcd.process().kill();
 
@@ -175,11 +176,11 @@ final class PredecessorIT {
 
   @Test
   void beginEmptyFlagStartsEmptyStoreDespiteEtcdData() throws Exception {
-    Path data = Server.newFolder("abandoned");
+    Path data = Server.newDirectory("abandoned");
     Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
     int port = Ports.free();
     String url = "http://127.0.0.1:" + port;
-    assertThat(fails("--data-dir=" + data)).contains("has the data of an etcd");
+    assertThat(startupError("--data-dir=" + data)).contains("has the data of an etcd");
 
     ServerProcess process =
         Rowan.command(
@@ -213,7 +214,7 @@ final class PredecessorIT {
               "id BIGINT UNSIGNED AUTO_INCREMENT PRIMARY KEY, name VARCHAR(630) CHARACTER SET ascii,"
                   + " value MEDIUMBLOB";
         };
-    makeKine(connect(endpoint), columns);
+    createKineTable(connect(endpoint), columns);
     return endpoint;
   }
 
@@ -222,7 +223,7 @@ final class PredecessorIT {
    *
    * @param columns the definitions of the columns whose types differ between databases
    */
-  private static void makeKine(Connection database, String columns) throws SQLException {
+  private static void createKineTable(Connection database, String columns) throws SQLException {
     try (database;
         Statement statement = database.createStatement()) {
       statement.execute(
@@ -253,7 +254,7 @@ final class PredecessorIT {
   void startupErrorSuggestsWorkingImportCommandForKineData() throws Exception {
     String endpoint = newKine(Product.POSTGRES) + "?sslmode=disable";
 
-    List<String> command = command(fails("--endpoint=" + endpoint));
+    List<String> command = command(startupError("--endpoint=" + endpoint));
 
     assertThat(command).endsWith("--endpoint", "URL");
     assertThat(run(command.stream().map(word -> word.replace("URL", endpoint)).toList()))
@@ -265,10 +266,10 @@ final class PredecessorIT {
   void kineCommandImportsKineTableInPlace(Product product) throws Exception {
     String database = newKine(product);
 
-    assertThat(fails("--endpoint=" + database))
+    assertThat(startupError("--endpoint=" + database))
         .contains("has the data of a kine. To import it, stop kine and run: rowan import");
 
-    try (Server rowan = inPlaceOfKine(database);
+    try (Server rowan = serveAsKine(database);
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
       assertThat(rowan.process().log())
@@ -290,16 +291,16 @@ final class PredecessorIT {
     String database = newKine(Product.POSTGRES);
     execute(database.toLowerCase(Locale.ROOT), "UPDATE kine SET lease = 3600");
 
-    try (Server rowan = inPlaceOfKine(database + "?idle_in_transaction_session_timeout=8000");
+    try (Server rowan = serveAsKine(database + "?idle_in_transaction_session_timeout=8000");
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
     }
   }
 
-  private static Server inPlaceOfKine(String endpoint, String... variables) {
+  private static Server serveAsKine(String endpoint, String... variables) {
     int port = Ports.free();
     ServerProcess process = startAsKine(endpoint, port, variables).awaitReady();
-    return new Server("kine", process, port, Server.newFolder("kine"));
+    return new Server("kine", process, port, Server.newDirectory("kine"));
   }
 
   private static ServerProcess startAsKine(String endpoint, int port, String... variables) {
@@ -312,19 +313,19 @@ final class PredecessorIT {
             "--endpoint=" + endpoint,
             "--listen-address=127.0.0.1:" + port,
             "--metrics-bind-address=0"));
-    return ServerProcess.start(command, Server.newFolder("kine").resolve("log"));
+    return ServerProcess.start(command, Server.newDirectory("kine").resolve("log"));
   }
 
   /** An operator rolls back to kine for a while, and then starts Rowan again. */
   @Test
   void startupFailsIfKineTableChangedAfterImport() throws Exception {
     String database = PostgresServer.shared().newDatabase();
-    makeKine(PostgresServer.connect(database), POSTGRES_COLUMNS);
-    inPlaceOfKine(database).close();
+    createKineTable(PostgresServer.connect(database), POSTGRES_COLUMNS);
+    serveAsKine(database).close();
     execute(database, "INSERT INTO kine (name, created, deleted) VALUES ('/registry/b', 1, 0)");
 
     assertThat(
-            fails(
+            startupError(
                 "kine",
                 "--endpoint=" + database,
                 "--listen-address=127.0.0.1:" + Ports.free(),
@@ -349,7 +350,7 @@ final class PredecessorIT {
     }
 
     assertThat(
-            fails(
+            startupError(
                 "kine",
                 "--endpoint=" + database,
                 "--listen-address=127.0.0.1:" + Ports.free(),
@@ -359,8 +360,8 @@ final class PredecessorIT {
 
     // The flag is needed only once. The operator's choice is remembered until a client writes to
     // kine again.
-    inPlaceOfKine(database, "ETCD_IGNORE_NEWER_SOURCE=true").close();
-    inPlaceOfKine(database).close();
+    serveAsKine(database, "ETCD_IGNORE_NEWER_SOURCE=true").close();
+    serveAsKine(database).close();
     try (Connection connection = connect(database);
         Statement statement = connection.createStatement()) {
       statement.execute("INSERT INTO kine (name, created, deleted) VALUES ('/registry/b', 1, 0)");
@@ -378,22 +379,22 @@ final class PredecessorIT {
     Connection database = PostgresServer.connect(server + "kubernetes");
     try (Statement statement = database.createStatement()) {
       statement.execute("SET SESSION AUTHORIZATION kine");
-      makeKine(database, POSTGRES_COLUMNS);
+      createKineTable(database, POSTGRES_COLUMNS);
     }
-    try (Server rowan = inPlaceOfKine(kines);
+    try (Server rowan = serveAsKine(kines);
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
     }
 
     // Without the kine subcommand, the same URL refers to the database "rowan".
-    assertThat(fails("--endpoint=" + server))
+    assertThat(startupError("--endpoint=" + server))
         .contains("/kubernetes already contains a store. To use it, add the database's name");
     try (Server rowan = Embedded.over(server + "rowan");
         Client client = rowan.client()) {
       var _ = client.kv().put(Requests.put("k", "of 0.1").build());
     }
     assertThat(
-            fails(
+            startupError(
                 "kine",
                 "--endpoint=" + server,
                 "--listen-address=127.0.0.1:" + Ports.free(),
@@ -401,7 +402,7 @@ final class PredecessorIT {
         .contains("/rowan and ", "/kubernetes both contain a store");
 
     execute(server + "postgres", "DROP DATABASE kubernetes WITH (FORCE)");
-    try (Server rowan = inPlaceOfKine(server);
+    try (Server rowan = serveAsKine(server);
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("of 0.1");
     }
@@ -409,27 +410,27 @@ final class PredecessorIT {
 
   @Test
   void warningIsLoggedWhenBackendChangesBetweenRestarts() throws Exception {
-    Path folder = Server.newFolder("change");
+    Path directory = Server.newDirectory("change");
     String database = "ROWAN_ENDPOINT=" + PostgresServer.shared().newDatabase();
     String warning = "these files belong to another store";
 
-    assertThat(logOfAStart(folder)).doesNotContain(warning);
-    assertThat(logOfAStart(folder, "ETCD_DATA_DIR=other")).contains(warning);
-    assertThat(logOfAStart(folder, "ETCD_NAME=one", database))
+    assertThat(startupLog(directory)).doesNotContain(warning);
+    assertThat(startupLog(directory, "ETCD_DATA_DIR=other")).contains(warning);
+    assertThat(startupLog(directory, "ETCD_NAME=one", database))
         .contains(warning, "default.rowan/rowan.db");
-    assertThat(logOfAStart(folder, "ETCD_NAME=one", database)).doesNotContain(warning);
-    assertThat(logOfAStart(folder, "ETCD_NAME=one", "ETCD_BEGIN_EMPTY=true"))
+    assertThat(startupLog(directory, "ETCD_NAME=one", database)).doesNotContain(warning);
+    assertThat(startupLog(directory, "ETCD_NAME=one", "ETCD_BEGIN_EMPTY=true"))
         .doesNotContain(warning);
-    assertThat(logOfAStart(folder, "ETCD_NAME=one")).contains(warning, "one.rowan/last-served");
+    assertThat(startupLog(directory, "ETCD_NAME=one")).contains(warning, "one.rowan/last-served");
   }
 
-  private static String logOfAStart(Path folder, String... variables) {
+  private static String startupLog(Path directory, String... variables) {
     int port = Ports.free();
     String[] all =
         Stream.concat(
                 Stream.of("ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:" + port), Stream.of(variables))
             .toArray(String[]::new);
-    try (ServerProcess process = in(folder, Launcher.script(), all).awaitReady();
+    try (ServerProcess process = startIn(directory, Launcher.script(), all).awaitReady();
         Client client = Client.connect(port)) {
       var _ = client.kv().put(Requests.put("k", "v").build());
       assertThat(process.terminate()).isZero();
@@ -449,32 +450,36 @@ final class PredecessorIT {
   /** When kine is started without arguments, it stores its data in the working directory. */
   @Test
   void emptyStoreIsNotCreatedIfKineDefaultFileExists() throws Exception {
-    Path folder = Server.newFolder("kine");
-    Path file = Files.createDirectory(folder.resolve("db")).resolve("state.db");
-    makeKine(
+    Path directory = Server.newDirectory("kine");
+    Path file = Files.createDirectory(directory.resolve("db")).resolve("state.db");
+    createKineTable(
         DriverManager.getConnection("jdbc:sqlite:" + file),
         "id INTEGER PRIMARY KEY AUTOINCREMENT, name INTEGER, value BLOB");
     int port = Ports.free();
     String url = "http://127.0.0.1:" + port;
 
-    assertThat(rejection(in(folder, Launcher.script(), "ETCD_LISTEN_CLIENT_URLS=" + url)))
+    assertThat(rejection(startIn(directory, Launcher.script(), "ETCD_LISTEN_CLIENT_URLS=" + url)))
         .contains("./db/state.db has the data of a kine. To import it, stop kine and run: rowan")
         .contains("add --begin-empty");
 
-    Path kine = Files.createSymbolicLink(folder.resolve("kine"), Launcher.script());
+    Path kine = Files.createSymbolicLink(directory.resolve("kine"), Launcher.script());
     ServerProcess process =
-        in(folder, kine, "KINE_LISTEN_ADDRESS=127.0.0.1:" + port, "KINE_METRICS_BIND_ADDRESS=0");
-    try (Server rowan = new Server("kine", process.awaitReady(), port, folder);
+        startIn(
+            directory,
+            kine,
+            "KINE_LISTEN_ADDRESS=127.0.0.1:" + port,
+            "KINE_METRICS_BIND_ADDRESS=0");
+    try (Server rowan = new Server("kine", process.awaitReady(), port, directory);
         Client client = rowan.client()) {
       assertThat(values(client)).containsExactly("one");
     }
   }
 
   /** Starts an executable in the given working directory, without arguments. */
-  private static ServerProcess in(Path folder, Path program, String... variables) {
-    List<String> command = new ArrayList<>(List.of("env", "-C", folder.toString()));
+  private static ServerProcess startIn(Path directory, Path program, String... variables) {
+    List<String> command = new ArrayList<>(List.of("env", "-C", directory.toString()));
     command.addAll(List.of(variables));
     command.add(program.toString());
-    return ServerProcess.start(command, folder.resolve("log"));
+    return ServerProcess.start(command, directory.resolve("log"));
   }
 }

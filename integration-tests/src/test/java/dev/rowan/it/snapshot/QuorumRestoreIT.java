@@ -25,16 +25,16 @@ import org.junit.jupiter.api.Test;
 final class QuorumRestoreIT {
   private static final int KEYS = 50;
   private static final long COMPACTED = 20;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
   void restoredMembersServeSnapshotAndReplicateItToNewMember() {
     Path snapshot;
-    Picture before;
+    VisibleState before;
     try (Server etcd = Etcd.start()) {
       write(etcd);
       snapshot = Tools.save(etcd);
-      before = Picture.of(etcd, COMPACTED);
+      before = VisibleState.of(etcd, COMPACTED);
     }
     try (QuorumGroup group = QuorumGroup.of(3)) {
       for (int i = 0; i < 3; i++) {
@@ -43,20 +43,22 @@ final class QuorumRestoreIT {
       }
       group.startAll();
       for (int i = 0; i < 3; i++) {
-        assertThat(Picture.of(group.member(i), COMPACTED)).as("member %s", i).isEqualTo(before);
+        assertThat(VisibleState.of(group.member(i), COMPACTED))
+            .as("member %s", i)
+            .isEqualTo(before);
       }
-      group.awaitSame();
+      group.awaitEqualHashes();
       group.put(1, "after", "1");
 
       int fourth = group.join(group.leader());
 
       group.put(fourth, "by the fourth", "1");
-      group.awaitSame();
+      group.awaitEqualHashes();
       try (Client client = group.member(fourth).client()) {
         assertThat(client.kv().range(Requests.get("key-7").build()).getKvsCount()).isEqualTo(1);
       }
       group.member(0).killAndStartAgain();
-      group.awaitSame();
+      group.awaitEqualHashes();
     }
   }
 
@@ -75,7 +77,7 @@ final class QuorumRestoreIT {
       awaitWaiting(group.start(2));
 
       group.kill(1);
-      QuorumGroup.delete(group.folder(1).resolve("data"));
+      QuorumGroup.delete(group.directory(1).resolve("data"));
       Embedded.output(restore(group, snapshot, 1));
       group.start(1);
 
@@ -85,7 +87,7 @@ final class QuorumRestoreIT {
           assertThat(client.kv().range(Requests.get("a").build()).getKvsCount()).isEqualTo(1);
         }
       }
-      group.awaitSame();
+      group.awaitEqualHashes();
     }
   }
 
@@ -115,7 +117,7 @@ final class QuorumRestoreIT {
 
   private static void awaitWaiting(ServerProcess member) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> member.log().contains("another member has data and this one has none"));
     assertThat(member.log()).doesNotContain("ready to serve");
   }
@@ -133,7 +135,7 @@ final class QuorumRestoreIT {
   }
 
   private static String[] restore(QuorumGroup group, Path snapshot, int i) {
-    String endpoint = "sqlite://" + group.folder(i).resolve("data").resolve("rowan.db");
+    String endpoint = "sqlite://" + group.directory(i).resolve("data").resolve("rowan.db");
     return Tools.restore(snapshot, endpoint, group.flags(i).toArray(String[]::new));
   }
 

@@ -36,7 +36,7 @@ abstract class RestoreContract {
   /**
    * Once the target has grown by this many bytes, the restore is in progress but far from complete.
    */
-  private static final long UNDER_WAY_BYTES = 8L << 20;
+  private static final long IN_PROGRESS_BYTES = 8L << 20;
 
   /** Returns the endpoint of a new, empty store. */
   abstract String newStore();
@@ -90,11 +90,11 @@ abstract class RestoreContract {
    * Asserts that the same users have the same permissions after a restore, and that they must log
    * in again (A-1, A-13, A-14).
    */
-  private void assertAuthGoesThrough(Server source) throws Exception {
+  private void assertAuthSurvivesRestore(Server source) throws Exception {
     enableAuth(source);
     List<String> before = accounts(source);
     assertThat(before.getFirst()).contains("true");
-    Path snapshot = Server.newFolder("snapshot").resolve("snapshot.db");
+    Path snapshot = Server.newDirectory("snapshot").resolve("snapshot.db");
     asRoot(source, "snapshot", "save", snapshot.toString());
     try (Client client = source.client()) {
       String token = login(client);
@@ -119,14 +119,14 @@ abstract class RestoreContract {
   @Test
   void authStaysEnabledAfterRestoringEtcdSnapshot() throws Exception {
     try (Server etcd = Etcd.start("--bcrypt-cost=4")) {
-      assertAuthGoesThrough(etcd);
+      assertAuthSurvivesRestore(etcd);
     }
   }
 
   @Test
   void authStaysEnabledAfterRestoringRowanSnapshot() throws Exception {
     try (Server rowan = Embedded.over(newStore(), "--bcrypt-cost=4")) {
-      assertAuthGoesThrough(rowan);
+      assertAuthSurvivesRestore(rowan);
     }
   }
 
@@ -175,7 +175,7 @@ abstract class RestoreContract {
           .atMost(Duration.ofSeconds(60))
           .pollInterval(Duration.ofMillis(2))
           .failFast("it ended before", () -> !restoring.isAlive())
-          .until(() -> bytes(endpoint) > before + UNDER_WAY_BYTES);
+          .until(() -> bytes(endpoint) > before + IN_PROGRESS_BYTES);
       restoring.kill();
       assertThat(restoring.log()).isEmpty();
     }

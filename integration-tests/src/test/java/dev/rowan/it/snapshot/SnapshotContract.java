@@ -36,7 +36,7 @@ import org.junit.jupiter.api.TestInstance.Lifecycle;
 abstract class SnapshotContract {
   private Server etcd;
   private long compactRevision;
-  private Picture expected;
+  private VisibleState expected;
 
   /** Returns the endpoint of a new, empty store. */
   abstract String newStore();
@@ -47,7 +47,7 @@ abstract class SnapshotContract {
     try (Client client = etcd.client()) {
       compactRevision = Histories.write(client);
     }
-    expected = Picture.of(etcd, compactRevision);
+    expected = VisibleState.of(etcd, compactRevision);
   }
 
   @AfterAll
@@ -67,23 +67,23 @@ abstract class SnapshotContract {
   void etcdRestoresRowansSnapshot() {
     try (Server rowan = rowanWithTheHistory();
         Server restored = Tools.etcdOver(Tools.save(rowan))) {
-      assertThat(Picture.of(rowan, compactRevision)).isEqualTo(expected);
-      assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
+      assertThat(VisibleState.of(rowan, compactRevision)).isEqualTo(expected);
+      assertThat(VisibleState.of(restored, compactRevision)).isEqualTo(expected);
       assertThat(hashes(restored)).isEqualTo(hashes(etcd));
-      assertGoesOn(restored);
+      assertWritableAfterRestore(restored);
     }
   }
 
   @Test
   void rowanRestoresEtcdsSnapshot() {
     try (Server restored = Tools.rowanOver(Tools.save(etcd), newStore())) {
-      assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
-      assertThat(identity(restored)).isNotEqualTo(identity(etcd));
+      assertThat(VisibleState.of(restored, compactRevision)).isEqualTo(expected);
+      assertThat(clusterId(restored)).isNotEqualTo(clusterId(etcd));
       try (Server back = Tools.etcdOver(Tools.save(restored))) {
-        assertThat(Picture.of(back, compactRevision)).isEqualTo(expected);
+        assertThat(VisibleState.of(back, compactRevision)).isEqualTo(expected);
         assertThat(hashes(back)).isEqualTo(hashes(etcd));
       }
-      assertGoesOn(restored);
+      assertWritableAfterRestore(restored);
     }
   }
 
@@ -91,10 +91,10 @@ abstract class SnapshotContract {
   void rowanRestoresRowansSnapshot() {
     try (Server rowan = rowanWithTheHistory();
         Server restored = Rowan.over(Tools.restored(Tools.save(rowan), newStore()))) {
-      assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
-      assertThat(identity(restored)).isNotEqualTo(identity(rowan));
+      assertThat(VisibleState.of(restored, compactRevision)).isEqualTo(expected);
+      assertThat(clusterId(restored)).isNotEqualTo(clusterId(rowan));
       restored.killAndStartAgain();
-      assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
+      assertThat(VisibleState.of(restored, compactRevision)).isEqualTo(expected);
     }
   }
 
@@ -102,7 +102,7 @@ abstract class SnapshotContract {
    * Returns the cluster ID. A restore must change it, so that clients can't mistake the restored
    * store for the original (C-6).
    */
-  private static long identity(Server server) {
+  private static long clusterId(Server server) {
     try (Client client = server.client()) {
       return client
           .maintenance()
@@ -134,7 +134,7 @@ abstract class SnapshotContract {
    * Asserts that the store continues with the next revision, and that the next compaction removes
    * only obsolete rows.
    */
-  private void assertGoesOn(Server server) {
+  private void assertWritableAfterRestore(Server server) {
     long newest = expected.history().keySet().stream().max(Long::compare).orElseThrow();
     try (Client client = server.client()) {
       long next = client.kv().put(Requests.put("next", "1").build()).getHeader().getRevision();
@@ -160,7 +160,7 @@ abstract class SnapshotContract {
         Server rowan = Embedded.over(newStore())) {
       for (Server server : List.of(oracle, rowan)) {
         try (Client client = server.client()) {
-          Histories.writeNothingThatLives(client);
+          Histories.writeAndCompactDeletedKey(client);
         }
       }
       Path snapshot = Tools.save(rowan);
@@ -262,7 +262,7 @@ abstract class SnapshotContract {
     byte[] zeros = Arrays.copyOf(whole, whole.length - 32);
     Arrays.fill(zeros, zeros.length / 3, zeros.length, (byte) 0);
     Files.write(overwritten, zeros);
-    Path copied = etcd.folder().resolve("data").resolve("member").resolve("snap").resolve("db");
+    Path copied = etcd.directory().resolve("data").resolve("member").resolve("snap").resolve("db");
     String store = newStore();
 
     assertRejected(damagedFile, store, "is damaged: its SHA-256 is");
@@ -271,7 +271,7 @@ abstract class SnapshotContract {
     assertRejected(overwritten, store, "damaged", "--skip-hash-check");
     assertRejected(copied, store, "--skip-hash-check to restore such a copy");
     try (Server restored = Tools.rowanOver(snapshot, store)) {
-      assertThat(Picture.of(restored, compactRevision)).isEqualTo(expected);
+      assertThat(VisibleState.of(restored, compactRevision)).isEqualTo(expected);
     }
     // Run the command in a separate process, to check that it prints the error message without any
     // log lines.

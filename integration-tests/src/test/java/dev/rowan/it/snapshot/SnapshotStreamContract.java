@@ -47,7 +47,7 @@ abstract class SnapshotStreamContract {
   abstract String newStore();
 
   /** Returns the directory in which the server spools a snapshot while sending it. */
-  abstract Path spoolFolder(String endpoint);
+  abstract Path spoolDirectory(String endpoint);
 
   @Test
   void snapshotMessagesMatchEtcdFormat() throws Exception {
@@ -96,7 +96,7 @@ abstract class SnapshotStreamContract {
           Path snapshot = Tools.save(server);
           try (Server restored = Tools.rowanOver(snapshot, newStore());
               Client reader = restored.client()) {
-            assertOneState(reader);
+            assertConsistent(reader);
           }
         }
       } finally {
@@ -125,7 +125,7 @@ abstract class SnapshotStreamContract {
         .getRevision();
   }
 
-  private static void assertOneState(Client client) {
+  private static void assertConsistent(Client client) {
     RangeResponse now = client.kv().range(Requests.range("pair/", "pair0").build());
     assertThat(now.getCount()).isEqualTo(2);
     assertThat(now.getKvs(0).getValue()).isEqualTo(now.getKvs(1).getValue());
@@ -205,7 +205,7 @@ abstract class SnapshotStreamContract {
   }
 
   private List<Path> spooled(String store) throws IOException {
-    try (Stream<Path> files = Files.list(spoolFolder(store))) {
+    try (Stream<Path> files = Files.list(spoolDirectory(store))) {
       return files.filter(file -> file.toString().contains("rowan-snapshot")).toList();
     }
   }

@@ -156,9 +156,9 @@ final class SourceChangesIT {
 
   @Test
   void sourceRestoredWithBumpedRevisionDoesNotOverwriteMirror() {
-    Path folder = Server.newFolder("restored");
-    String snapshot = folder.resolve("snapshot").toString();
-    Path data = folder.resolve("data");
+    Path directory = Server.newDirectory("restored");
+    String snapshot = directory.resolve("snapshot").toString();
+    Path data = directory.resolve("data");
     try (Server etcd = etcd();
         Server rowan = Rowan.overSqlite(TakeoverIT.follow(etcd));
         Client client = rowan.client()) {
@@ -243,7 +243,7 @@ final class SourceChangesIT {
   }
 
   private static ServerProcess proxy(Server target, int port) {
-    Path folder = Server.newFolder("proxy");
+    Path directory = Server.newDirectory("proxy");
     List<String> command =
         List.of(
             GoBinaries.path(GoProgram.ETCD).toString(),
@@ -251,8 +251,8 @@ final class SourceChangesIT {
             "start",
             "--endpoints=127.0.0.1:" + target.port(),
             "--listen-addr=127.0.0.1:" + port,
-            "--data-dir=" + folder);
-    return ServerProcess.start(command, folder.resolve("proxy.log"), "started gRPC proxy")
+            "--data-dir=" + directory);
+    return ServerProcess.start(command, directory.resolve("proxy.log"), "started gRPC proxy")
         .awaitReady();
   }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 final class SqliteRestoreIT extends RestoreContract {
   @Override
   String newStore() {
-    return "sqlite://" + Server.newFolder("rowan-sqlite").resolve("rowan.db");
+    return "sqlite://" + Server.newDirectory("rowan-sqlite").resolve("rowan.db");
   }
 
   @Override

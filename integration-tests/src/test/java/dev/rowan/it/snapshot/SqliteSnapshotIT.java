@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Test;
 final class SqliteSnapshotIT extends SnapshotContract {
   @Override
   String newStore() {
-    return "sqlite://" + Server.newFolder("rowan-sqlite").resolve("rowan.db");
+    return "sqlite://" + Server.newDirectory("rowan-sqlite").resolve("rowan.db");
   }
 
   /** etcd 3.6 refuses to start on data with a newer storage version. */
   @Test
   void snapshotHasStorageVersionThatOlderEtcdAccepts() {
     try (Server rowan = Embedded.overSqlite()) {
-      String file = rowan.folder().resolve("snapshot").toString();
+      String file = rowan.directory().resolve("snapshot").toString();
       Tools.etcdctl(rowan, "snapshot", "save", file);
 
       Program status =

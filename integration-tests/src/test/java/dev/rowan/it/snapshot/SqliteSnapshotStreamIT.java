@@ -9,11 +9,11 @@ import java.nio.file.Path;
 final class SqliteSnapshotStreamIT extends SnapshotStreamContract {
   @Override
   String newStore() {
-    return "sqlite://" + Server.newFolder("rowan-sqlite").resolve("rowan.db");
+    return "sqlite://" + Server.newDirectory("rowan-sqlite").resolve("rowan.db");
   }
 
   @Override
-  Path spoolFolder(String endpoint) {
+  Path spoolDirectory(String endpoint) {
     return Path.of(endpoint.substring("sqlite://".length())).resolveSibling("");
   }
 }

@@ -57,19 +57,19 @@ final class StoredFormatsIT {
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void sqliteDataFromEarlierReleaseIsPreserved(int format) throws IOException {
-    Path folder = Server.newFolder("format-" + format);
-    unpack(format, "sqlite.zip", folder);
-    assertOpens(format, "sqlite://" + folder.resolve("rowan.db"));
+    Path directory = Server.newDirectory("format-" + format);
+    unpack(format, "sqlite.zip", directory);
+    assertOpens(format, "sqlite://" + directory.resolve("rowan.db"));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void quorumDataFromEarlierReleaseIsPreserved(int format) throws IOException {
-    Path folder = Server.newFolder("format-" + format);
-    unpack(format, "quorum.zip", folder);
+    Path directory = Server.newDirectory("format-" + format);
+    unpack(format, "quorum.zip", directory);
     assertOpens(
         format,
-        "sqlite://" + folder.resolve("rowan.db"),
+        "sqlite://" + directory.resolve("rowan.db"),
         "--name=a",
         "--initial-cluster=a=http://127.0.0.1:23801",
         "--initial-advertise-peer-urls=http://127.0.0.1:23801",
@@ -98,12 +98,12 @@ final class StoredFormatsIT {
 
   @Test
   void mirrorDataInOldFormatIsReadableWithoutItsSource() throws IOException {
-    Path folder = Server.newFolder("format-101");
-    unpack(101, "sqlite.zip", folder);
+    Path directory = Server.newDirectory("format-101");
+    unpack(101, "sqlite.zip", directory);
 
     try (Server server =
         Embedded.over(
-            "sqlite://" + folder.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
+            "sqlite://" + directory.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
       // The old file doesn't list the source's members. A refused connection to one URL therefore
       // doesn't prove that the whole source is stopped.
       assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
@@ -119,7 +119,7 @@ final class StoredFormatsIT {
       try (Server server = Embedded.over(endpoint, flags)) {
         assertThat(Tools.etcdctl(server, ROOT, "get", "/registry/a", "--rev=9"))
             .isEqualTo("/registry/a\nsecond\n");
-        assertWhole(server, 11, FIRST_HASH, "fourth");
+        assertIntact(server, 11, FIRST_HASH, "fourth");
       }
     }
     String[] keeping = Stream.concat(Stream.of(flags), Stream.of(RETENTION)).toArray(String[]::new);
@@ -128,7 +128,7 @@ final class StoredFormatsIT {
         // The upgrade has only just added the tables of format 2 to this store.
         assertThat(Tools.etcdctl(server, ROOT, "compact", "12", "--physical")).contains("12");
       } else {
-        assertWhole(server, 12, SECOND_HASH, "fifth");
+        assertIntact(server, 12, SECOND_HASH, "fifth");
       }
       assertThat(Embedded.output("show", "/registry/a", "--at=9", endpoints(server), ROOT))
           .contains("second");
@@ -136,7 +136,7 @@ final class StoredFormatsIT {
   }
 
   /** Checks the keys, the lease and the users, and writes the next revision. */
-  private static void assertWhole(Server server, int revision, String hash, String value) {
+  private static void assertIntact(Server server, int revision, String hash, String value) {
     assertThat(Tools.etcdctl(server, ROOT, "endpoint", "hashkv", "--write-out=json"))
         .contains("\"revision\":" + revision, hash);
     assertThat(Tools.etcdctl(server, ROOT, "lease", "timetolive", "4d", "--keys"))

@@ -21,21 +21,21 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Backup
 final class StrayServiceIT {
   @Test
-  void kineCommandFindsStoreDespiteUnreachableLibpqService(@TempDir Path folder)
+  void kineCommandFindsStoreDespiteUnreachableLibpqService(@TempDir Path directory)
       throws Exception {
-    Path services = Files.writeString(folder.resolve("services"), "[s]\nhost=" + folder);
+    Path services = Files.writeString(directory.resolve("services"), "[s]\nhost=" + directory);
     try (PostgresServer postgres = PostgresServer.start()) {
       String endpoint = "postgres://postgres@:" + postgres.port();
-      logOfAStart(endpoint);
+      startupLog(endpoint);
 
-      String log = logOfAStart(endpoint + "?service=s&servicefile=" + services);
+      String log = startupLog(endpoint + "?service=s&servicefile=" + services);
 
       assertThat(log)
           .contains("the store is at postgres://localhost:" + postgres.port() + "/kubernetes");
     }
   }
 
-  private static String logOfAStart(String endpoint) {
+  private static String startupLog(String endpoint) {
     int port = Ports.free();
     ServerProcess process =
         Rowan.command(
@@ -44,7 +44,8 @@ final class StrayServiceIT {
                 "--endpoint=" + endpoint,
                 "--listen-address=127.0.0.1:" + port,
                 "--metrics-bind-address=0"));
-    try (Server rowan = new Server("kine", process.awaitReady(), port, Server.newFolder("kine"))) {
+    try (Server rowan =
+        new Server("kine", process.awaitReady(), port, Server.newDirectory("kine"))) {
       return rowan.process().log();
     }
   }

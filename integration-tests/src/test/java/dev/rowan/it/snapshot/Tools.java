@@ -35,7 +35,7 @@ final class Tools {
    * status}.
    */
   static Path save(Server server) {
-    Path file = Server.newFolder("snapshot").resolve("snapshot.db");
+    Path file = Server.newDirectory("snapshot").resolve("snapshot.db");
     etcdctl(server, "snapshot", "save", file.toString());
     run(GoProgram.ETCDUTL, List.of("snapshot", "status", file.toString()));
     return file;
@@ -51,7 +51,7 @@ final class Tools {
 
   /** Runs {@code etcdutl snapshot restore}, and starts an etcd server on the restored directory. */
   static Server etcdOver(Path snapshot, String... flags) {
-    Path folder = Server.newFolder("etcd");
+    Path directory = Server.newDirectory("etcd");
     int peerPort = Ports.free();
     String peerUrl = "http://127.0.0.1:" + peerPort;
     List<String> restore =
@@ -61,8 +61,8 @@ final class Tools {
                 "--initial-cluster=oracle=" + peerUrl,
                 "--initial-advertise-peer-urls=" + peerUrl));
     restore.addAll(List.of(flags));
-    etcdutlRestore(snapshot, folder.resolve("data"), restore);
-    return Etcd.over(folder, peerPort);
+    etcdutlRestore(snapshot, directory.resolve("data"), restore);
+    return Etcd.over(directory, peerPort);
   }
 
   /** Runs {@code rowan restore}, and starts Rowan on the restored store. */

@@ -1,6 +1,6 @@
 package dev.rowan.it.tls;
 
-import dev.rowan.harness.Required;
+import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.GoBinaries;
 import dev.rowan.it.GoProgram;
@@ -16,9 +16,10 @@ final class EtcdTlsTableIT extends TlsTableContract {
   }
 
   @BeforeEach
-  void namesCanBeGiven() {
-    if (run(named("true")).awaitExit() != 0) {
-      throw Required.missing("this user cannot give a process its own /etc/hosts with unshare -rm");
+  void requireMountNamespaces() {
+    if (run(withHostsFile("true")).awaitExit() != 0) {
+      throw RequiredPrograms.missing(
+          "this user cannot give a process its own /etc/hosts with unshare -rm");
     }
   }
 
@@ -26,7 +27,7 @@ final class EtcdTlsTableIT extends TlsTableContract {
    * Wraps a command so that it uses the test's hosts file. Go has no setting for that file, so the
    * process runs in its own mount namespace.
    */
-  private List<String> named(String... command) {
+  private List<String> withHostsFile(String... command) {
     String script = "mount --bind \"$0\" /etc/hosts && exec \"$@\"";
     List<String> whole =
         new ArrayList<>(List.of("unshare", "-rm", "sh", "-c", script, hosts.toString()));
@@ -36,12 +37,12 @@ final class EtcdTlsTableIT extends TlsTableContract {
 
   @Override
   List<String> server() {
-    return named(GoBinaries.path(GoProgram.ETCD).toString(), "--unsafe-no-fsync");
+    return withHostsFile(GoBinaries.path(GoProgram.ETCD).toString(), "--unsafe-no-fsync");
   }
 
   @Override
   List<String> client(String url) {
-    return named(etcdctl(url));
+    return withHostsFile(etcdctl(url));
   }
 
   private String[] etcdctl(String url) {

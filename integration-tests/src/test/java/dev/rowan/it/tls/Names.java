@@ -1,6 +1,6 @@
 package dev.rowan.it.tls;
 
-import static dev.rowan.it.tls.Draft.leaf;
+import static dev.rowan.it.tls.CertificateDraft.leaf;
 import static dev.rowan.it.tls.Row.IN;
 import static dev.rowan.it.tls.Row.OUT;
 
@@ -42,12 +42,12 @@ final class Names {
           "[fd00::2]");
 
   /** The host name in a URL, and the certificate that the server at that URL presents. */
-  record Dialled(String host, Draft certificate) {}
+  record Dialled(String host, CertificateDraft certificate) {}
 
   private Names() {}
 
   /** Returns the values of server_name (SNI) to send in a handshake. */
-  static List<Row<String>> sent() {
+  static List<Row<String>> serverNames() {
     return List.of(
         new Row<>("etcd_1", "etcd_1", IN),
         new Row<>(COMPOSE, COMPOSE, IN),
@@ -66,29 +66,32 @@ final class Names {
    * Returns the certificates to present to a server that requires one of the names in {@link
    * #ALLOWED}.
    */
-  static List<Row<Draft>> allowed() {
+  static List<Row<CertificateDraft>> allowed() {
     return List.of(
-        new Row<>(COMPOSE, leaf().also("DNS:" + COMPOSE), IN),
-        new Row<>(ISTIO, leaf().also("DNS:" + ISTIO), IN),
-        new Row<>(POD, leaf().also("DNS:" + POD), IN),
-        new Row<>("253 characters", leaf().also("DNS:" + LONG), IN),
-        new Row<>("other case", leaf().also("DNS:uPPER.example"), IN),
-        new Row<>("final dot in the flag", leaf().also("DNS:dot.example"), IN),
-        new Row<>("final dot in both", leaf().also("DNS:dot.example."), IN),
-        new Row<>("final dot in the certificate", leaf().also("DNS:upper.example."), OUT),
-        new Row<>("wildcard", leaf().also("DNS:*.b.svc"), IN),
-        new Row<>("wildcard for an underscore", leaf().also("DNS:*.project_default"), IN),
-        new Row<>("wildcard for two labels", leaf().also("DNS:*.svc"), OUT),
-        new Row<>("wildcard in a label", leaf().also("DNS:a*.b.svc"), OUT),
-        new Row<>("IPv6", leaf().also("IP:fd00:0:0:0:0:0:0:1"), IN),
-        new Row<>("IPv6, brackets in the flag", leaf().also("IP:fd00::2"), IN),
-        new Row<>("IPv6 as a DNS name", leaf().also("DNS:fd00::1"), OUT),
-        new Row<>("beside a URI without a scheme", leaf().also("URI:x", "DNS:a.b.svc"), IN),
+        new Row<>(COMPOSE, leaf().additionalNames("DNS:" + COMPOSE), IN),
+        new Row<>(ISTIO, leaf().additionalNames("DNS:" + ISTIO), IN),
+        new Row<>(POD, leaf().additionalNames("DNS:" + POD), IN),
+        new Row<>("253 characters", leaf().additionalNames("DNS:" + LONG), IN),
+        new Row<>("other case", leaf().additionalNames("DNS:uPPER.example"), IN),
+        new Row<>("final dot in the flag", leaf().additionalNames("DNS:dot.example"), IN),
+        new Row<>("final dot in both", leaf().additionalNames("DNS:dot.example."), IN),
+        new Row<>(
+            "final dot in the certificate", leaf().additionalNames("DNS:upper.example."), OUT),
+        new Row<>("wildcard", leaf().additionalNames("DNS:*.b.svc"), IN),
+        new Row<>(
+            "wildcard for an underscore", leaf().additionalNames("DNS:*.project_default"), IN),
+        new Row<>("wildcard for two labels", leaf().additionalNames("DNS:*.svc"), OUT),
+        new Row<>("wildcard in a label", leaf().additionalNames("DNS:a*.b.svc"), OUT),
+        new Row<>("IPv6", leaf().additionalNames("IP:fd00:0:0:0:0:0:0:1"), IN),
+        new Row<>("IPv6, brackets in the flag", leaf().additionalNames("IP:fd00::2"), IN),
+        new Row<>("IPv6 as a DNS name", leaf().additionalNames("DNS:fd00::1"), OUT),
+        new Row<>(
+            "beside a URI without a scheme", leaf().additionalNames("URI:x", "DNS:a.b.svc"), IN),
         new Row<>("only the common name", leaf().subject("CN=a.b.svc"), OUT));
   }
 
   /** Returns the certificates to present as a member that connects from 127.0.0.1. */
-  static List<Row<Draft>> callers() {
+  static List<Row<CertificateDraft>> callers() {
     return List.of(
         new Row<>("another address", leaf().names("IP:127.0.0.3"), OUT),
         new Row<>("a name of another address", leaf().names("DNS:elsewhere.example"), OUT),

@@ -37,7 +37,7 @@ final class RowanTlsTableIT extends TlsTableContract {
     LiveEtcd connection =
         LiveEtcd.connect(
             new LiveSource(URI.create(url), trusted, null, null, null, ByteString.EMPTY));
-    Thread.ofVirtual().start(connection::answers);
+    Thread.ofVirtual().start(connection::isResponsive);
     return connection;
   }
 

@@ -1,6 +1,6 @@
 package dev.rowan.it.tls;
 
-import static dev.rowan.it.tls.Draft.leaf;
+import static dev.rowan.it.tls.CertificateDraft.leaf;
 import static dev.rowan.it.tls.Row.IN;
 import static dev.rowan.it.tls.Row.OUT;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -57,11 +57,11 @@ abstract class TlsTableContract {
   private static final int STRIDE = Integer.getInteger("rowan.tls.stride", 8);
 
   private final boolean rowan;
-  private final List<String> wrong = new ArrayList<>();
+  private final List<String> mismatches = new ArrayList<>();
   private final List<AutoCloseable> open = new ArrayList<>();
   private final int clientPort = Ports.free();
   private final int peerPort = Ports.free();
-  final Path folder;
+  final Path directory;
   final Path hosts;
   final Path trusted;
   private final Path certificate;
@@ -69,11 +69,11 @@ abstract class TlsTableContract {
 
   TlsTableContract(boolean rowan) {
     this.rowan = rowan;
-    folder = Server.newFolder(rowan ? "tls-table-rowan" : "tls-table-etcd");
-    hosts = folder.resolve("hosts");
-    trusted = folder.resolve("ca.crt");
-    certificate = folder.resolve("tls.crt");
-    key = folder.resolve("tls.key");
+    directory = Server.newDirectory(rowan ? "tls-table-rowan" : "tls-table-etcd");
+    hosts = directory.resolve("hosts");
+    trusted = directory.resolve("ca.crt");
+    certificate = directory.resolve("tls.crt");
+    key = directory.resolve("tls.key");
   }
 
   /** Returns the command that starts the server, which resolves host names from {@link #hosts}. */
@@ -95,7 +95,7 @@ abstract class TlsTableContract {
   @BeforeEach
   void writeFiles() throws IOException {
     LenientCertificates.install();
-    Issued own = leaf().also("DNS:a.b.svc").by(CHAINS.root);
+    IssuedCertificate own = leaf().additionalNames("DNS:a.b.svc").signedBy(CHAINS.root);
     Files.writeString(hosts, Names.HOSTS);
     Files.writeString(trusted, CHAINS.trusted());
     Files.writeString(certificate, own.pem());
@@ -103,31 +103,31 @@ abstract class TlsTableContract {
   }
 
   @AfterEach
-  void everyRowHadItsResult() throws Exception {
+  void assertNoMismatches() throws Exception {
     for (AutoCloseable each : open) {
       each.close();
     }
-    assertThat(wrong).isEmpty();
+    assertThat(mismatches).isEmpty();
   }
 
   @Test
   void incomingConnectionsAreAcceptedOrRejectedAsExpected() throws Exception {
     ServerProcess server = start("", "--peer-skip-client-san-verification=false").awaitReady();
     awaitPort(clientPort, REQUEST);
-    for (Row<Issued> row : CHAINS.rows) {
-      SSLContext context = row.input().context(folder);
+    for (Row<IssuedCertificate> row : CHAINS.rows) {
+      SSLContext context = row.input().context(directory);
       onBothPorts("chain", row, context, null);
     }
     assertThat(server.log()).contains(rowan ? trusted + "): it expired at" : "has expired");
     SSLContext usual = context(leaf());
-    for (Row<String> row : Names.sent()) {
+    for (Row<String> row : Names.serverNames()) {
       onBothPorts("server_name", row, usual, row.input());
     }
     var old = new Row<>("TLS 1.2 with session tickets, by OpenSSL", "-tls1_2", IN);
-    note("protocol", old, "client port", CLIENT, openssl(clientPort, old.input()));
-    note("protocol", old, "member calls", CALLER, openssl(peerPort, old.input()));
-    for (Row<Draft> row : Names.callers()) {
-      note(
+    recordResult("protocol", old, "client port", CLIENT, openssl(clientPort, old.input()));
+    recordResult("protocol", old, "member calls", CALLER, openssl(peerPort, old.input()));
+    for (Row<CertificateDraft> row : Names.callers()) {
+      recordResult(
           "address",
           row,
           "member calls",
@@ -137,8 +137,10 @@ abstract class TlsTableContract {
     for (Row<OwnFiles> row : OwnFiles.rows(CHAINS.root)) {
       replace(certificate, row.input().certificate());
       replace(key, row.input().key());
-      note("own files", row, "client port", CLIENT, serves(clientPort, row.input().issued()));
-      note("own files", row, "member calls", CALLER, serves(peerPort, row.input().issued()));
+      recordResult(
+          "own files", row, "client port", CLIENT, serves(clientPort, row.input().issued()));
+      recordResult(
+          "own files", row, "member calls", CALLER, serves(peerPort, row.input().issued()));
     }
   }
 
@@ -150,7 +152,7 @@ abstract class TlsTableContract {
             "--peer-cert-allowed-hostname=" + Names.ALLOWED)
         .awaitReady();
     awaitPort(clientPort, REQUEST);
-    for (Row<Draft> row : Names.allowed()) {
+    for (Row<CertificateDraft> row : Names.allowed()) {
       onBothPorts("allowed hostname", row, context(row.input()), null);
     }
   }
@@ -175,40 +177,40 @@ abstract class TlsTableContract {
     // have rejected the certificate.
     ServerProcess server = start(others.toString(), "--election-timeout=10000");
     for (int i = 0; i < named.size(); i++) {
-      note("host", named.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
+      recordResult("host", named.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
     }
     for (int first = 0; first < CHAINS.rows.size(); first += listeners.size()) {
       var rows = CHAINS.rows.stream().skip(first).limit(listeners.size()).toList();
       offers.clear();
-      for (Row<Issued> row : rows) {
-        offers.add(listeners.get(offers.size()).offer(row.input().context(folder)));
+      for (Row<IssuedCertificate> row : rows) {
+        offers.add(listeners.get(offers.size()).offer(row.input().context(directory)));
       }
       for (int i = 0; i < rows.size(); i++) {
-        note("chain", rows.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
+        recordResult("chain", rows.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());
       }
     }
     if (rowan) {
       assertThat(server.log()).contains("is not valid for etcd_1");
     }
-    Issued member = leaf().names("DNS:elsewhere.example").by(CHAINS.root);
+    IssuedCertificate member = leaf().names("DNS:elsewhere.example").signedBy(CHAINS.root);
     var row = new Row<>("for a member's host, from another address", member, OUT, IN);
     awaitPort(peerPort, greeting());
-    note(
+    recordResult(
         "address",
         row,
         "member calls",
         CALLER,
-        call(member.context(folder), peerPort, greeting(), null));
+        call(member.context(directory), peerPort, greeting(), null));
   }
 
   @Test
   void commandLineClientVerifiesServerCertificate() throws Exception {
     for (int i = 0; i < CHAINS.rows.size(); i += STRIDE) {
-      Row<Issued> row = CHAINS.rows.get(i);
+      Row<IssuedCertificate> row = CHAINS.rows.get(i);
       try (var listener = new Listener()) {
-        var offer = listener.offer(row.input().context(folder));
+        var offer = listener.offer(row.input().context(directory));
         try (var _ = connect(listener.url("127.0.0.1"))) {
-          note("chain", row, "command", DIALLED, offer.awaitVerdict());
+          recordResult("chain", row, "command", DIALLED, offer.awaitVerdict());
         }
       }
     }
@@ -216,13 +218,13 @@ abstract class TlsTableContract {
       Listener listener = listen();
       var offer = listener.offer(context(row.input().certificate()));
       try (var _ = run(client(listener.url(row.input().host())))) {
-        note("host", row, "command", DIALLED, offer.awaitVerdict());
+        recordResult("host", row, "command", DIALLED, offer.awaitVerdict());
       }
     }
   }
 
   ServerProcess run(List<String> command) {
-    return ServerProcess.start(command, folder.resolve("log"));
+    return ServerProcess.start(command, directory.resolve("log"));
   }
 
   /**
@@ -230,12 +232,12 @@ abstract class TlsTableContract {
    * different ways.
    */
   private ServerProcess start(String others, String... flags) throws IOException {
-    Files.createDirectories(folder.resolve("data"));
+    Files.createDirectories(directory.resolve("data"));
     List<String> command = new ArrayList<>(server());
     command.addAll(
         List.of(
             "--name=own",
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=https://127.0.0.1:" + clientPort,
             "--advertise-client-urls=https://etcd_1:" + clientPort,
             "--listen-peer-urls=https://127.0.0.1:" + peerPort,
@@ -250,7 +252,7 @@ abstract class TlsTableContract {
       command.add(side + "client-cert-auth");
     }
     command.addAll(List.of(flags));
-    var server = new Server("tls", run(command), clientPort, folder.resolve("data"));
+    var server = new Server("tls", run(command), clientPort, directory.resolve("data"));
     open.add(server);
     return server.process();
   }
@@ -261,12 +263,12 @@ abstract class TlsTableContract {
     return listener;
   }
 
-  private SSLContext context(Draft draft) throws Exception {
-    return draft.by(CHAINS.root).context(folder);
+  private SSLContext context(CertificateDraft draft) throws Exception {
+    return draft.signedBy(CHAINS.root).context(directory);
   }
 
   private void awaitPort(int port, byte[] request) throws Exception {
-    SSLContext context = context(leaf().also("DNS:a.b.svc"));
+    SSLContext context = context(leaf().additionalNames("DNS:a.b.svc"));
     await()
         .atMost(Duration.ofMinutes(1))
         .ignoreExceptions()
@@ -275,8 +277,8 @@ abstract class TlsTableContract {
 
   private void onBothPorts(String kind, Row<?> row, SSLContext context, @Nullable String name)
       throws IOException {
-    note(kind, row, "client port", CLIENT, call(context, clientPort, REQUEST, name));
-    note(kind, row, "member calls", CALLER, call(context, peerPort, greeting(), name));
+    recordResult(kind, row, "client port", CLIENT, call(context, clientPort, REQUEST, name));
+    recordResult(kind, row, "member calls", CALLER, call(context, peerPort, greeting(), name));
   }
 
   /** Returns "in" (accepted) if the server responds to the request. */
@@ -305,11 +307,11 @@ abstract class TlsTableContract {
    * Returns "in" (accepted) if the server presents the expected certificate with a chain of the
    * expected length.
    */
-  private String serves(int port, Issued expected) throws Exception {
+  private String serves(int port, IssuedCertificate expected) throws Exception {
     try (SSLSocket socket = socket(context(leaf()), port)) {
       var sent = socket.getSession().isValid() ? socket.getSession().getPeerCertificates() : null;
       return sent != null
-              && sent.length == 1 + expected.others().size()
+              && sent.length == 1 + expected.chain().size()
               && expected
                   .certificate()
                   .getSerialNumber()
@@ -325,7 +327,7 @@ abstract class TlsTableContract {
    */
   private String openssl(int port, String flag) throws IOException {
     String line = "openssl s_client -connect \"$0\" -cert \"$1\" \"$2\" </dev/null";
-    String pair = leaf().by(CHAINS.root).write(folder).toString();
+    String pair = leaf().signedBy(CHAINS.root).write(directory).toString();
     return run(List.of("sh", "-c", line, "127.0.0.1:" + port, pair, flag)).awaitExit() == 0
         ? IN
         : OUT;
@@ -343,16 +345,16 @@ abstract class TlsTableContract {
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  private void note(String kind, Row<?> row, String where, int side, String result)
+  private void recordResult(String kind, Row<?> row, String where, int side, String result)
       throws IOException {
     String line = String.join("\t", kind, row.name(), where, result);
     Files.writeString(
-        folder.resolve("table.tsv"),
+        directory.resolve("table.tsv"),
         line + "\n",
         StandardOpenOption.CREATE,
         StandardOpenOption.APPEND);
     if (!result.equals(row.expected(rowan, side))) {
-      wrong.add(line + "\n");
+      mismatches.add(line + "\n");
     }
   }
 }

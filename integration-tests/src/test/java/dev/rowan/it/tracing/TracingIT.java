@@ -33,7 +33,7 @@ final class TracingIT {
   private static final String CALLER = "b7ad6b7169203331";
   private static final String PUT = "etcdserverpb.KV/Put";
   private static final String RANGE = "etcdserverpb.KV/Range";
-  private static final Duration EXPORTED_MAX = Duration.ofSeconds(60);
+  private static final Duration EXPORT_TIMEOUT = Duration.ofSeconds(60);
 
   private static String[] flags(Collector collector) {
     return flags(collector.address());
@@ -49,7 +49,7 @@ final class TracingIT {
   }
 
   /** Returns a stub whose calls carry the trace context of a sampled trace. */
-  private static KVGrpc.KVBlockingStub following(Client client) {
+  private static KVGrpc.KVBlockingStub tracedStub(Client client) {
     Metadata headers = new Metadata();
     headers.put(
         Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER),
@@ -58,7 +58,7 @@ final class TracingIT {
   }
 
   private static void putAndGet(Client client) {
-    KVGrpc.KVBlockingStub kv = following(client);
+    KVGrpc.KVBlockingStub kv = tracedStub(client);
     var _ = kv.put(Requests.put("a", "1").build());
     assertThat(kv.range(Requests.get("a").build()).getCount()).isEqualTo(1);
   }
@@ -70,7 +70,7 @@ final class TracingIT {
    */
   private static void stop(Server server, Collector collector) {
     await()
-        .atMost(EXPORTED_MAX)
+        .atMost(EXPORT_TIMEOUT)
         .until(() -> collector.spans().stream().anyMatch(span -> span.getName().equals(RANGE)));
     var _ = server.process().terminate();
   }
@@ -92,7 +92,7 @@ final class TracingIT {
     return map;
   }
 
-  private static List<Span> below(Collector collector, String name) {
+  private static List<Span> childSpans(Collector collector, String name) {
     ByteString parent = collector.span(name).getSpanId();
     return collector.spans().stream()
         .filter(span -> span.getParentSpanId().equals(parent))
@@ -125,10 +125,10 @@ final class TracingIT {
   void writeHasChildSpanForEachStage() {
     Collector collector = collect(to -> Rowan.overSqlite(flags(to)));
 
-    assertThat(below(collector, PUT))
+    assertThat(childSpans(collector, PUT))
         .extracting(Span::getName)
         .containsExactlyInAnyOrder("wait for batch", "commit batch");
-    assertThat(below(collector, RANGE)).isEmpty();
+    assertThat(childSpans(collector, RANGE)).isEmpty();
   }
 
   @Test
@@ -136,14 +136,14 @@ final class TracingIT {
     Collector collector =
         collect(to -> Rowan.over(PostgresServer.shared().newDatabase(), flags(to)));
 
-    assertThat(below(collector, RANGE))
+    assertThat(childSpans(collector, RANGE))
         .extracting(Span::getName)
         .containsExactly("confirm newest revision");
   }
 
   @Test
   void readOfUncachedValueHasDatabaseSpan() {
-    String file = "sqlite://" + Server.newFolder("traced").resolve("rowan.db");
+    String file = "sqlite://" + Server.newDirectory("traced").resolve("rowan.db");
     try (Server before = Rowan.over(file);
         Client client = before.client()) {
       var _ = client.kv().put(Requests.put("b", "1").build());
@@ -151,10 +151,10 @@ final class TracingIT {
     try (Collector collector = Collector.open();
         Server server = Rowan.over(file, flags(collector));
         Client client = server.client()) {
-      assertThat(following(client).range(Requests.get("b").build()).getCount()).isEqualTo(1);
+      assertThat(tracedStub(client).range(Requests.get("b").build()).getCount()).isEqualTo(1);
       stop(server, collector);
 
-      assertThat(below(collector, RANGE))
+      assertThat(childSpans(collector, RANGE))
           .extracting(Span::getName)
           .containsExactly("read database");
     }
@@ -165,8 +165,8 @@ final class TracingIT {
     Collector collector =
         collect(to -> Server.follower(Rowan.quorum(3, SteadyLeader.flags(flags(to)))));
 
-    assertThat(below(collector, PUT)).extracting(Span::getName).containsExactly("ask leader");
-    assertThat(below(collector, RANGE))
+    assertThat(childSpans(collector, PUT)).extracting(Span::getName).containsExactly("ask leader");
+    assertThat(childSpans(collector, RANGE))
         .extracting(Span::getName)
         .containsExactly("confirm newest revision");
   }

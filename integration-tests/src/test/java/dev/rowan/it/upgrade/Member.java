@@ -23,7 +23,7 @@ final class Member implements AutoCloseable {
   private final String name;
   private final int port = Ports.free();
   private final String peerUrl;
-  private final Path folder = Server.newFolder("upgrade");
+  private final Path directory = Server.newDirectory("upgrade");
   private final List<String> flags = new ArrayList<>();
   private @Nullable Server server;
 
@@ -34,7 +34,7 @@ final class Member implements AutoCloseable {
     flags.addAll(
         List.of(
             "--name=" + name,
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=" + clientUrl,
             "--advertise-client-urls=" + clientUrl,
             "--listen-peer-urls=" + peerUrl,
@@ -61,8 +61,8 @@ final class Member implements AutoCloseable {
   /** Starts the given version, and returns without waiting for the member to be ready. */
   ServerProcess start(Version version) {
     ServerProcess process =
-        ServerProcess.start(version.command(folder, flags), folder.resolve("log"));
-    server = new Server(name, process, port, folder);
+        ServerProcess.start(version.command(directory, flags), directory.resolve("log"));
+    server = new Server(name, process, port, directory);
     return process;
   }
 
@@ -77,7 +77,7 @@ final class Member implements AutoCloseable {
 
   /** Returns whether the first segment file of the Raft log still exists. */
   boolean hasFirstLogFile() {
-    File[] groups = folder.resolve("data/raft/log").toFile().listFiles(File::isDirectory);
+    File[] groups = directory.resolve("data/raft/log").toFile().listFiles(File::isDirectory);
     return Stream.of(groups)
         .flatMap(group -> Stream.of(new File(group, "current").list()))
         .anyMatch(file -> file.matches("log_(inprogress_[01]|[01]-\\d+)"));

@@ -53,11 +53,11 @@ final class RollingUpgradeIT {
   void rollingUpgradeUnderLoadLosesNoWrites() {
     startThreeReleasedMembers();
     upgradeAFollowerThatNeedsASnapshot();
-    addAReleasedMemberUnderTodaysLeader();
+    addReleasedMemberUnderUpgradedLeader();
     removeAMemberUnderAReleasedLeader();
     upgradeALeaderThatWasKilled();
     upgradeTheLastMemberWhileItLeads();
-    takeOneMemberBack();
+    downgradeOneMember();
 
     writers.stop();
     for (Member member : List.of(a, c, d)) {
@@ -71,19 +71,19 @@ final class RollingUpgradeIT {
     List.of(a, b, c).forEach(member -> configure(member, "new", a, b, c));
     List<ServerProcess> started = Stream.of(a, b, c).map(each -> each.start(RELEASED)).toList();
     started.forEach(ServerProcess::awaitReady);
-    lead(a, b, c);
+    transferLeadership(a, b, c);
   }
 
   private void upgradeAFollowerThatNeedsASnapshot() {
     c.stop();
-    outgrowTheLog(a, b);
+    forceLogPurge(a, b);
     c.start(TODAY).awaitReady();
     writers.awaitWritesAt(a, b, c);
     assertThat(c.process().log()).contains(GOT_SNAPSHOT);
   }
 
-  private void addAReleasedMemberUnderTodaysLeader() {
-    lead(c, a, b);
+  private void addReleasedMemberUnderUpgradedLeader() {
+    transferLeadership(c, a, b);
     try (Client client = a.client()) {
       client.cluster().memberAdd(MemberAddRequest.newBuilder().addPeerURLs(d.peerUrl()).build());
     }
@@ -95,7 +95,7 @@ final class RollingUpgradeIT {
 
   private void removeAMemberUnderAReleasedLeader() {
     // This also shows that the new member is a voter, because only a voter can become the leader.
-    lead(d, a, b, c);
+    transferLeadership(d, a, b, c);
     try (Client client = c.client()) {
       client.cluster().memberRemove(MemberRemoveRequest.newBuilder().setID(b.id()).build());
     }
@@ -104,25 +104,25 @@ final class RollingUpgradeIT {
 
   /** While the killed leader is down, the majority consists of one member of each version. */
   private void upgradeALeaderThatWasKilled() {
-    lead(a, c, d);
+    transferLeadership(a, c, d);
     a.process().kill();
     writers.awaitWritesAt(c, d);
     a.start(TODAY).awaitReady();
   }
 
   private void upgradeTheLastMemberWhileItLeads() {
-    lead(d, a, c);
+    transferLeadership(d, a, c);
     d.stop();
     writers.awaitWritesAt(a, c);
     d.start(TODAY).awaitReady();
   }
 
   /** Downgrades a former leader whose entire log was written by the current version. */
-  private void takeOneMemberBack() {
-    lead(c, a, d);
+  private void downgradeOneMember() {
+    transferLeadership(c, a, d);
     c.stop();
     c.start(RELEASED).awaitReady();
-    lead(c, a, d);
+    transferLeadership(c, a, d);
   }
 
   private void configure(Member member, String state, Member... cluster) {
@@ -137,18 +137,18 @@ final class RollingUpgradeIT {
   }
 
   private static List<String> tlsFlags() {
-    Path folder = Server.newFolder("upgrade-tls");
+    Path directory = Server.newDirectory("upgrade-tls");
     Authority authority = new Authority();
-    List<Path> own = Authority.write(folder, "peer", authority.server());
+    List<Path> own = Authority.write(directory, "peer", authority.server());
     return List.of(
         "--peer-cert-file=" + own.getFirst(),
         "--peer-key-file=" + own.getLast(),
-        "--peer-trusted-ca-file=" + authority.writeRoot(folder),
+        "--peer-trusted-ca-file=" + authority.writeRoot(directory),
         "--peer-client-cert-auth");
   }
 
   /** Transfers leadership to the given member, and waits until all members acknowledge writes. */
-  private void lead(Member leader, Member... followers) {
+  private void transferLeadership(Member leader, Member... followers) {
     MoveLeaderRequest move = MoveLeaderRequest.newBuilder().setTargetID(leader.id()).build();
     await(leader.name() + " leads")
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
@@ -168,7 +168,7 @@ final class RollingUpgradeIT {
   }
 
   /** Fills the first segment file of the Raft log, and waits until the members have deleted it. */
-  private void outgrowTheLog(Member... members) {
+  private void forceLogPurge(Member... members) {
     try (Client client = members[0].client()) {
       for (int i = 0; i < 6; i++) {
         client.kv().put(Requests.put("/large", "x".repeat(1 << 20)).build());

@@ -19,15 +19,15 @@ enum Version {
    * Returns the command that starts a server. The server may create temporary files in the given
    * directory.
    */
-  List<String> command(Path folder, List<String> flags) {
+  List<String> command(Path directory, List<String> flags) {
     return switch (this) {
-      case RELEASED -> released(folder, flags);
+      case RELEASED -> released(directory, flags);
       case TODAY -> Launcher.command(List.of(), flags);
     };
   }
 
   /** Runs the JAR directly, because the launcher would first spend time building a class cache. */
-  private static List<String> released(Path folder, List<String> flags) {
+  private static List<String> released(Path directory, List<String> flags) {
     Path dist = checkout().resolve("shim/target/dist");
     List<String> command =
         new ArrayList<>(
@@ -35,7 +35,7 @@ enum Version {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "@" + dist.resolve("jvm.options"),
                 "-XX:TieredStopAtLevel=1",
-                "-Djava.io.tmpdir=" + folder,
+                "-Djava.io.tmpdir=" + directory,
                 "-jar",
                 dist.resolve("rowan.jar").toString()));
     command.addAll(flags);

@@ -19,7 +19,7 @@ final class DurableFiles {
   /** Creates or replaces a file, and syncs its directory. */
   static void write(Path file, ByteBuffer content) throws IOException {
     replace(file, content);
-    syncFolder(file.toAbsolutePath().resolveSibling("."));
+    syncDirectory(file.toAbsolutePath().resolveSibling("."));
   }
 
   /**
@@ -27,10 +27,10 @@ final class DurableFiles {
    * old file.
    */
   static void replace(Path file, ByteBuffer content) throws IOException {
-    Path made = file.resolveSibling(file.getFileName() + ".new");
+    Path temporary = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel channel =
         FileChannel.open(
-            made,
+            temporary,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE,
@@ -40,12 +40,13 @@ final class DurableFiles {
       }
       channel.force(true);
     }
-    Files.move(made, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   /** Syncs a directory, which makes the file names in it durable. */
-  static void syncFolder(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder.normalize(), StandardOpenOption.READ)) {
+  static void syncDirectory(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory.normalize(), StandardOpenOption.READ)) {
       channel.force(true);
     }
   }

@@ -22,7 +22,7 @@ public record EntryHeader(long session, long sequence, long term) {
   private static final byte VERSION = 1;
 
   /** Returns this header followed by the entry, in the form in which the log stores them. */
-  public byte[] before(ByteString entry) {
+  public byte[] prependTo(ByteString entry) {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES + entry.size());
     bytes.put(VERSION).putLong(session).putLong(sequence).putLong(term);
     entry.copyTo(bytes);
@@ -30,7 +30,7 @@ public record EntryHeader(long session, long sequence, long term) {
   }
 
   /** Reads the header from the start of a buffer, and advances the buffer past it. */
-  public static EntryHeader take(ByteBuffer bytes) {
+  public static EntryHeader readFrom(ByteBuffer bytes) {
     if (bytes.remaining() < BYTES || bytes.get() != VERSION) {
       throw new IllegalStateException(
           "the log contains an entry written by a different version of Rowan");

@@ -1,6 +1,6 @@
 package dev.rowan.raft.files;
 
-import dev.rowan.raft.Beginning;
+import dev.rowan.raft.BootstrapState;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
@@ -37,23 +37,23 @@ public final class IdentityFile {
 
   IdentityFile(RaftConfig config) {
     this.config = config;
-    file = config.folder().resolve(NAME);
+    file = config.dir().resolve(NAME);
   }
 
   /**
    * Returns the identity stored in a directory, or null if the directory doesn't belong to a member
    * yet.
    */
-  static @Nullable MemberIdentity read(Path folder) throws RaftException {
-    Path file = folder.resolve(NAME);
+  static @Nullable MemberIdentity read(Path directory) throws RaftException {
+    Path file = directory.resolve(NAME);
     if (!Files.exists(file)) {
       return null;
     }
     try {
-      Properties known = properties(file);
-      return new MemberIdentity(id(known, CLUSTER), id(known, MEMBER));
+      Properties stored = properties(file);
+      return new MemberIdentity(id(stored, CLUSTER), id(stored, MEMBER));
     } catch (IOException | IllegalArgumentException e) {
-      throw new RaftException.WrongFolder(
+      throw new RaftException.WrongDirectory(
           file
               + ": cannot read the cluster id and member id: "
               + e
@@ -63,58 +63,58 @@ public final class IdentityFile {
   }
 
   /** Reads a member's initial state from its directory. The directory need not exist. */
-  public static Beginning beginning(Path folder) throws IOException {
-    Path file = folder.resolve(NAME);
-    Properties known = Files.exists(file) ? properties(file) : new Properties();
-    return new Beginning(
-        Boolean.parseBoolean(known.getProperty(BEGUN)), known.getProperty(FIRST, ""));
+  public static BootstrapState beginning(Path directory) throws IOException {
+    Path file = directory.resolve(NAME);
+    Properties stored = Files.exists(file) ? properties(file) : new Properties();
+    return new BootstrapState(
+        Boolean.parseBoolean(stored.getProperty(BEGUN)), stored.getProperty(FIRST, ""));
   }
 
   /** Durably assigns a directory to a member, creating the directory if it is missing. */
-  public static void write(Path folder, MemberIdentity identity, Beginning beginning)
+  public static void write(Path directory, MemberIdentity identity, BootstrapState beginning)
       throws IOException {
-    Path file = folder.resolve(NAME);
+    Path file = directory.resolve(NAME);
     Properties properties = Files.exists(file) ? properties(file) : new Properties();
     properties.remove(FIRST);
     properties.setProperty(CLUSTER, hex(identity.clusterId()));
     properties.setProperty(MEMBER, hex(identity.memberId()));
-    properties.setProperty(BEGUN, Boolean.toString(beginning.begun()));
-    if (!beginning.first().isEmpty()) {
-      properties.setProperty(FIRST, beginning.first());
+    properties.setProperty(BEGUN, Boolean.toString(beginning.hasLog()));
+    if (!beginning.initialMembers().isEmpty()) {
+      properties.setProperty(FIRST, beginning.initialMembers());
     }
-    store(folder, properties);
+    store(directory, properties);
   }
 
-  private static void store(Path folder, Properties properties) throws IOException {
+  private static void store(Path directory, Properties properties) throws IOException {
     StringWriter text = new StringWriter();
     properties.store(text, null);
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     DurableFiles.write(
-        folder.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
-    DurableFiles.syncFolder(folder.toAbsolutePath().resolveSibling("."));
+        directory.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
+    DurableFiles.syncDirectory(directory.toAbsolutePath().resolveSibling("."));
   }
 
   /**
    * Deletes a directory if it contains nothing but the identity file, and otherwise leaves it
    * unchanged.
    */
-  public static void release(Path folder) throws IOException {
-    try (Stream<Path> files = Files.list(folder)) {
+  public static void release(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       if (files.count() != 1) {
         return;
       }
     }
-    Files.delete(folder.resolve(NAME));
-    Files.delete(folder);
+    Files.delete(directory.resolve(NAME));
+    Files.delete(directory);
   }
 
   /** Returns whether a directory contains an identity file. */
-  public static boolean isIn(Path folder) {
-    return Files.exists(folder.resolve(NAME));
+  public static boolean isIn(Path directory) {
+    return Files.exists(directory.resolve(NAME));
   }
 
-  private static long id(Properties known, String name) {
-    return Long.parseUnsignedLong(known.getProperty(name, ""), HEX);
+  private static long id(Properties stored, String name) {
+    return Long.parseUnsignedLong(stored.getProperty(name, ""), HEX);
   }
 
   private static Properties properties(Path file) throws IOException {
@@ -151,29 +151,30 @@ public final class IdentityFile {
    * in which case the log must exist.
    */
   boolean check() throws RaftException, IOException {
-    Properties known = properties(file);
+    Properties stored = properties(file);
     String cluster = hex(config.clusterId());
     String member = hex(config.memberId());
-    if (!cluster.equals(known.getProperty(CLUSTER)) || !member.equals(known.getProperty(MEMBER))) {
-      throw new RaftException.WrongFolder(
+    if (!cluster.equals(stored.getProperty(CLUSTER))
+        || !member.equals(stored.getProperty(MEMBER))) {
+      throw new RaftException.WrongDirectory(
           ("%s: the directory belongs to member %s of cluster %s, not to member %s of "
                   + "cluster %s")
               .formatted(
-                  config.folder(),
-                  known.getProperty(MEMBER),
-                  known.getProperty(CLUSTER),
+                  config.dir(),
+                  stored.getProperty(MEMBER),
+                  stored.getProperty(CLUSTER),
                   member,
                   cluster));
     }
-    return Boolean.parseBoolean(known.getProperty(BEGUN));
+    return Boolean.parseBoolean(stored.getProperty(BEGUN));
   }
 
   /** Durably replaces the file. */
   void write(boolean begun) throws IOException {
     write(
-        config.folder(),
+        config.dir(),
         new MemberIdentity(config.clusterId(), config.memberId()),
-        new Beginning(begun, beginning(config.folder()).first()));
+        new BootstrapState(begun, beginning(config.dir()).initialMembers()));
   }
 
   long recovery() throws IOException {
@@ -183,7 +184,7 @@ public final class IdentityFile {
   void setRecovery(long term) throws IOException {
     Properties properties = properties(file);
     properties.setProperty(RECOVERY, Long.toString(term));
-    store(config.folder(), properties);
+    store(config.dir(), properties);
   }
 
   private static String hex(long id) {

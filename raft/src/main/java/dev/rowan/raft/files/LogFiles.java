@@ -20,9 +20,9 @@ import org.slf4j.LoggerFactory;
  * and repairs them beforehand, because on damaged files Ratis would hang, fail without naming the
  * file, or silently drop entries.
  *
- * @param folder Ratis' {@code current} directory
+ * @param directory Ratis' {@code current} directory
  */
-public record LogFiles(Path folder) {
+public record LogFiles(Path directory) {
   /**
    * The maximum number of entries per fsync. A power failure can therefore tear at most this many
    * entries.
@@ -33,10 +33,10 @@ public record LogFiles(Path folder) {
 
   /** Lists the files in the order of their entries. */
   List<SegmentFile> list() throws IOException {
-    if (!Files.isDirectory(folder)) {
+    if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       return files
           .map(SegmentFile::of)
           .filter(Objects::nonNull)
@@ -54,13 +54,13 @@ public record LogFiles(Path folder) {
   List<SegmentFile> checkNames(LogPosition applied) throws RaftException, IOException {
     List<SegmentFile> files = list();
     long needed = Math.max(0, applied.index() + 1);
-    int needless = 0;
+    int obsolete = 0;
     for (int i = 0; i < files.size(); i++) {
       SegmentFile file = files.get(i);
       long next = i == 0 ? needed : files.get(i - 1).last() + 1;
       boolean gap = i > 0 && !files.get(i - 1).open() && file.first() > next;
       if (gap && file.first() <= needed) {
-        needless = i;
+        obsolete = i;
       } else if (i == 0 ? file.first() > next : file.first() != next) {
         throw new RaftException.DamagedLog(
             file.path(),
@@ -69,7 +69,7 @@ public record LogFiles(Path folder) {
                 .formatted(next, applied.index()));
       }
     }
-    return files.subList(0, needless);
+    return files.subList(0, obsolete);
   }
 
   /**
@@ -77,11 +77,11 @@ public record LogFiles(Path folder) {
    * is damaged.
    */
   List<Segment> read(LogPosition applied) throws RaftException, IOException {
-    List<SegmentFile> needless = checkNames(applied);
+    List<SegmentFile> obsolete = checkNames(applied);
     List<SegmentFile> all = list();
     List<Segment> segments = new ArrayList<>();
-    for (SegmentFile found : all.subList(needless.size(), all.size())) {
-      SegmentFile file = found.equals(all.getLast()) ? endTruncation(found, applied) : found;
+    for (SegmentFile found : all.subList(obsolete.size(), all.size())) {
+      SegmentFile file = found.equals(all.getLast()) ? finishTruncation(found, applied) : found;
       if (!file.open() || repair(file, applied)) {
         Segment segment = Segment.read(file);
         if (segment == null) {
@@ -90,7 +90,7 @@ public record LogFiles(Path folder) {
         segments.add(segment);
       }
     }
-    delete(needless);
+    delete(obsolete);
     return segments;
   }
 
@@ -98,7 +98,7 @@ public record LogFiles(Path folder) {
    * Finishes an interrupted truncation by renaming the newest file. This is needed if the process
    * exited after Ratis truncated the file, but before the rename.
    */
-  private SegmentFile endTruncation(SegmentFile file, LogPosition applied) throws IOException {
+  private SegmentFile finishTruncation(SegmentFile file, LogPosition applied) throws IOException {
     SegmentFile.Content content = file.open() ? null : file.read();
     if (content == null || !file.isTruncated(content, applied)) {
       return file;
@@ -148,7 +148,7 @@ public record LogFiles(Path folder) {
   static long checkTorn(SegmentFile file, SegmentFile.Content content, LogPosition applied)
       throws RaftException, IOException {
     long broken = file.first() + content.entries();
-    long last = file.lastWholeAfter(content);
+    long last = file.lastIntactIndexAfter(content);
     if (applied.index() >= broken) {
       throw damaged(file, content, ", in entry %d, which was already applied".formatted(broken));
     }
@@ -176,7 +176,7 @@ public record LogFiles(Path folder) {
       boolean covered = !file.open() && file.last() <= position.index();
       Segment segment = covered ? Segment.read(file) : null;
       if (segment != null) {
-        MembersFile.keep(folder, segment);
+        MembersFile.save(directory, segment);
         replaced = file.last() == position.index() && segment.last().term() != position.term();
       }
       if (covered || replaced) {
@@ -207,7 +207,7 @@ public record LogFiles(Path folder) {
         SegmentFile _ = file.renamed(first - 1);
       }
     }
-    SegmentFile.open(folder, first).write(entries);
+    SegmentFile.open(directory, first).write(entries);
     sync();
   }
 
@@ -231,12 +231,12 @@ public record LogFiles(Path folder) {
    * power failure a member could otherwise vote twice in the same term.
    */
   public void sync() throws IOException {
-    DurableFiles.syncFolder(folder);
+    DurableFiles.syncDirectory(directory);
   }
 
   /** Durably saves a committed configuration, unless a newer one is already saved. */
-  public void keepMembers(LogEntryProto members) throws IOException {
-    MembersFile.keep(folder, members);
+  public void saveMembers(LogEntryProto members) throws IOException {
+    MembersFile.save(directory, members);
     sync();
   }
 }

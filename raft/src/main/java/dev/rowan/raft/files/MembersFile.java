@@ -18,12 +18,12 @@ final class MembersFile {
   private MembersFile() {}
 
   /** Returns the saved configuration entry, or null if the file doesn't exist. */
-  static @Nullable LogEntryProto read(Path folder) throws RaftException.DamagedLog, IOException {
-    Path file = folder.resolve(NAME);
+  static @Nullable LogEntryProto read(Path directory) throws RaftException.DamagedLog, IOException {
+    Path file = directory.resolve(NAME);
     if (!Files.exists(file)) {
       return null;
     }
-    LogEntryProto entry = parsed(file);
+    LogEntryProto entry = tryParse(file);
     if (entry == null || !entry.hasConfigurationEntry()) {
       throw new RaftException.DamagedLog(file, "the file contains no member list");
     }
@@ -34,17 +34,17 @@ final class MembersFile {
    * Deletes the file if it is empty, which is how Ratis leaves it when the disk is full. The log
    * still contains the entry that Ratis was saving.
    */
-  static void deleteIfEmpty(Path folder) throws IOException {
-    Path file = folder.resolve(NAME);
+  static void deleteIfEmpty(Path directory) throws IOException {
+    Path file = directory.resolve(NAME);
     if (Files.exists(file) && Files.size(file) == 0) {
       Files.delete(file);
     }
   }
 
   /** Saves the latest configuration from a log file that is about to be deleted. */
-  static void keep(Path folder, Segment deleted) throws IOException {
+  static void save(Path directory, Segment deleted) throws IOException {
     if (!deleted.members().isEmpty()) {
-      keep(folder, deleted.members().getLast());
+      save(directory, deleted.members().getLast());
     }
   }
 
@@ -52,15 +52,15 @@ final class MembersFile {
    * Saves a configuration entry that is about to be deleted from the log, unless the file contains
    * a newer one.
    */
-  static void keep(Path folder, LogEntryProto members) throws IOException {
-    LogEntryProto known = parsed(folder.resolve(NAME));
+  static void save(Path directory, LogEntryProto members) throws IOException {
+    LogEntryProto known = tryParse(directory.resolve(NAME));
     if (known == null || known.getIndex() < members.getIndex()) {
-      write(folder, members);
+      write(directory, members);
     }
   }
 
   /** Parses the file, or returns null if it is missing or malformed. */
-  private static @Nullable LogEntryProto parsed(Path file) throws IOException {
+  private static @Nullable LogEntryProto tryParse(Path file) throws IOException {
     try {
       return Files.exists(file) ? LogEntryProto.parseFrom(Files.readAllBytes(file)) : null;
     } catch (InvalidProtocolBufferException e) {
@@ -69,7 +69,7 @@ final class MembersFile {
   }
 
   /** Durably replaces the file. */
-  static void write(Path folder, LogEntryProto entry) throws IOException {
-    DurableFiles.write(folder.resolve(NAME), entry.toByteString().asReadOnlyByteBuffer());
+  static void write(Path directory, LogEntryProto entry) throws IOException {
+    DurableFiles.write(directory.resolve(NAME), entry.toByteString().asReadOnlyByteBuffer());
   }
 }

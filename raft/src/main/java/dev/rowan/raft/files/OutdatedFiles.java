@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * itself, so Ratis would start anyway, and might then use an old configuration, vote twice, or be
  * missing entries that it has acknowledged.
  *
- * @param folder Ratis' {@code current} directory
+ * @param directory Ratis' {@code current} directory
  * @param configured the index of the last configuration entry that the state machine has applied,
  *     or -1 if it is unknown, as in a state written by an older version
  */
-record OutdatedFiles(Path folder, long memberId, LogPosition applied, long configured) {
+record OutdatedFiles(Path directory, long memberId, LogPosition applied, long configured) {
 
   /**
    * Throws an exception if a file is missing or outdated.
@@ -32,7 +32,7 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
     }
     if (members == null || members.getIndex() < Math.min(configured, applied.index())) {
       throw new RaftException.DamagedLog(
-          folder.resolve(MembersFile.NAME),
+          directory.resolve(MembersFile.NAME),
           "the file is missing or outdated, so the members at entry %d are unknown"
               .formatted(applied.index()));
     }
@@ -44,14 +44,14 @@ record OutdatedFiles(Path folder, long memberId, LogPosition applied, long confi
     }
     if (term < Math.max(last.term(), applied.term())) {
       throw new RaftException.DamagedLog(
-          folder.resolve(VoteFile.NAME),
+          directory.resolve(VoteFile.NAME),
           "the file is outdated: its term %d is older than this member's entries".formatted(term));
     }
     // The log may end before the applied index only if a snapshot has replaced it. In that case,
     // the configuration entry has the snapshot's index.
     if (last.index() < applied.index() && members.getIndex() < applied.index()) {
       throw new RaftException.DamagedLog(
-          folder,
+          directory,
           ("the newest log file is missing or outdated: entry %d was applied, but is not "
                   + "in the log")
               .formatted(applied.index()));

@@ -100,13 +100,13 @@ record SegmentFile(Path path, long first, long last) {
 
   Content read(Visitor visitor) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
-    int headed = Math.min(bytes.remaining(), HEADER.length);
-    for (int i = 0; i < headed; i++) {
+    int headerBytes = Math.min(bytes.remaining(), HEADER.length);
+    for (int i = 0; i < headerBytes; i++) {
       if (bytes.get(i) != HEADER[i]) {
-        return new Content(0, 0, null, unwritten(bytes, i) ? Damage.TORN : Damage.BROKEN);
+        return new Content(0, 0, null, isUnwritten(bytes, i) ? Damage.TORN : Damage.BROKEN);
       }
     }
-    if (headed < HEADER.length) {
+    if (headerBytes < HEADER.length) {
       return new Content(0, 0, null, Damage.TORN);
     }
     bytes.position(HEADER.length);
@@ -121,7 +121,7 @@ record SegmentFile(Path path, long first, long last) {
       int length = (int) varint(bytes, VARINT_BYTES_MAX);
       int end = bytes.position() + length + Integer.BYTES;
       boolean fits = length > 0 && end > 0 && end <= bytes.limit();
-      if (!fits || !checked(bytes, start, end)) {
+      if (!fits || !hasValidChecksum(bytes, start, end)) {
         boolean torn = open() && torn(bytes, start, fits, end, first + entries);
         Damage damage = torn ? Damage.TORN : Damage.BROKEN;
         return new Content(entries, start, parsed(lastEntry), damage);
@@ -132,10 +132,10 @@ record SegmentFile(Path path, long first, long last) {
       bytes.position(end);
     }
     int end = bytes.position();
-    if (zeros(bytes, end, bytes.limit())) {
+    if (isAllZeros(bytes, end, bytes.limit())) {
       return new Content(entries, end, parsed(lastEntry), null);
     }
-    Damage damage = open() && unwritten(bytes, end) ? Damage.TORN : Damage.BROKEN;
+    Damage damage = open() && isUnwritten(bytes, end) ? Damage.TORN : Damage.BROKEN;
     return new Content(entries, end, parsed(lastEntry), damage);
   }
 
@@ -156,7 +156,7 @@ record SegmentFile(Path path, long first, long last) {
     return -1;
   }
 
-  private static boolean checked(ByteBuffer bytes, int start, int end) {
+  private static boolean hasValidChecksum(ByteBuffer bytes, int start, int end) {
     CRC32C crc = new CRC32C();
     crc.update(bytes.slice(start, end - Integer.BYTES - start));
     return (int) crc.getValue() == bytes.getInt(end - Integer.BYTES);
@@ -167,9 +167,9 @@ record SegmentFile(Path path, long first, long last) {
    *
    * @param index the index of the broken entry
    */
-  private static int wholeAfter(ByteBuffer bytes, int start, long index) {
+  private static int nextIntactOffset(ByteBuffer bytes, int start, long index) {
     for (int at = start + 1; at < bytes.limit(); at++) {
-      if (bytes.get(at) != 0 && isLater(bytes, at, index, index + at - start)) {
+      if (bytes.get(at) != 0 && isIntactEntryInRange(bytes, at, index, index + at - start)) {
         return at;
       }
     }
@@ -177,14 +177,14 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /** Returns the index of the last intact entry after the damage, or -1 if there is none. */
-  long lastWholeAfter(Content content) throws IOException {
+  long lastIntactIndexAfter(Content content) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
     long last = -1;
-    int at = wholeAfter(bytes, (int) content.bytes(), first + content.entries() - 1);
+    int at = nextIntactOffset(bytes, (int) content.bytes(), first + content.entries() - 1);
     while (at >= 0) {
       var _ = varint(bytes.position(at), VARINT_BYTES_MAX);
       last = index(bytes);
-      at = wholeAfter(bytes, at, last);
+      at = nextIntactOffset(bytes, at, last);
     }
     return last;
   }
@@ -192,7 +192,8 @@ record SegmentFile(Path path, long first, long last) {
   /**
    * Returns whether an intact entry starts at {@code start}, with {@code after < index <= atMost}.
    */
-  private static boolean isLater(ByteBuffer bytes, int start, long after, long atMost) {
+  private static boolean isIntactEntryInRange(
+      ByteBuffer bytes, int start, long after, long atMost) {
     ByteBuffer entry = bytes.duplicate().position(start);
     int length = (int) varint(entry, VARINT_BYTES_MAX);
     int end = entry.position() + length + Integer.BYTES;
@@ -200,7 +201,7 @@ record SegmentFile(Path path, long first, long last) {
       return false;
     }
     long index = index(entry);
-    return index > after && index <= atMost && checked(bytes, start, end);
+    return index > after && index <= atMost && hasValidChecksum(bytes, start, end);
   }
 
   /**
@@ -270,7 +271,7 @@ record SegmentFile(Path path, long first, long last) {
    *     file
    */
   private static boolean torn(ByteBuffer bytes, int start, boolean fits, int end, long index) {
-    int next = wholeAfter(bytes, start, index);
+    int next = nextIntactOffset(bytes, start, index);
     if (hasWrongLength(bytes, start, next)) {
       return false;
     }
@@ -278,12 +279,12 @@ record SegmentFile(Path path, long first, long last) {
       // Zeros from the next sector may have been read as part of the length field.
       int sector = (start / SECTOR_BYTES + 1) * SECTOR_BYTES;
       return end > bytes.limit()
-          || (sector < start + VARINT_BYTES_MAX && unwritten(bytes, sector))
-          || zeros(bytes, Math.min(start + VARINT_BYTES_MAX, bytes.limit()), bytes.limit());
+          || (sector < start + VARINT_BYTES_MAX && isUnwritten(bytes, sector))
+          || isAllZeros(bytes, Math.min(start + VARINT_BYTES_MAX, bytes.limit()), bytes.limit());
     }
     int last = !fits ? next : next < 0 ? end : Math.min(end, next);
     for (int from = start; from < last; from = (from / SECTOR_BYTES + 1) * SECTOR_BYTES) {
-      if (unwritten(bytes, from)) {
+      if (isUnwritten(bytes, from)) {
         return true;
       }
     }
@@ -294,11 +295,12 @@ record SegmentFile(Path path, long first, long last) {
    * Returns whether the rest of the sector, starting at {@code from}, was never written. After a
    * power failure, later sectors of the same write may still be intact.
    */
-  private static boolean unwritten(ByteBuffer bytes, int from) {
-    return zeros(bytes, from, Math.min(bytes.limit(), (from / SECTOR_BYTES + 1) * SECTOR_BYTES));
+  private static boolean isUnwritten(ByteBuffer bytes, int from) {
+    return isAllZeros(
+        bytes, from, Math.min(bytes.limit(), (from / SECTOR_BYTES + 1) * SECTOR_BYTES));
   }
 
-  private static boolean zeros(ByteBuffer bytes, int from, int to) {
+  private static boolean isAllZeros(ByteBuffer bytes, int from, int to) {
     for (int i = from; i < to; i++) {
       if (bytes.get(i) != 0) {
         return false;
@@ -319,9 +321,9 @@ record SegmentFile(Path path, long first, long last) {
   }
 
   /** Returns the newest (in-progress) file of a log, given the index of its first entry. */
-  static SegmentFile open(Path folder, long first) {
+  static SegmentFile open(Path directory, long first) {
     String name = String.format(Locale.ROOT, "log_inprogress_%d", first);
-    return new SegmentFile(folder.resolve(name), first, -1);
+    return new SegmentFile(directory.resolve(name), first, -1);
   }
 
   /**

@@ -2,7 +2,7 @@ package dev.rowan.raft.files;
 
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.PeerProgress;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
@@ -45,7 +45,7 @@ public final class SnapshotFiles implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
 
   /** The size of the chunks in which a snapshot is transferred. */
-  private static final int PIECE_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 1 << 20;
 
   /** A transfer is abandoned if no request arrives for this long. */
   private static final Duration IDLE_MAX = Duration.ofSeconds(60);
@@ -54,12 +54,12 @@ public final class SnapshotFiles implements AutoCloseable {
   private static final Duration OPEN_MAX = Duration.ofMinutes(10);
 
   private final RaftStateMachine machine;
-  private final SnapshotFolder folder;
+  private final SnapshotDirectory directory;
   private final PeerLinks links;
   private final PeerThreads threads;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final AtomicLong numbers = new AtomicLong();
-  private final KeptEntries kept = new KeptEntries(System::nanoTime);
+  private final RetainedEntries kept = new RetainedEntries(System::nanoTime);
 
   /**
    * The most recently requested snapshot for each receiving member. The future completes once the
@@ -72,13 +72,13 @@ public final class SnapshotFiles implements AutoCloseable {
 
   public SnapshotFiles(
       RaftStateMachine machine,
-      SnapshotFolder folder,
+      SnapshotDirectory directory,
       PeerLinks links,
       PeerThreads threads,
-      RaftMeasures measures) {
+      RaftMetrics measures) {
     this.measures = measures;
     this.machine = machine;
-    this.folder = folder;
+    this.directory = directory;
     this.links = links;
     this.threads = threads;
   }
@@ -100,7 +100,7 @@ public final class SnapshotFiles implements AutoCloseable {
 
     synchronized ByteBuffer next() throws IOException {
       usedNanos = System.nanoTime();
-      ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES);
+      ByteBuffer piece = ByteBuffer.allocate(CHUNK_BYTES);
       while (piece.hasRemaining() && channel.read(piece) >= 0) {}
       piece.flip();
       digest.update(piece.duplicate());
@@ -108,11 +108,11 @@ public final class SnapshotFiles implements AutoCloseable {
     }
 
     /** Finishes the transfer and records its outcome. Only the first call has an effect. */
-    void end(RaftMeasures.OfPeer peer, boolean whole) {
+    void end(RaftMetrics.PeerTraffic peer, boolean whole) {
       if (!ended.compareAndSet(false, true)) {
         return;
       }
-      peer.stateSent(whole);
+      peer.snapshotSent(whole);
       try {
         channel.close();
         Files.deleteIfExists(file);
@@ -129,7 +129,7 @@ public final class SnapshotFiles implements AutoCloseable {
   private Path file(String kind) {
     Path file;
     do {
-      file = folder.path().resolve(kind + "-" + numbers.incrementAndGet());
+      file = directory.path().resolve(kind + "-" + numbers.incrementAndGet());
     } while (Files.exists(file, LinkOption.NOFOLLOW_LINKS));
     return file;
   }
@@ -145,7 +145,7 @@ public final class SnapshotFiles implements AutoCloseable {
    * A snapshot from the leader, with the membership at its position. The membership is null if the
    * leader runs an older version.
    */
-  public record Fetched(ReceivedState state, @Nullable LogEntryProto members) {}
+  public record Fetched(ReceivedSnapshot state, @Nullable LogEntryProto members) {}
 
   /**
    * Writes a snapshot for a member. If the member repeats its request, for example after a restart,
@@ -169,12 +169,12 @@ public final class SnapshotFiles implements AutoCloseable {
       if (before != null) {
         before.end(measures.of(from), false);
       }
-      folder.checkRoomToWrite(machine.snapshotBytes());
+      directory.checkRoomToWrite(machine.snapshotBytes());
       LogPosition position = machine.snapshot(file);
       Outgoing opened = new Outgoing(numbers.incrementAndGet(), file);
       written = true;
       kept.written(from, position.index());
-      measures.of(from).stateBegins();
+      measures.of(from).snapshotSendStarted();
       outgoing.put(from, opened);
       return new Opened(
           position,
@@ -190,7 +190,7 @@ public final class SnapshotFiles implements AutoCloseable {
       if (!written) {
         kept.failed(from);
       }
-      keepOnlyIf(written, file);
+      deleteUnless(written, file);
     }
   }
 
@@ -215,7 +215,7 @@ public final class SnapshotFiles implements AutoCloseable {
       throw new PeerError(PeerError.Code.FAILED, "the sender has no matching snapshot open");
     }
     try {
-      folder.checkRoomLeft();
+      directory.checkRoomLeft();
     } catch (IOException e) {
       outgoing.remove(from, opened);
       opened.end(measures.of(from), false);
@@ -239,7 +239,7 @@ public final class SnapshotFiles implements AutoCloseable {
    * @param others the progress of the other members; empty if this member isn't the leader
    */
   public long deletable(long wanted, List<PeerProgress> others) {
-    return folder.hasRoomForOldEntries() ? kept.deletable(wanted, others) : wanted;
+    return directory.hasRoomForOldEntries() ? kept.deletable(wanted, others) : wanted;
   }
 
   /**
@@ -266,22 +266,22 @@ public final class SnapshotFiles implements AutoCloseable {
           }
           Path file = file("from");
           boolean whole = false;
-          try (PeerLink link = links.fresh(leaderId, address)) {
+          try (PeerLink link = links.transferLink(leaderId, address)) {
             Fetched fetched = receive(link, file);
             whole = true;
             return fetched;
           } catch (IOException e) {
             throw new CompletionException(e);
           } finally {
-            measures.of(leaderId).stateReceived(whole);
-            keepOnlyIf(whole, file);
+            measures.of(leaderId).snapshotReceived(whole);
+            deleteUnless(whole, file);
           }
         },
         threads.transfers());
   }
 
   /** Deletes the file if the transfer failed, because the log may need the space. */
-  private static void keepOnlyIf(boolean whole, Path file) {
+  private static void deleteUnless(boolean whole, Path file) {
     try {
       if (!whole) {
         Files.deleteIfExists(file);
@@ -304,18 +304,18 @@ public final class SnapshotFiles implements AutoCloseable {
   }
 
   private Fetched receive(PeerLink link, Path file) throws IOException {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     long synced;
     Offered opened =
         await(link.call(Frame.SNAPSHOT_OPEN, Payload.EMPTY, OPEN_MAX, Offered::read), OPEN_MAX);
     long size = opened.size;
-    folder.checkRoomFor(size);
+    directory.checkRoomFor(size);
     LOG.atInfo().addKeyValue("bytes", size).log("receiving a copy of the leader's store");
     MessageDigest digest = Digests.sha256();
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       for (long at = 0; at < size; ) {
-        folder.checkRoomLeft();
+        directory.checkRoomLeft();
         ByteBuffer piece = piece(link, opened.number, at);
         if (!piece.hasRemaining()) {
           throw new IOException("the snapshot ended early");
@@ -334,24 +334,27 @@ public final class SnapshotFiles implements AutoCloseable {
       throw new IOException("the snapshot's checksum is wrong");
     }
     machine.checkSuccessor(file);
-    measures.observer().received(System.nanoTime() - begun, synced);
+    measures.observer().received(System.nanoTime() - startNanos, synced);
     LogEntryProto members = opened.members;
     if (members != null) {
       // Use the snapshot's index, so that this membership supersedes any uncommitted membership
       // entries in the old log.
       members = members.toBuilder().setIndex(opened.position.index()).build();
     }
-    return new Fetched(ReceivedState.keep(file, opened.position, members), members);
+    return new Fetched(ReceivedSnapshot.persist(file, opened.position, members), members);
   }
 
   private static ByteBuffer piece(PeerLink link, long number, long offset) throws IOException {
     return await(
         link.call(
-            Frame.SNAPSHOT_READ, Payload.ofLongs(number, offset), IDLE_MAX, SnapshotFiles::copied),
+            Frame.SNAPSHOT_READ,
+            Payload.ofLongs(number, offset),
+            IDLE_MAX,
+            SnapshotFiles::copyBytes),
         IDLE_MAX);
   }
 
-  private static ByteBuffer copied(ByteBuf body) {
+  private static ByteBuffer copyBytes(ByteBuf body) {
     byte[] bytes = new byte[body.readableBytes()];
     body.readBytes(bytes);
     return ByteBuffer.wrap(bytes);

@@ -21,12 +21,12 @@ record VoteFile(long term, long votedFor) {
   private static final String TERM = "term";
   private static final String VOTED_FOR = "votedFor";
 
-  static boolean in(Path folder) {
-    return Files.exists(folder.resolve(NAME));
+  static boolean in(Path directory) {
+    return Files.exists(directory.resolve(NAME));
   }
 
-  static VoteFile read(Path folder) throws RaftException.DamagedLog, IOException {
-    Path file = folder.resolve(NAME);
+  static VoteFile read(Path directory) throws RaftException.DamagedLog, IOException {
+    Path file = directory.resolve(NAME);
     Properties known = new Properties();
     try (InputStream in = Files.newInputStream(file)) {
       known.load(in);
@@ -45,19 +45,19 @@ record VoteFile(long term, long votedFor) {
   }
 
   /** Replaces the file and syncs the directory, so that the change is durable. */
-  void write(Path folder) throws IOException {
-    replace(folder);
-    DurableFiles.syncFolder(folder);
+  void write(Path directory) throws IOException {
+    replace(directory);
+    DurableFiles.syncDirectory(directory);
   }
 
   /** Replaces the file. The change is durable once the directory is synced. */
-  void replace(Path folder) throws IOException {
+  void replace(Path directory) throws IOException {
     Properties properties = new Properties();
     properties.setProperty(TERM, Long.toString(term));
     properties.setProperty(VOTED_FOR, votedFor == 0 ? "" : Peers.id(votedFor).toString());
     StringWriter text = new StringWriter();
     properties.store(text, null);
     DurableFiles.replace(
-        folder.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
+        directory.resolve(NAME), ByteBuffer.wrap(text.toString().getBytes(StandardCharsets.UTF_8)));
   }
 }

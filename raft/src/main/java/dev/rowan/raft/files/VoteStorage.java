@@ -18,7 +18,7 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
  */
 public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
   private final RaftStorage storage;
-  private final Consumer<Throwable> failed;
+  private final Consumer<Throwable> onFailure;
 
   @GuardedBy("this")
   private RaftStorageMetadata stored;
@@ -26,11 +26,11 @@ public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
   /**
    * Wraps the given storage.
    *
-   * @param failed stops the member if a write fails, because Ratis would otherwise continue in a
+   * @param onFailure stops the member if a write fails, because Ratis would otherwise continue in a
    *     term that was never persisted
    */
-  public VoteStorage(RaftStorage storage, Consumer<Throwable> failed) throws IOException {
-    this.failed = failed;
+  public VoteStorage(RaftStorage storage, Consumer<Throwable> onFailure) throws IOException {
+    this.onFailure = onFailure;
     this.storage = storage;
     this.stored = storage.getMetadataFile().getMetadata();
   }
@@ -53,7 +53,7 @@ public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
     } catch (ClosedByInterruptException e) {
       throw e; // Ratis has abandoned an election, or is shutting down.
     } catch (IOException e) {
-      failed.accept(e);
+      onFailure.accept(e);
       throw e;
     }
   }

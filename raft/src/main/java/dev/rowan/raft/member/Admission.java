@@ -2,9 +2,9 @@ package dev.rowan.raft.member;
 
 import dev.rowan.raft.PeerDirectory;
 import dev.rowan.raft.files.Peers;
-import dev.rowan.raft.files.RaftFolder;
-import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.files.RaftDirectory;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.PeerError;
 import dev.rowan.raft.transport.PeerLinks;
 import java.io.IOException;
@@ -29,19 +29,19 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  */
 final class Admission {
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final Ratis ratis;
   private final PeerLinks links;
   private final PeerDirectory directory;
-  private final RaftFolder folder;
+  private final RaftDirectory dir;
 
-  Admission(Ratis.Surroundings around, Leadership leadership, Ratis ratis) throws IOException {
+  Admission(Ratis.Dependencies around, RatisState leadership, Ratis ratis) throws IOException {
     this.leadership = leadership;
     this.ratis = ratis;
     links = around.links();
     directory = around.config().directory();
-    folder = around.folder();
-    links.setRecovery(folder.recovery());
+    dir = around.directory();
+    links.setRecovery(dir.recovery());
   }
 
   /** Throws if calls from the given member must be refused. */
@@ -77,7 +77,7 @@ final class Admission {
 
   private synchronized void adopt(long recovery) throws IOException {
     if (recovery > links.recovery()) {
-      folder.setRecovery(recovery);
+      dir.setRecovery(recovery);
       links.setRecovery(recovery);
     }
   }

@@ -1,9 +1,9 @@
 package dev.rowan.raft.member;
 
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
@@ -47,41 +47,41 @@ final class EarlyElection {
    * @param entries the number of entries appended to its log since the quorum was created, or
    *     {@link #HAS_LEADER}
    */
-  private record Voice(long memberId, long entries) {
+  private record VoterState(long memberId, long entries) {
     boolean withoutLeader() {
       return entries != HAS_LEADER;
     }
 
-    boolean isBefore(Voice other) {
+    boolean isBefore(VoterState other) {
       return entries == other.entries ? memberId > other.memberId : entries > other.entries;
     }
   }
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final PeerLinks links;
   private final PeerThreads threads;
   private final Ratis ratis;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final Duration heartbeat;
-  private final Duration answerMax;
+  private final Duration pollTimeout;
 
   /** Whether this member is polling the other voters or waiting to campaign. */
   private boolean busy;
 
   EarlyElection(
       RaftConfig config,
-      Leadership leadership,
+      RatisState leadership,
       Ratis ratis,
       PeerLinks links,
       PeerThreads threads,
-      RaftMeasures measures) {
+      RaftMetrics measures) {
     this.leadership = leadership;
     this.ratis = ratis;
     this.links = links;
     this.threads = threads;
     this.measures = measures;
     heartbeat = config.timing().heartbeat();
-    answerMax = heartbeat.multipliedBy(2);
+    pollTimeout = heartbeat.multipliedBy(2);
   }
 
   /** Checks whether the leader has been lost. Called once per heartbeat interval. */
@@ -90,9 +90,9 @@ final class EarlyElection {
     if (leader == leadership.memberId() || leadership.learner()) {
       return;
     }
-    if (lost(leader) && !busy) {
+    if (isLost(leader) && !busy) {
       busy = true;
-      ask(leader, leadership.term());
+      pollVoters(leader, leadership.term());
     }
     if (leader != 0) {
       // Keep a connection to the leader open, so that its loss is detected.
@@ -100,7 +100,7 @@ final class EarlyElection {
     }
   }
 
-  private boolean lost(long leader) {
+  private boolean isLost(long leader) {
     return leader == 0 || links.nobodyListens(leader);
   }
 
@@ -112,7 +112,8 @@ final class EarlyElection {
    *     term isn't compared, because terms can differ after startup
    */
   long withoutLeader(long leader, long term) {
-    boolean agreed = leader == 0 ? leadership.leaderId() == 0 : leads(leader, term) && lost(leader);
+    boolean agreed =
+        leader == 0 ? leadership.leaderId() == 0 : isLeaderInTerm(leader, term) && isLost(leader);
     return agreed ? entries() : HAS_LEADER;
   }
 
@@ -124,71 +125,73 @@ final class EarlyElection {
     return leadership.last().index() + 1;
   }
 
-  private boolean leads(long leader, long term) {
+  private boolean isLeaderInTerm(long leader, long term) {
     return leadership.leaderId() == leader && leadership.term() == term;
   }
 
-  private void ask(long leader, long term) {
-    List<CompletableFuture<Voice>> voices =
+  private void pollVoters(long leader, long term) {
+    List<CompletableFuture<VoterState>> responses =
         leadership.members().otherVoters(leadership.memberId()).stream()
             .filter(other -> other != leader)
             .map(other -> voice(other, leader, term))
             .toList();
     var _ =
-        CompletableFuture.allOf(voices.toArray(CompletableFuture<?>[]::new))
+        CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
             .thenRunAsync(
-                () -> decide(voices.stream().map(CompletableFuture::join).toList(), leader, term),
+                () ->
+                    decide(responses.stream().map(CompletableFuture::join).toList(), leader, term),
                 threads.raft());
   }
 
   /** Polls another voter. A voter that doesn't respond is assumed to have a leader. */
-  private CompletableFuture<Voice> voice(long other, long leader, long term) {
+  private CompletableFuture<VoterState> voice(long other, long leader, long term) {
     return links
-        .call(other, Frame.LEADERLESS, Payload.ofLongs(leader, term), answerMax, ByteBuf::readLong)
+        .call(
+            other, Frame.LEADERLESS, Payload.ofLongs(leader, term), pollTimeout, ByteBuf::readLong)
         .exceptionally(thrown -> HAS_LEADER)
-        .thenApply(entries -> new Voice(other, entries));
+        .thenApply(entries -> new VoterState(other, entries));
   }
 
-  private void decide(List<Voice> voices, long leader, long term) {
-    voices.stream()
+  private void decide(List<VoterState> responses, long leader, long term) {
+    responses.stream()
         .filter(voice -> voice.entries() > 0)
         .forEach(voice -> ratis.votes().noteData(voice.memberId(), true));
-    Voice own = new Voice(leadership.memberId(), entries());
+    VoterState own = new VoterState(leadership.memberId(), entries());
     Set<Long> agreed =
-        Stream.concat(voices.stream().filter(Voice::withoutLeader), Stream.of(own))
-            .map(Voice::memberId)
+        Stream.concat(responses.stream().filter(VoterState::withoutLeader), Stream.of(own))
+            .map(VoterState::memberId)
             .collect(Collectors.toSet());
     if (!leadership.members().majority(agreed::contains)) {
       busy = false;
       return;
     }
     long before =
-        voices.stream().filter(voice -> voice.withoutLeader() && voice.isBefore(own)).count();
+        responses.stream().filter(voice -> voice.withoutLeader() && voice.isBefore(own)).count();
     var _ =
         threads
             .raft()
             .schedule(
-                () -> stand(leader, term),
+                () -> campaign(leader, term),
                 heartbeat.toMillis() * TURN_HEARTBEATS * before,
                 TimeUnit.MILLISECONDS);
   }
 
   /** Starts an election, unless the leader or the term has changed in the meantime. */
-  private void stand(long leader, long term) {
-    if (!ratis.votes().mayStand()) {
+  private void campaign(long leader, long term) {
+    if (!ratis.votes().mayCampaign()) {
       busy = false;
       return;
     }
     var _ =
         ratis
             .administration()
-            .stand(leader, term)
+            .campaign(leader, term)
             .whenCompleteAsync(
                 (stood, failure) -> {
                   busy = false;
                   if (failure == null && stood && leader != 0) {
                     LOG.info("the leader's process is gone; this member stands for election");
-                    measures.stoodEarly();
+                    measures.earlyElectionStarted();
                   }
                 },
                 threads.raft());

@@ -3,8 +3,8 @@ package dev.rowan.raft.member;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -16,14 +16,14 @@ import java.util.concurrent.TimeUnit;
 final class LeaderTransfer {
   private static final long RETRY_MILLIS = 20;
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final Ratis ratis;
   private final ScheduledExecutorService thread;
   private final RaftConfig.Timing timing;
 
   LeaderTransfer(
       RaftConfig.Timing timing,
-      Leadership leadership,
+      RatisState leadership,
       Ratis ratis,
       ScheduledExecutorService thread) {
     this.timing = timing;
@@ -43,7 +43,7 @@ final class LeaderTransfer {
           new RaftException.ChangeRejected("this member is not the leader"));
     }
     CompletableFuture<Void> moved = new CompletableFuture<>();
-    begin(peerId, moved, System.nanoTime() + timing.proposal().toNanos());
+    startWhenReady(peerId, moved, System.nanoTime() + timing.proposal().toNanos());
     return moved;
   }
 
@@ -51,21 +51,21 @@ final class LeaderTransfer {
    * Starts the transfer once Ratis is able to perform it and the target is responding. Writes are
    * not blocked until then.
    */
-  private void begin(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
-    if (leadership.leadsReady() && answers(peerId)) {
+  private void startWhenReady(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
+    if (leadership.isReadyLeader() && isResponsive(peerId)) {
       var _ =
           ratis
               .administration()
               .transfer(peerId)
-              .whenComplete((done, failure) -> end(peerId, moved, deadlineNanos));
+              .whenComplete((done, failure) -> awaitNewLeader(peerId, moved, deadlineNanos));
     } else if (leadership.leads() && System.nanoTime() - deadlineNanos < 0) {
-      later(() -> begin(peerId, moved, deadlineNanos));
+      scheduleRetry(() -> startWhenReady(peerId, moved, deadlineNanos));
     } else {
-      end(peerId, moved, deadlineNanos);
+      awaitNewLeader(peerId, moved, deadlineNanos);
     }
   }
 
-  private boolean answers(long peerId) {
+  private boolean isResponsive(long peerId) {
     return peerId == leadership.memberId()
         || ratis.progress().stream()
             .filter(other -> other.peerId() == peerId)
@@ -76,19 +76,19 @@ final class LeaderTransfer {
    * Waits for the new leader, because with slow disks the election takes longer than Ratis'
    * timeout.
    */
-  private void end(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
+  private void awaitNewLeader(long peerId, CompletableFuture<Void> moved, long deadlineNanos) {
     long leader = leadership.leaderId();
     if (leader == peerId) {
       moved.complete(null);
     } else if (leader == 0 && System.nanoTime() - deadlineNanos < 0) {
-      later(() -> end(peerId, moved, deadlineNanos));
+      scheduleRetry(() -> awaitNewLeader(peerId, moved, deadlineNanos));
     } else {
       moved.completeExceptionally(
           new RaftException.UnknownOutcome("the target has not become the leader yet"));
     }
   }
 
-  private void later(Runnable step) {
+  private void scheduleRetry(Runnable step) {
     var _ = thread.schedule(step, RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 }

@@ -19,8 +19,8 @@ final class MemberCalls implements AutoCloseable {
   private final PeerLinks links;
   private final RaftConfig.Limits limits;
   private final long memberId;
-  private final AtomicInteger open = new AtomicInteger();
-  private final AtomicLong openBytes = new AtomicLong();
+  private final AtomicInteger inFlight = new AtomicInteger();
+  private final AtomicLong inFlightBytes = new AtomicLong();
   private volatile boolean closed;
 
   MemberCalls(RaftConfig config, PeerLinks links) {
@@ -39,9 +39,9 @@ final class MemberCalls implements AutoCloseable {
     if (closed) {
       return CompletableFuture.failedFuture(new RaftException.Stopped());
     }
-    int calls = open.incrementAndGet();
-    long bytes = openBytes.addAndGet(request.size());
-    if (calls > limits.waitingMax() || bytes > limits.waitingBytesMax()) {
+    int calls = inFlight.incrementAndGet();
+    long bytes = inFlightBytes.addAndGet(request.size());
+    if (calls > limits.pendingMax() || bytes > limits.pendingBytesMax()) {
       release(request);
       return CompletableFuture.failedFuture(new RaftException.Busy("too many calls are in flight"));
     }
@@ -51,15 +51,15 @@ final class MemberCalls implements AutoCloseable {
       return CompletableFuture.failedFuture(
           new RaftException.NotSent("member %016x is unreachable".formatted(peerId)));
     }
-    return sent(link, request, atMost);
+    return send(link, request, atMost);
   }
 
   private void release(ByteString request) {
-    open.decrementAndGet();
-    openBytes.addAndGet(-request.size());
+    inFlight.decrementAndGet();
+    inFlightBytes.addAndGet(-request.size());
   }
 
-  private CompletableFuture<ByteString> sent(PeerLink link, ByteString request, Duration atMost) {
+  private CompletableFuture<ByteString> send(PeerLink link, ByteString request, Duration atMost) {
     CompletableFuture<ByteString> reply = new CompletableFuture<>();
     var _ =
         link.ask(

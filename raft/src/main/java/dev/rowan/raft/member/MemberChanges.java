@@ -4,9 +4,9 @@ import dev.rowan.raft.Peer;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Members;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
@@ -32,10 +32,10 @@ final class MemberChanges {
   private static final long RETRY_MILLIS = 20;
 
   /** The maximum number of entries by which a member may lag and still be considered caught up. */
-  private static final long BEHIND_MAX = 1_000;
+  private static final long LAG_ENTRIES_MAX = 1_000;
 
   private final RaftConfig config;
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final Ratis ratis;
   private final PeerLinks links;
   private final PeerThreads threads;
@@ -55,7 +55,7 @@ final class MemberChanges {
   record Change(Kind kind, long peerId, String address) {}
 
   MemberChanges(
-      RaftConfig config, Leadership leadership, Ratis ratis, PeerLinks links, PeerThreads threads) {
+      RaftConfig config, RatisState leadership, Ratis ratis, PeerLinks links, PeerThreads threads) {
     this.config = config;
     this.leadership = leadership;
     this.ratis = ratis;
@@ -67,42 +67,42 @@ final class MemberChanges {
    * Performs a membership change. Retries while no leader is known, or while this member is a new
    * leader that isn't ready yet.
    */
-  CompletableFuture<Void> make(Change change) {
-    CompletableFuture<Void> made = new CompletableFuture<>();
-    attempt(change, made, System.nanoTime() + config.timing().proposal().toNanos());
-    return made;
+  CompletableFuture<Void> submit(Change change) {
+    CompletableFuture<Void> result = new CompletableFuture<>();
+    attempt(change, result, System.nanoTime() + config.timing().proposal().toNanos());
+    return result;
   }
 
-  private void attempt(Change change, CompletableFuture<Void> made, long deadlineNanos) {
+  private void attempt(Change change, CompletableFuture<Void> result, long deadlineNanos) {
     var _ =
-        lead(change)
+        changeAsLeader(change)
             .whenComplete((done, thrown) -> {
               if (thrown == null) {
-                made.complete(null);
+                result.complete(null);
               } else {
-                retryOrFail(change, made, deadlineNanos, PeerError.of(thrown));
+                retryOrFail(change, result, deadlineNanos, PeerError.of(thrown));
               }
             });
   }
 
   private void retryOrFail(
-      Change change, CompletableFuture<Void> made, long deadlineNanos, PeerError error) {
+      Change change, CompletableFuture<Void> result, long deadlineNanos, PeerError error) {
     String why = String.valueOf(error.getMessage());
     switch (error.code()) {
-      case REFUSED, REMOVED -> made.completeExceptionally(new RaftException.ChangeRejected(why));
+      case REFUSED, REMOVED -> result.completeExceptionally(new RaftException.ChangeRejected(why));
       case UNREACHABLE, NOT_SENT, FAILED ->
-          made.completeExceptionally(new RaftException.UnknownOutcome(why));
+          result.completeExceptionally(new RaftException.UnknownOutcome(why));
       case NOT_LEADER -> {
         long leader = leadership.leaderId();
         boolean follows = leader != 0 && leader != config.memberId();
         if (follows || System.nanoTime() - deadlineNanos >= 0) {
-          made.completeExceptionally(new RaftException.NoLeader(why));
+          result.completeExceptionally(new RaftException.NoLeader(why));
         } else {
           var _ =
               threads
                   .raft()
                   .schedule(
-                      () -> attempt(change, made, deadlineNanos),
+                      () -> attempt(change, result, deadlineNanos),
                       RETRY_MILLIS,
                       TimeUnit.MILLISECONDS);
         }
@@ -110,8 +110,8 @@ final class MemberChanges {
     }
   }
 
-  private CompletableFuture<Void> lead(Change change) {
-    if (!leadership.leadsReady()) {
+  private CompletableFuture<Void> changeAsLeader(Change change) {
+    if (!leadership.isReadyLeader()) {
       return CompletableFuture.failedFuture(
           new PeerError(PeerError.Code.NOT_LEADER, "this member is not the leader"));
     }
@@ -120,7 +120,7 @@ final class MemberChanges {
     try {
       // Ratis accepts a new address only together with a new priority.
       int priority = change.kind() == Kind.MOVE ? 1 - now.priority() : now.priority();
-      next = new Members(now.index(), after(now.peers(), change), now.peers(), priority);
+      next = new Members(now.index(), peersAfter(now.peers(), change), now.peers(), priority);
     } catch (PeerError e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -128,11 +128,11 @@ final class MemberChanges {
     CompletableFuture<Boolean> reachable =
         isNew ? checkReachable(change) : CompletableFuture.completedFuture(true);
     return reachable.thenComposeAsync(
-        greeted -> {
+        responded -> {
           if (isNew) {
             links.address(change.peerId(), change.address());
           }
-          return set(now, next);
+          return reconfigure(now, next);
         },
         threads.raft());
   }
@@ -144,9 +144,9 @@ final class MemberChanges {
    */
   private CompletableFuture<Boolean> checkReachable(Change change) {
     Duration atMost = config.timing().proposal();
-    PeerLink link = links.fresh(change.peerId(), change.address(), atMost);
+    PeerLink link = links.transferLink(change.peerId(), change.address(), atMost);
     return link.call(Frame.PING, Payload.EMPTY, atMost, body -> true)
-        .handle((greeted, thrown) -> {
+        .handle((responded, thrown) -> {
           link.close();
           if (thrown != null) {
             throw new CompletionException(
@@ -161,7 +161,7 @@ final class MemberChanges {
         });
   }
 
-  private static List<Peer> after(List<Peer> now, Change change) throws PeerError {
+  private static List<Peer> peersAfter(List<Peer> now, Change change) throws PeerError {
     Optional<Peer> known = now.stream().filter(peer -> peer.id() == change.peerId()).findFirst();
     List<Peer> next = new ArrayList<>(now);
     known.ifPresent(next::remove);
@@ -200,7 +200,7 @@ final class MemberChanges {
    * Asks Ratis to change the membership. A timeout doesn't cancel the change: Ratis keeps waiting
    * for a new member to catch up.
    */
-  private CompletableFuture<Void> set(Members now, Members next) {
+  private CompletableFuture<Void> reconfigure(Members now, Members next) {
     Duration atMost = config.timing().proposal();
     CompletableFuture<Void> ready = new CompletableFuture<>();
     awaitMajority(next, leadership.commitIndex(), System.nanoTime() + atMost.toNanos(), ready);
@@ -218,7 +218,7 @@ final class MemberChanges {
    */
   private void awaitMajority(
       Members next, long committed, long deadlineNanos, CompletableFuture<Void> ready) {
-    long needed = Math.max(committed, leadership.commitIndex() - BEHIND_MAX);
+    long needed = Math.max(committed, leadership.commitIndex() - LAG_ENTRIES_MAX);
     Set<Long> behind =
         ratis.progress().stream()
             .filter(other -> other.matchIndex() < needed)

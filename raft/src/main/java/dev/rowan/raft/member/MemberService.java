@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.SnapshotFiles;
-import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Members;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
@@ -29,7 +29,7 @@ final class MemberService implements PeerService {
   private final long clusterId;
   private final Executor ratisThread;
   private final Ratis ratis;
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final ProposalStreams streams;
   private final ReadIndex reads;
   private final SnapshotFiles snapshots;
@@ -39,9 +39,9 @@ final class MemberService implements PeerService {
   private long leaderContactNanos = System.nanoTime();
 
   MemberService(
-      Ratis.Surroundings around,
+      Ratis.Dependencies around,
       Ratis ratis,
-      Leadership leadership,
+      RatisState leadership,
       ProposalStreams streams,
       ReadIndex reads,
       EarlyElection earlyElection,
@@ -68,22 +68,23 @@ final class MemberService implements PeerService {
       admission.check(from);
     }
     return switch (kind) {
-      case Frame.VOTE, Frame.ELECT -> ratis.answer(kind, from, body);
+      case Frame.VOTE, Frame.ELECT -> ratis.handleMessage(kind, from, body);
       case Frame.APPEND, Frame.SNAPSHOT_NOTICE -> {
         leaderContactNanos = System.nanoTime();
-        yield ratis.answer(kind, from, body);
+        yield ratis.handleMessage(kind, from, body);
       }
       case Frame.STREAM -> stream(body.readLong(), body.readLong(), body.readLong(), rejection);
       case Frame.PROPOSE -> propose(ByteBuffer.wrap(ByteBufUtil.getBytes(body)), rejection);
-      case Frame.READ_INDEX -> reads.lead(reader(from, body)).thenApply(Payload::ofLongs);
-      case Frame.CONFIRM -> longs(reads.confirm(body.readLong(), from));
+      case Frame.READ_INDEX -> reads.indexAsLeader(reader(from, body)).thenApply(Payload::ofLongs);
+      case Frame.CONFIRM -> completedWith(reads.confirm(body.readLong(), from));
       case Frame.PING -> CompletableFuture.completedFuture(Payload.EMPTY);
       // Confirm leadership first, because a deposed leader may not know that the member was added.
       case Frame.MEMBER ->
           reads
-              .lead(ReadRound.Reader.UNKNOWN)
-              .thenApply(index -> Payload.ofLongs(removed(from) ? 1 : 0));
-      case Frame.LEADERLESS -> longs(earlyElection.withoutLeader(body.readLong(), body.readLong()));
+              .indexAsLeader(ReadRound.Reader.UNKNOWN)
+              .thenApply(index -> Payload.ofLongs(isRemoved(from) ? 1 : 0));
+      case Frame.LEADERLESS ->
+          completedWith(earlyElection.withoutLeader(body.readLong(), body.readLong()));
       case Frame.SNAPSHOT_OPEN -> snapshots.open(from).thenApply(this::withMembers);
       case Frame.SNAPSHOT_READ -> snapshots.read(from, body.readLong(), body.readLong());
       case Frame.CALL ->
@@ -113,15 +114,15 @@ final class MemberService implements PeerService {
    * Returns whether a member has been removed. This is true if the latest membership is committed
    * and excludes the member, unless the member is currently being added.
    */
-  private boolean removed(long peerId) {
+  private boolean isRemoved(long peerId) {
     Members members = leadership.members();
-    return leadership.leadsReady()
+    return leadership.isReadyLeader()
         && members.index() <= leadership.commitIndex()
         && !members.member(peerId)
         && ratis.progress().stream().noneMatch(other -> other.peerId() == peerId);
   }
 
-  private static CompletableFuture<Payload> longs(long value) {
+  private static CompletableFuture<Payload> completedWith(long value) {
     return CompletableFuture.completedFuture(Payload.ofLongs(value));
   }
 
@@ -131,7 +132,7 @@ final class MemberService implements PeerService {
   }
 
   private @Nullable CompletableFuture<Payload> propose(ByteBuffer bytes, Rejection rejection) {
-    EntryHeader header = EntryHeader.take(bytes);
+    EntryHeader header = EntryHeader.readFrom(bytes);
     return oneWay(() -> streams.accept(header, EntryHeader.rest(bytes)), rejection);
   }
 

@@ -1,9 +1,9 @@
 package dev.rowan.raft.member;
 
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.files.Peers;
-import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
@@ -31,13 +31,13 @@ final class PeerPings {
    */
   private static final int MISSED_MAX = 2;
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final PeerLinks links;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final Duration atMost;
   private final Map<Long, Integer> missed = new ConcurrentHashMap<>();
 
-  PeerPings(RaftConfig config, Leadership leadership, PeerLinks links, RaftMeasures measures) {
+  PeerPings(RaftConfig config, RatisState leadership, PeerLinks links, RaftMetrics measures) {
     this.leadership = leadership;
     this.links = links;
     this.measures = measures;
@@ -66,7 +66,7 @@ final class PeerPings {
             .whenComplete((answered, thrown) -> {
               measures.of(peerId).connected(thrown == null);
               if (thrown == null) {
-                measures.observer().answered(peerId, System.nanoTime() - sent);
+                measures.observer().pingCompleted(peerId, System.nanoTime() - sent);
                 answered(peerId);
               } else {
                 missed(peerId, thrown);

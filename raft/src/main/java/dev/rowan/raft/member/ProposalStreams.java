@@ -2,7 +2,7 @@ package dev.rowan.raft.member;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.raft.files.EntryHeader;
-import dev.rowan.raft.ratis.Intake;
+import dev.rowan.raft.ratis.ProposalAppender;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -15,17 +15,17 @@ import java.util.Map;
  * each sequence number exactly once and in order. Its state covers a single term, and need not
  * outlive the process.
  *
- * <p>Thread-safe. Calls may block, like those of {@link Intake}.
+ * <p>Thread-safe. Calls may block, like those of {@link ProposalAppender}.
  */
 final class ProposalStreams {
-  private final Intake intake;
+  private final ProposalAppender intake;
 
   /** The next expected sequence number of each session in {@link #term}. */
   private final Map<Long, Long> expected = new HashMap<>();
 
   private long term;
 
-  ProposalStreams(Intake intake) {
+  ProposalStreams(ProposalAppender intake) {
     this.intake = intake;
   }
 
@@ -60,7 +60,7 @@ final class ProposalStreams {
     if (header.sequence() < next) {
       return true;
     }
-    if (intake.append(header, entry) != Intake.Appended.YES) {
+    if (intake.append(header, entry) != ProposalAppender.Appended.YES) {
       return false;
     }
     expected.put(header.session(), next + 1);

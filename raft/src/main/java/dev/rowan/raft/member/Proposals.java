@@ -7,8 +7,8 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.files.EntryHeader;
-import dev.rowan.raft.ratis.Intake;
-import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.ratis.ProposalAppender;
+import dev.rowan.raft.ratis.RatisState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
 final class Proposals implements AutoCloseable {
   private final RaftConfig.Limits limits;
   private final long timeoutNanos;
-  private final Leadership leadership;
-  private final Intake intake;
+  private final RatisState leadership;
+  private final ProposalAppender intake;
   private final Executor ratis;
   private final long session = ThreadLocalRandom.current().nextLong();
   private final AtomicInteger open = new AtomicInteger();
@@ -64,7 +64,7 @@ final class Proposals implements AutoCloseable {
 
   private record Proposal(
       CompletableFuture<LogPosition> outcome, long deadlineNanos, ByteString entry) {
-    boolean late() {
+    boolean isExpired() {
       return deadlineNanos - System.nanoTime() <= 0;
     }
   }
@@ -74,7 +74,7 @@ final class Proposals implements AutoCloseable {
   /**
    * @param ratis an executor that may block on Ratis' lock
    */
-  Proposals(RaftConfig config, Leadership leadership, Intake intake, Executor ratis) {
+  Proposals(RaftConfig config, RatisState leadership, ProposalAppender intake, Executor ratis) {
     limits = config.limits();
     timeoutNanos = config.timing().proposal().toNanos();
     this.leadership = leadership;
@@ -100,7 +100,7 @@ final class Proposals implements AutoCloseable {
           open.decrementAndGet();
           openBytes.addAndGet(-entry.size());
         });
-    if (proposals > limits.waitingMax() || (proposals > 1 && bytes > limits.waitingBytesMax())) {
+    if (proposals > limits.pendingMax() || (proposals > 1 && bytes > limits.pendingBytesMax())) {
       outcome.completeExceptionally(new RaftException.Busy("too many proposals are pending"));
     } else {
       waiting.add(new Proposal(outcome, System.nanoTime() + timeoutNanos, entry));
@@ -140,7 +140,7 @@ final class Proposals implements AutoCloseable {
     synchronized (appended) {
       appended.add(entry);
     }
-    if (intake.append(entry.header, proposal.entry) != Intake.Appended.NOT_LEADING) {
+    if (intake.append(entry.header, proposal.entry) != ProposalAppender.Appended.NOT_LEADING) {
       return true;
     }
     synchronized (appended) {
@@ -186,8 +186,8 @@ final class Proposals implements AutoCloseable {
 
   /** Fails expired proposals, and schedules the queued ones to be appended. Never blocks. */
   void check() {
-    failAsUnknown(first -> first.proposal.late());
-    failWaiting(proposal -> proposal.late() || !leadership.leads());
+    failAsUnknown(first -> first.proposal.isExpired());
+    failWaiting(proposal -> proposal.isExpired() || !leadership.leads());
     if (!waiting.isEmpty()) {
       ratis.execute(this::appendWaiting);
     }

@@ -1,8 +1,8 @@
 package dev.rowan.raft.member;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.raft.Beginning;
-import dev.rowan.raft.Discovered;
+import dev.rowan.raft.BootstrapState;
+import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.LeadershipListener;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.MemberIdentity;
@@ -15,10 +15,10 @@ import dev.rowan.raft.RaftMember;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.IdentityFile;
-import dev.rowan.raft.files.OwnFiles;
-import dev.rowan.raft.files.RaftFolder;
-import dev.rowan.raft.files.ReceivedState;
-import dev.rowan.raft.files.StoppedLog;
+import dev.rowan.raft.files.KnownFiles;
+import dev.rowan.raft.files.OfflineLog;
+import dev.rowan.raft.files.RaftDirectory;
+import dev.rowan.raft.files.ReceivedSnapshot;
 import dev.rowan.raft.transport.Discovery;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -59,7 +59,7 @@ public final class RaftMembers {
    * @param tls the TLS settings, or null for plain TCP
    * @param atMost the timeout. The call fails after 2 s if no process accepts the connection
    */
-  public static Discovered discover(String address, @Nullable PeerTls tls, Duration atMost)
+  public static DiscoveredMember discover(String address, @Nullable PeerTls tls, Duration atMost)
       throws RaftException.NotDiscovered, InterruptedException {
     return discover(address, tls, atMost, new CompletableFuture<>());
   }
@@ -67,35 +67,36 @@ public final class RaftMembers {
   /**
    * Like the other {@code discover} method, but can be cancelled.
    *
-   * @param givenUp cancels the wait when it is completed
+   * @param cancelled cancels the wait when it is completed
    */
-  public static Discovered discover(
-      String address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> givenUp)
+  public static DiscoveredMember discover(
+      String address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> cancelled)
       throws RaftException.NotDiscovered, InterruptedException {
-    return Discovery.ask(new PeerAddress(address, tls != null), tls, atMost, givenUp);
+    return Discovery.ask(new PeerAddress(address, tls != null), tls, atMost, cancelled);
   }
 
   /**
    * Returns the snapshot, if any, that was received from another member before the last shutdown.
    * The state machine will install it when the member is opened.
    */
-  public static Optional<Path> received(Path folder) throws RaftException {
+  public static Optional<Path> pendingSnapshot(Path directory) throws RaftException {
     try {
-      return ReceivedState.latest(RaftFolder.snapshots(folder)).map(ReceivedState::file);
+      return ReceivedSnapshot.latest(RaftDirectory.snapshots(directory))
+          .map(ReceivedSnapshot::file);
     } catch (IOException e) {
-      throw new RaftException.NotStarted(folder + ": " + e, e);
+      throw new RaftException.NotStarted(directory + ": " + e, e);
     }
   }
 
   /**
    * Returns the identity of the cluster and the member that a directory belongs to.
    *
-   * @param folder the directory as in {@link RaftConfig}; it need not exist
+   * @param directory the directory as in {@link RaftConfig}; it need not exist
    * @return null if the directory doesn't belong to a member yet
-   * @throws RaftException.WrongFolder if the identity file is unreadable
+   * @throws RaftException.WrongDirectory if the identity file is unreadable
    */
-  public static @Nullable MemberIdentity identity(Path folder) throws RaftException {
-    return RaftFolder.identity(folder);
+  public static @Nullable MemberIdentity identity(Path directory) throws RaftException {
+    return RaftDirectory.identity(directory);
   }
 
   /**
@@ -105,16 +106,16 @@ public final class RaftMembers {
    * @throws RaftException.DamagedLog if any of these proposals may be missing
    */
   public static void replay(
-      Path folder, MemberIdentity identity, LogPosition applied, LoggedProposals proposals)
+      Path directory, MemberIdentity identity, LogPosition applied, LoggedProposals proposals)
       throws RaftException, IOException {
-    StoppedLog.read(
-        folder,
+    OfflineLog.read(
+        directory,
         identity,
         applied,
         entry -> {
           if (entry.hasStateMachineLogEntry()) {
             ByteBuffer bytes = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
-            if (EntryHeader.take(bytes).term() == entry.getTerm()) {
+            if (EntryHeader.readFrom(bytes).term() == entry.getTerm()) {
               proposals.apply(
                   new LogPosition(entry.getTerm(), entry.getIndex()), EntryHeader.rest(bytes));
             }
@@ -126,41 +127,41 @@ public final class RaftMembers {
    * Returns whether a directory belongs to a member, without reading the identity file. The
    * directory need not exist.
    */
-  public static boolean hasMember(Path folder) {
-    return IdentityFile.isIn(folder);
+  public static boolean hasMember(Path directory) {
+    return IdentityFile.isIn(directory);
   }
 
   /**
    * Reads a member's initial state from its directory: whether it has created a log, and the
    * cluster's initial members. The directory need not exist.
    */
-  public static Beginning beginning(Path folder) throws IOException {
-    return IdentityFile.beginning(folder);
+  public static BootstrapState beginning(Path directory) throws IOException {
+    return IdentityFile.beginning(directory);
   }
 
   /** Durably assigns a directory to a member. Creates the directory if it is missing. */
-  public static void give(Path folder, MemberIdentity identity, Beginning beginning)
+  public static void assign(Path directory, MemberIdentity identity, BootstrapState beginning)
       throws IOException {
-    IdentityFile.write(folder, identity, beginning);
+    IdentityFile.write(directory, identity, beginning);
   }
 
-  /** Deletes a directory if it contains only the file that {@link #give} wrote. */
-  public static void release(Path folder) throws IOException {
-    IdentityFile.release(folder);
+  /** Deletes a directory if it contains only the file that {@link #assign} wrote. */
+  public static void release(Path directory) throws IOException {
+    IdentityFile.release(directory);
   }
 
   /**
    * Checks that a new member may use a directory. Doesn't modify the directory.
    *
-   * @param folder a directory that doesn't belong to a {@linkplain #identity member}; it need not
-   *     exist
-   * @throws RaftException.WrongFolder if the directory contains data
+   * @param directory a directory that doesn't belong to a {@linkplain #identity member}; it need
+   *     not exist
+   * @throws RaftException.WrongDirectory if the directory contains data
    */
-  public static void checkUnused(Path folder) throws RaftException {
+  public static void checkUnused(Path directory) throws RaftException {
     try {
-      OwnFiles.checkUnused(folder);
+      KnownFiles.checkUnused(directory);
     } catch (IOException e) {
-      throw new RaftException.NotStarted(folder + ": " + e, e);
+      throw new RaftException.NotStarted(directory + ": " + e, e);
     }
   }
 }

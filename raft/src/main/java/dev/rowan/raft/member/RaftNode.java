@@ -9,28 +9,28 @@ import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftMeasures;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.RaftStatus;
-import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.StopReason;
 import dev.rowan.raft.files.EntryHeader;
-import dev.rowan.raft.files.FoundLog;
+import dev.rowan.raft.files.ExistingLog;
 import dev.rowan.raft.files.Peers;
-import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.files.RaftDirectory;
+import dev.rowan.raft.files.SnapshotDirectory;
 import dev.rowan.raft.files.SnapshotFiles;
-import dev.rowan.raft.files.SnapshotFolder;
-import dev.rowan.raft.ratis.Intake;
-import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Members;
+import dev.rowan.raft.ratis.ProposalAppender;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.ratis.Votes;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerServer;
 import dev.rowan.raft.transport.PeerThreads;
-import dev.rowan.support.Parts;
+import dev.rowan.support.CloseStack;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -55,9 +55,9 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private static final int FRAME_OVERHEAD_BYTES = 1 << 20;
 
   private final RaftConfig config;
-  private final Parts parts;
+  private final CloseStack parts;
   private final PeerThreads threads;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final PeerLinks links;
   private final PeerServer server;
   private final SnapshotFiles snapshots;
@@ -68,12 +68,12 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private final RemovalCheck removal;
   private final LeaderlessWarning leaderless;
   private final MemberService service;
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final ReadIndex reads;
   private final MemberCalls calls;
   private final MemberChanges changes;
   private final EarlyElection earlyElection;
-  private final CompletableFuture<RaftStop> stopped = new CompletableFuture<>();
+  private final CompletableFuture<StopReason> stopped = new CompletableFuture<>();
 
   /** The term and leader that were last reported to the listener. Used by the Raft thread. */
   private long notifiedTerm = -1;
@@ -86,7 +86,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
       LeadershipListener listener,
       PeerCalls application)
       throws RaftException {
-    Parts parts = new Parts();
+    CloseStack parts = new CloseStack();
     boolean opened = false;
     try {
       RaftNode node = new RaftNode(config, machine, listener, application, parts);
@@ -94,7 +94,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
       opened = true;
       return node;
     } catch (IOException | RuntimeException e) {
-      throw new RaftException.NotStarted(config.folder() + ": " + e, e);
+      throw new RaftException.NotStarted(config.dir() + ": " + e, e);
     } finally {
       if (!opened) {
         parts.close();
@@ -107,26 +107,27 @@ final class RaftNode implements RaftMember, Ratis.Events {
       RaftStateMachine machine,
       LeadershipListener listener,
       PeerCalls application,
-      Parts parts)
+      CloseStack parts)
       throws RaftException, IOException {
     this.config = config;
     this.listener = listener;
     this.parts = parts;
     int frameBytesMax = config.limits().entryBytesMax() + FRAME_OVERHEAD_BYTES;
-    measures = new RaftMeasures();
+    measures = new RaftMetrics();
     threads = parts.add(PeerThreads.open());
     links = parts.add(new PeerLinks(config, frameBytesMax, threads, measures));
     server = parts.add(PeerServer.open(config, frameBytesMax, threads, measures, links));
-    RaftFolder folder = new RaftFolder(config);
-    FoundLog found = folder.prepare(machine);
-    SnapshotFolder copies =
-        new SnapshotFolder(
-            config.memberId(), folder.snapshots(), config.limits().waitingBytesMax());
-    snapshots = parts.add(new SnapshotFiles(machine, copies, links, threads, measures));
-    var around = new Ratis.Surroundings(config, folder, threads, links, snapshots, measures, this);
-    leadership = new Leadership(config.memberId());
+    RaftDirectory directory = new RaftDirectory(config);
+    ExistingLog found = directory.prepare(machine);
+    SnapshotDirectory snapshotDirectory =
+        new SnapshotDirectory(
+            config.memberId(), directory.snapshots(), config.limits().pendingBytesMax());
+    snapshots = parts.add(new SnapshotFiles(machine, snapshotDirectory, links, threads, measures));
+    var around =
+        new Ratis.Dependencies(config, directory, threads, links, snapshots, measures, this);
+    leadership = new RatisState(config.memberId());
     ratis = parts.add(new Ratis(around, leadership, machine, found));
-    Intake intake = new Intake(leadership);
+    ProposalAppender intake = new ProposalAppender(leadership);
     proposals = new Proposals(config, leadership, intake, threads.ratis());
     reads =
         new ReadIndex(
@@ -140,7 +141,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     ProposalStreams streams = new ProposalStreams(intake);
     service =
         new MemberService(around, ratis, leadership, streams, reads, earlyElection, application);
-    folder.begun();
+    directory.begun();
   }
 
   private void start() throws IOException {
@@ -173,7 +174,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
         removal.check(service.leaderContactNanos());
         earlyElection.check();
         leaderless.check(service.leaderContactNanos());
-      } else if (removal.leftLog()) {
+      } else if (removal.isRemovedInOwnLog()) {
         removed();
       } else {
         failed(
@@ -201,7 +202,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   }
 
   private void removed() {
-    stopped.complete(new RaftStop.Removed());
+    stopped.complete(new StopReason.Removed());
   }
 
   @Override
@@ -223,7 +224,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
 
   @Override
   public void failed(Throwable cause) {
-    if (stopped.complete(new RaftStop.Failed(cause))) {
+    if (stopped.complete(new StopReason.Failed(cause))) {
       LOG.error("the member cannot continue", cause);
     }
   }
@@ -235,7 +236,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
 
   @Override
   public CompletableFuture<Long> readIndex() {
-    return reads.ask();
+    return reads.request();
   }
 
   @Override
@@ -272,7 +273,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
     if (!address.isEmpty()) {
       PeerAddress.parse(address);
     }
-    return changes.make(new MemberChanges.Change(kind, peerId, address));
+    return changes.submit(new MemberChanges.Change(kind, peerId, address));
   }
 
   @Override
@@ -281,7 +282,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   }
 
   @Override
-  public CompletableFuture<RaftStop> stopped() {
+  public CompletableFuture<StopReason> stopped() {
     return stopped;
   }
 
@@ -291,7 +292,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   }
 
   @Override
-  public RaftMeasures measures() {
+  public RaftMetrics measures() {
     return measures;
   }
 
@@ -301,7 +302,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   }
 
   @Override
-  public Set<Long> withNewestMembers() {
+  public Set<Long> membersWithLatestConfiguration() {
     Members members = leadership.members();
     if (members.changing() || members.index() > leadership.commitIndex()) {
       return Set.of();
@@ -314,7 +315,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   }
 
   @Override
-  public CompletableFuture<Boolean> allAnswer(Set<Long> peerIds) {
+  public CompletableFuture<Boolean> allRespond(Set<Long> peerIds) {
     Duration atMost = config.timing().election();
     return CompletableFuture.allOf(
             peerIds.stream()
@@ -343,7 +344,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
 
   @Override
   public void close() {
-    stopped.complete(new RaftStop.Closed());
+    stopped.complete(new StopReason.Closed());
     parts.close();
   }
 
@@ -358,20 +359,20 @@ final class RaftNode implements RaftMember, Ratis.Events {
     /**
      * The number of election timeouts before the first warning, and between subsequent warnings.
      */
-    private static final int FIRST = 6;
+    private static final int FIRST_WARNING_TIMEOUTS = 6;
 
-    private static final int AGAIN = 30;
+    private static final int REPEAT_WARNING_TIMEOUTS = 30;
 
-    private final Leadership leadership;
+    private final RatisState leadership;
     private final Votes votes;
     private final long electionNanos;
     private long dueNanos;
 
-    LeaderlessWarning(Duration election, Leadership leadership, Votes votes) {
+    LeaderlessWarning(Duration election, RatisState leadership, Votes votes) {
       this.leadership = leadership;
       this.votes = votes;
       electionNanos = election.toNanos();
-      dueNanos = System.nanoTime() + FIRST * electionNanos;
+      dueNanos = System.nanoTime() + FIRST_WARNING_TIMEOUTS * electionNanos;
     }
 
     /**
@@ -382,10 +383,10 @@ final class RaftNode implements RaftMember, Ratis.Events {
     void check(long leaderContactNanos) {
       long now = System.nanoTime();
       if (leadership.leads() || now - leaderContactNanos < electionNanos) {
-        dueNanos = now + FIRST * electionNanos;
+        dueNanos = now + FIRST_WARNING_TIMEOUTS * electionNanos;
         var _ = votes.takeRefusals();
       } else if (now - dueNanos >= 0) {
-        dueNanos = now + AGAIN * electionNanos;
+        dueNanos = now + REPEAT_WARNING_TIMEOUTS * electionNanos;
         LogPosition last = leadership.last();
         long self = leadership.memberId();
         LOG.atWarn()

@@ -3,8 +3,8 @@ package dev.rowan.raft.member;
 import dev.rowan.raft.OtherStoreException;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftMeasures;
-import dev.rowan.raft.ratis.Leadership;
+import dev.rowan.raft.RaftMetrics;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerError;
@@ -35,24 +35,24 @@ final class ReadIndex implements AutoCloseable {
 
   private static final long RETRY_MILLIS = 10;
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final PeerLinks links;
   private final PeerThreads threads;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final LongSupplier applied;
   private final Consumer<Throwable> failed;
   private final Duration atMost;
-  private final Duration round;
+  private final Duration roundTimeout;
   private final Map<Long, CompletableFuture<Long>> waiting = new ConcurrentHashMap<>();
   private final AtomicLong numbers = new AtomicLong();
   private volatile boolean closed;
 
   ReadIndex(
       RaftConfig config,
-      Leadership leadership,
+      RatisState leadership,
       PeerLinks links,
       PeerThreads threads,
-      RaftMeasures measures,
+      RaftMetrics measures,
       LongSupplier applied,
       Consumer<Throwable> failed) {
     this.applied = applied;
@@ -62,13 +62,13 @@ final class ReadIndex implements AutoCloseable {
     this.links = links;
     this.threads = threads;
     atMost = config.timing().proposal();
-    round = config.timing().election();
+    roundTimeout = config.timing().election();
   }
 
   /**
    * Requests the index from the leader. Retries until a leader responds or the request times out.
    */
-  CompletableFuture<Long> ask() {
+  CompletableFuture<Long> request() {
     if (waiting.size() >= WAITING_MAX) {
       return CompletableFuture.failedFuture(
           new RaftException.Busy("too many reads are waiting for the leader"));
@@ -84,7 +84,7 @@ final class ReadIndex implements AutoCloseable {
     var _ =
         index.whenComplete((known, thrown) -> {
           waiting.remove(number);
-          measures.readIndexAnswered(System.nanoTime() - begun, thrown == null);
+          measures.readIndexCompleted(System.nanoTime() - begun, thrown == null);
         });
     return index;
   }
@@ -124,8 +124,9 @@ final class ReadIndex implements AutoCloseable {
       return rejected("no leader is known");
     }
     return leader == leadership.memberId()
-        ? lead(ReadRound.Reader.UNKNOWN)
-        : links.call(leader, Frame.READ_INDEX, Payload.ofLongs(term), round, ByteBuf::readLong);
+        ? indexAsLeader(ReadRound.Reader.UNKNOWN)
+        : links.call(
+            leader, Frame.READ_INDEX, Payload.ofLongs(term), roundTimeout, ByteBuf::readLong);
   }
 
   private void retry(CompletableFuture<Long> index, long deadlineNanos) {
@@ -141,9 +142,9 @@ final class ReadIndex implements AutoCloseable {
    * Determines the read index as the leader, on behalf of any member. Fails unless a majority
    * confirms that this member is still the leader.
    */
-  CompletableFuture<Long> lead(ReadRound.Reader reader) {
+  CompletableFuture<Long> indexAsLeader(ReadRound.Reader reader) {
     long term = leadership.term();
-    boolean ready = leadership.leadsReady();
+    boolean ready = leadership.isReadyLeader();
     ReadRound.View view = new ReadRound.View(term, leadership.commitIndex(), leadership.members());
     if (!ready || leadership.term() != term) {
       return rejected("this member is not the leader");
@@ -154,7 +155,11 @@ final class ReadIndex implements AutoCloseable {
             reader,
             other ->
                 links.call(
-                    other, Frame.CONFIRM, Payload.ofLongs(view.term()), round, ByteBuf::readLong))
+                    other,
+                    Frame.CONFIRM,
+                    Payload.ofLongs(view.term()),
+                    roundTimeout,
+                    ByteBuf::readLong))
         .exceptionallyCompose(thrown -> rejected(String.valueOf(thrown.getMessage())));
   }
 

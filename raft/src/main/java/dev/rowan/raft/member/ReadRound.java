@@ -48,12 +48,12 @@ final class ReadRound {
    */
   static CompletableFuture<Long> index(
       long self, View view, Reader reader, LongFunction<CompletableFuture<Long>> ask) {
-    Set<Long> yes = ConcurrentHashMap.newKeySet();
-    yes.add(self);
+    Set<Long> confirmed = ConcurrentHashMap.newKeySet();
+    confirmed.add(self);
     if (reader.term == view.term()) {
-      yes.add(reader.id);
+      confirmed.add(reader.id);
     }
-    if (view.members().majority(yes::contains)) {
+    if (view.members().majority(confirmed::contains)) {
       return CompletableFuture.completedFuture(view.commitIndex());
     }
     CompletableFuture<Long> index = new CompletableFuture<>();
@@ -64,9 +64,9 @@ final class ReadRound {
           ask.apply(other)
               .whenComplete((answer, thrown) -> {
                 if (thrown == null && answer == view.term()) {
-                  yes.add(other);
+                  confirmed.add(other);
                 }
-                if (view.members().majority(yes::contains)) {
+                if (view.members().majority(confirmed::contains)) {
                   index.complete(view.commitIndex());
                 } else if (open.decrementAndGet() == 0) {
                   index.completeExceptionally(

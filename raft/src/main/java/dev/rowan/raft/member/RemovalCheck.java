@@ -2,8 +2,8 @@ package dev.rowan.raft.member;
 
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.files.Peers;
-import dev.rowan.raft.ratis.Leadership;
 import dev.rowan.raft.ratis.Ratis;
+import dev.rowan.raft.ratis.RatisState;
 import dev.rowan.raft.transport.Frame;
 import dev.rowan.raft.transport.Payload;
 import dev.rowan.raft.transport.PeerLinks;
@@ -16,12 +16,12 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
  * members, because they stop sending it messages. Used by the Raft thread.
  */
 final class RemovalCheck {
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final Ratis ratis;
   private final PeerLinks links;
   private final Runnable removed;
   private final Duration election;
-  private long askedNanos = System.nanoTime();
+  private long lastQueryNanos = System.nanoTime();
 
   /**
    * Whether a committed membership has ever included this member. Until then, the member is waiting
@@ -33,7 +33,7 @@ final class RemovalCheck {
    * @param removed called when another member confirms the removal
    */
   RemovalCheck(
-      RaftConfig config, Leadership leadership, Ratis ratis, PeerLinks links, Runnable removed) {
+      RaftConfig config, RatisState leadership, Ratis ratis, PeerLinks links, Runnable removed) {
     this.ratis = ratis;
     this.leadership = leadership;
     this.links = links;
@@ -57,11 +57,11 @@ final class RemovalCheck {
     long now = System.nanoTime();
     if (leadership.leads()
         || now - leaderContactNanos < 2 * election.toNanos()
-        || now - askedNanos < election.toNanos()
+        || now - lastQueryNanos < election.toNanos()
         || !wasMember) {
       return;
     }
-    askedNanos = now;
+    lastQueryNanos = now;
     for (long other : leadership.members().others(leadership.memberId())) {
       var _ =
           links
@@ -88,7 +88,7 @@ final class RemovalCheck {
    * Returns whether this member's own log contains an entry that starts its removal. Ratis shuts
    * itself down in that case.
    */
-  boolean leftLog() {
+  boolean isRemovedInOwnLog() {
     return wasMember
         && leadership.members().peers().stream()
             .noneMatch(peer -> peer.id() == leadership.memberId());

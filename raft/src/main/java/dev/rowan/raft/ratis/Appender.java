@@ -53,7 +53,7 @@ final class Appender extends LogAppenderBase {
    * The maximum lag, in entries, at which a member is still considered to be keeping up. Ratis has
    * this many recent entries in memory.
    */
-  private static final long BEHIND_MAX = 64;
+  private static final long LAG_ENTRIES_MAX = 64;
 
   private final PeerRpc rpc;
   private final long peerId;
@@ -72,7 +72,7 @@ final class Appender extends LogAppenderBase {
 
   /** Whether an append with entries, or a snapshot offer, is in flight. */
   @GuardedBy("lock")
-  private boolean entriesUnderWay;
+  private boolean entriesInFlight;
 
   /**
    * Set when a call fails, and cleared by the next response. Only heartbeats are sent while it is
@@ -82,13 +82,13 @@ final class Appender extends LogAppenderBase {
   private boolean unreachable;
 
   @GuardedBy("lock")
-  private boolean heartbeatUnderWay;
+  private boolean heartbeatInFlight;
 
   @GuardedBy("lock")
   private long heartbeatDueNanos = System.nanoTime();
 
   @GuardedBy("lock")
-  private long silentUntilNanos = System.nanoTime();
+  private long pausedUntilNanos = System.nanoTime();
 
   @GuardedBy("lock")
   private long commitSent = RaftLog.INVALID_LOG_INDEX;
@@ -97,7 +97,7 @@ final class Appender extends LogAppenderBase {
   private long warnedIndex = RaftLog.INVALID_LOG_INDEX;
 
   Appender(
-      Leadership leadership,
+      RatisState leadership,
       LeaderState leader,
       FollowerInfo follower,
       PeerRpc rpc,
@@ -146,7 +146,8 @@ final class Appender extends LogAppenderBase {
 
   private boolean isNearlyCurrent() {
     long next = getFollower().getNextIndex();
-    return getRaftLog().getNextIndex() - next <= BEHIND_MAX && next > getRaftLog().getStartIndex();
+    return getRaftLog().getNextIndex() - next <= LAG_ENTRIES_MAX
+        && next > getRaftLog().getStartIndex();
   }
 
   /**
@@ -191,7 +192,7 @@ final class Appender extends LogAppenderBase {
   }
 
   private void send() throws IOException {
-    if (System.nanoTime() - silentUntilNanos >= 0) {
+    if (System.nanoTime() - pausedUntilNanos >= 0) {
       sendEntries();
       sendHeartbeat();
     }
@@ -208,8 +209,8 @@ final class Appender extends LogAppenderBase {
 
   private long waitNanos() {
     long now = System.nanoTime();
-    long due = heartbeatUnderWay ? heartbeatNanos : heartbeatDueNanos - now;
-    return Math.max(due, silentUntilNanos - now);
+    long due = heartbeatInFlight ? heartbeatNanos : heartbeatDueNanos - now;
+    return Math.max(due, pausedUntilNanos - now);
   }
 
   /** Returns whether the other member is waiting to be added to the cluster. */
@@ -219,7 +220,7 @@ final class Appender extends LogAppenderBase {
 
   private void sendEntries() throws IOException {
     long first = getFollower().getNextIndex();
-    if (entriesUnderWay || unreachable || first >= getRaftLog().getNextIndex()) {
+    if (entriesInFlight || unreachable || first >= getRaftLog().getNextIndex()) {
       return;
     }
     TermIndex previous = getPrevious(first);
@@ -237,13 +238,13 @@ final class Appender extends LogAppenderBase {
       skipLarge(first);
       return;
     }
-    entriesUnderWay = true;
+    entriesInFlight = true;
     long last = first + entries.size() - 1;
     onReply(
         append(entries, previous, last),
         reply -> {
-          entriesUnderWay = false;
-          answered(reply, first, last);
+          entriesInFlight = false;
+          onAppendReply(reply, first, last);
         });
   }
 
@@ -267,19 +268,19 @@ final class Appender extends LogAppenderBase {
 
   private void sendHeartbeat() {
     long first = getFollower().getNextIndex();
-    long news = Math.min(getRaftLog().getLastCommittedIndex(), first - 1);
+    long commitToSend = Math.min(getRaftLog().getLastCommittedIndex(), first - 1);
     boolean due = System.nanoTime() - heartbeatDueNanos >= 0;
-    if (heartbeatUnderWay || (!due && news <= commitSent)) {
+    if (heartbeatInFlight || (!due && commitToSend <= commitSent)) {
       return;
     }
-    heartbeatUnderWay = true;
+    heartbeatInFlight = true;
     heartbeatDueNanos = System.nanoTime() + heartbeatNanos;
     TermIndex previous = getPrevious(first);
     onReply(
         append(List.of(), previous, first - 1),
         reply -> {
-          heartbeatUnderWay = false;
-          answered(reply, previous == null ? 0 : first, RaftLog.INVALID_LOG_INDEX);
+          heartbeatInFlight = false;
+          onAppendReply(reply, previous == null ? 0 : first, RaftLog.INVALID_LOG_INDEX);
         });
   }
 
@@ -313,16 +314,16 @@ final class Appender extends LogAppenderBase {
    * @param first the index of the request's previous entry, plus one
    * @param last the index of the last entry that was sent, or -1 for a heartbeat
    */
-  private void answered(@Nullable AppendEntriesReplyProto reply, long first, long last) {
+  private void onAppendReply(@Nullable AppendEntriesReplyProto reply, long first, long last) {
     if (reply == null) {
       markUnreachable();
       return;
     }
     recordContact();
     switch (reply.getResult()) {
-      case SUCCESS -> advanceMatchIndex(last >= 0 ? last : durable(first - 1, reply));
+      case SUCCESS -> advanceMatchIndex(last >= 0 ? last : durableIndex(first - 1, reply));
       case INCONSISTENCY -> {
-        if (!entriesUnderWay) {
+        if (!entriesInFlight) {
           rewindNextIndex(first, reply.getNextIndex());
         }
       }
@@ -335,7 +336,7 @@ final class Appender extends LogAppenderBase {
    * {@code index}. The member has the entry at {@code index}, but possibly only in memory. The
    * member's commit index is always safe to use, and is the only index that version 0.1 sends.
    */
-  private static long durable(long index, AppendEntriesReplyProto reply) {
+  private static long durableIndex(long index, AppendEntriesReplyProto reply) {
     return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));
   }
 
@@ -362,7 +363,7 @@ final class Appender extends LogAppenderBase {
    * @param start the index of the first entry that the member can receive without a snapshot
    */
   private void offerSnapshot(long start) {
-    entriesUnderWay = true;
+    entriesInFlight = true;
     RaftConfiguration members = getServer().getRaftConf();
     AppendEntriesRequestProto envelope = request(List.of(), null);
     InstallSnapshotRequestProto.Builder offer =
@@ -375,12 +376,12 @@ final class Appender extends LogAppenderBase {
     onReply(
         rpc.offer(peerId, offer.build()),
         reply -> {
-          entriesUnderWay = false;
-          offered(reply, start);
+          entriesInFlight = false;
+          onSnapshotOfferReply(reply, start);
         });
   }
 
-  private void offered(@Nullable InstallSnapshotReplyProto reply, long start) {
+  private void onSnapshotOfferReply(@Nullable InstallSnapshotReplyProto reply, long start) {
     if (reply == null) {
       markUnreachable();
       return;
@@ -421,7 +422,7 @@ final class Appender extends LogAppenderBase {
   /** Stops sending to the member for one heartbeat interval. */
   private void pause() {
     commitSent = RaftLog.INVALID_LOG_INDEX;
-    silentUntilNanos = System.nanoTime() + heartbeatNanos;
+    pausedUntilNanos = System.nanoTime() + heartbeatNanos;
   }
 
   /**

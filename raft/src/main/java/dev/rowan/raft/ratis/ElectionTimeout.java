@@ -44,7 +44,7 @@ final class ElectionTimeout {
   }
 
   /** Returns the timeout of a vote request, which is long so that late votes are still observed. */
-  Duration voteMax() {
+  Duration voteTimeout() {
     return election.multipliedBy(ELECTIONS_MAX / 2);
   }
 

@@ -37,14 +37,14 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  * holding the log's lock.
  */
 final class LeaderAppends {
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final Supplier<LogPosition> applied;
   private final Consumer<Throwable> failed;
 
   /** Completes once all entries received so far have been either written to disk or rejected. */
   private CompletableFuture<?> written = CompletableFuture.completedFuture(null);
 
-  LeaderAppends(Leadership leadership, Supplier<LogPosition> applied, Consumer<Throwable> failed) {
+  LeaderAppends(RatisState leadership, Supplier<LogPosition> applied, Consumer<Throwable> failed) {
     this.applied = applied;
     this.leadership = leadership;
     this.failed = failed;
@@ -143,10 +143,10 @@ final class LeaderAppends {
    */
   private void checkOrigin(AppendEntriesRequestProto request) throws IOException {
     TermIndexProto previous = request.getPreviousLog();
-    boolean beganEmpty =
+    boolean startedEmpty =
         (previous.getIndex() == 0 && previous.getTerm() > 0)
             || (request.getEntriesCount() > 0 && request.getEntries(0).getIndex() == 0);
-    if (beganEmpty && leadership.last().equals(new LogPosition(0, 0))) {
+    if (startedEmpty && leadership.last().equals(new LogPosition(0, 0))) {
       IOException other =
           new IOException(
               "this member was restored from a snapshot, but the other members have "

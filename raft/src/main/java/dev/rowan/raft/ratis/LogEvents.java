@@ -1,7 +1,7 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
 import java.io.IOException;
@@ -25,10 +25,10 @@ final class LogEvents implements AutoCloseable {
 
   private final RaftGroupMemberId member;
   private final LogFiles files;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private volatile boolean reported;
 
-  LogEvents(RaftConfig config, LogFiles files, RaftMeasures measures) {
+  LogEvents(RaftConfig config, LogFiles files, RaftMetrics measures) {
     this.files = files;
     this.measures = measures;
     member =
@@ -43,11 +43,11 @@ final class LogEvents implements AutoCloseable {
    * service.
    */
   private void checkReported() {
-    Class<?> task = Internals.type("raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment");
+    Class<?> task = RatisInternals.type("raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment");
     new SegmentedRaftLogMetrics(member).startTaskExecutionTimer(task).close();
     if (!reported) {
       close();
-      throw Internals.changed("it doesn't report the creation of log files");
+      throw RatisInternals.incompatibleRatis("it doesn't report the creation of log files");
     }
   }
 

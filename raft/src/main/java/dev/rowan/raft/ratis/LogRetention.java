@@ -17,7 +17,7 @@ final class LogRetention {
   private static final long FILES_MAX = 128;
 
   private final RaftConfig.Limits limits;
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final LogFiles files;
   private final LongUnaryOperator deletable;
 
@@ -27,7 +27,7 @@ final class LogRetention {
    */
   LogRetention(
       RaftConfig.Limits limits,
-      Leadership leadership,
+      RatisState leadership,
       LogFiles files,
       LongUnaryOperator deletable) {
     this.limits = limits;

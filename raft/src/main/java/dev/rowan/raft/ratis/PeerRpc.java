@@ -52,7 +52,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   private static final int LARGE_BYTES = 1 << 16;
 
   private final RaftConfig.Timing timing;
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final PeerLinks links;
   private final Votes votes;
   private final Consumer<Throwable> failed;
@@ -67,11 +67,11 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
    * The membership whose addresses were last passed to the links, or null while Ratis is replaying
    * old memberships.
    */
-  private @Nullable Members addressed;
+  private @Nullable Members lastAddressedMembers;
 
   PeerRpc(
       RaftConfig.Timing timing,
-      Leadership leadership,
+      RatisState leadership,
       PeerLinks links,
       Votes votes,
       Consumer<Throwable> failed) {
@@ -115,7 +115,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   /** Called once Ratis has read its log. */
   @Override
   public synchronized void start() {
-    addressed = Members.NONE;
+    lastAddressedMembers = Members.NONE;
     updateAddresses();
   }
 
@@ -129,9 +129,9 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
    * because Ratis doesn't report every change.
    */
   synchronized void updateAddresses() {
-    if (addressed != null && !addressed.equals(leadership.members())) {
+    if (lastAddressedMembers != null && !lastAddressedMembers.equals(leadership.members())) {
       Members newest = leadership.members();
-      addressed = newest;
+      lastAddressedMembers = newest;
       Map<Long, String> addresses = new HashMap<>();
       newest.all().forEach(peer -> addresses.put(peer.id(), peer.address()));
       addresses.remove(leadership.memberId());
@@ -141,7 +141,7 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
 
   @Override
   public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-    return votes.ask(request);
+    return votes.requestVote(request);
   }
 
   /**

@@ -4,13 +4,13 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.files.EntryHeader;
-import dev.rowan.raft.files.FoundLog;
+import dev.rowan.raft.files.ExistingLog;
 import dev.rowan.raft.files.LogFiles;
 import dev.rowan.raft.files.Peers;
-import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.files.RaftDirectory;
 import dev.rowan.raft.files.SnapshotFiles;
 import dev.rowan.raft.files.VoteStorage;
 import dev.rowan.raft.transport.Frame;
@@ -59,21 +59,21 @@ public final class Ratis implements AutoCloseable {
    */
   private static final Duration CLOSE_MAX = Duration.ofSeconds(5);
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final ScheduledExecutorService thread;
   private final Events events;
-  private final Internals internals = new Internals();
+  private final RatisInternals internals = new RatisInternals();
   private final Roles roles;
-  private final LeaderWatch watch;
+  private final LeaderWatchdog watch;
   private final ElectionTimeout timeout;
   private final Votes votes;
   private final PeerRpc rpc;
   private final LogRetention retention;
-  private final Applier applier;
+  private final EntryApplier applier;
   private final RatisStateMachine stateMachine;
   private final LeaderAppends appends;
   private final SnapshotOffers offers;
-  private final Administration administration;
+  private final AdminClient administration;
   private final LogEvents logEvents;
   private final RaftServer server;
 
@@ -101,38 +101,41 @@ public final class Ratis implements AutoCloseable {
   }
 
   /** The member's components that Ratis depends on. */
-  public record Surroundings(
+  public record Dependencies(
       RaftConfig config,
-      RaftFolder folder,
+      RaftDirectory directory,
       PeerThreads threads,
       PeerLinks links,
       SnapshotFiles snapshots,
-      RaftMeasures measures,
+      RaftMetrics measures,
       Events events) {}
 
   /** Creates Ratis without starting it. */
-  public Ratis(Surroundings around, Leadership leadership, RaftStateMachine machine, FoundLog found)
+  public Ratis(
+      Dependencies dependencies, RatisState leadership, RaftStateMachine machine, ExistingLog found)
       throws IOException {
-    RaftConfig config = around.config;
-    LogFiles files = around.folder.files();
+    RaftConfig config = dependencies.config;
+    LogFiles files = dependencies.directory.files();
     Duration election = config.timing().election();
     this.leadership = leadership;
-    thread = around.threads.ratis();
-    events = around.events;
+    thread = dependencies.threads.ratis();
+    events = dependencies.events;
     roles = new Roles(leadership, internals);
-    watch = new LeaderWatch(leadership, config.timing());
+    watch = new LeaderWatchdog(leadership, config.timing());
     timeout =
         new ElectionTimeout(election, max -> internals.setTimeoutMax(leadership.division(), max));
-    votes = new Votes(election, timeout, leadership, roles, around.links, files, watch::diskLags);
-    rpc = new PeerRpc(config.timing(), leadership, around.links, votes, events::failed);
+    votes =
+        new Votes(election, timeout, leadership, roles, dependencies.links, files, watch::diskLags);
+    rpc = new PeerRpc(config.timing(), leadership, dependencies.links, votes, events::failed);
     retention =
         new LogRetention(
             config.limits(),
             leadership,
             files,
-            wanted -> around.snapshots.deletable(wanted, progress()));
+            wanted -> dependencies.snapshots.deletable(wanted, progress()));
     applier =
-        new Applier(machine, found.applied(), retention, files, around.threads.store(), events);
+        new EntryApplier(
+            machine, found.applied(), retention, files, dependencies.threads.store(), events);
     stateMachine = new RatisStateMachine(applier, found, events);
     appends = new LeaderAppends(leadership, applier::applied, events::failed);
     offers =
@@ -140,18 +143,18 @@ public final class Ratis implements AutoCloseable {
             leadership,
             appends,
             stateMachine,
-            around.snapshots,
+            dependencies.snapshots,
             files,
-            around.links,
+            dependencies.links,
             thread,
             events::failed);
-    administration = new Administration(config, leadership, thread);
-    logEvents = new LogEvents(config, files, around.measures);
-    server = build(config, around.folder, found);
+    administration = new AdminClient(config, leadership, thread);
+    logEvents = new LogEvents(config, files, dependencies.measures);
+    server = build(config, dependencies.directory, found);
     leadership.attach(server.getDivision(Peers.group(config.clusterId())));
   }
 
-  private RaftServer build(RaftConfig config, RaftFolder folder, FoundLog found)
+  private RaftServer build(RaftConfig config, RaftDirectory directory, ExistingLog found)
       throws IOException {
     // A joining member starts as a learner, because Ratis would shut down a voter that has no
     // quorum.
@@ -171,7 +174,7 @@ public final class Ratis implements AutoCloseable {
         .setGroup(RaftGroup.valueOf(Peers.group(config.clusterId()), first))
         .setOption(RaftStorage.StartupOption.RECOVER)
         .setStateMachine(stateMachine)
-        .setProperties(RatisProperties.of(config, folder, found))
+        .setProperties(RatisProperties.of(config, directory, found))
         .setParameters(parameters)
         .build();
   }
@@ -201,8 +204,8 @@ public final class Ratis implements AutoCloseable {
     if (watch.shouldStepDown(progress(), applier.applied().index())) {
       administration.stepDown();
     }
-    if (offers.waiting()) {
-      queue(offers::discardIfNeedless);
+    if (offers.hasPendingSnapshot()) {
+      queue(offers::discardIfObsolete);
     }
     if (roles.outdated()) {
       queue(roles::update);
@@ -226,21 +229,21 @@ public final class Ratis implements AutoCloseable {
   }
 
   /** Handles a Ratis message from another member. Called by the Raft thread. */
-  public CompletableFuture<Payload> answer(byte kind, long from, ByteBuf body) {
+  public CompletableFuture<Payload> handleMessage(byte kind, long from, ByteBuf body) {
     return switch (kind) {
       case Frame.APPEND -> append(Payload.parse(body, AppendEntriesRequestProto.parser()));
       case Frame.VOTE -> {
         RequestVoteRequestProto request = Payload.parse(body, RequestVoteRequestProto.parser());
-        yield later(() -> vote(from, request)).thenApply(Payload::of);
+        yield callQueued(() -> vote(from, request)).thenApply(Payload::of);
       }
       case Frame.SNAPSHOT_NOTICE -> {
         var offer = Payload.parse(body, InstallSnapshotRequestProto.parser());
         abandonElectionFor(offer.getLeaderTerm());
-        yield later(() -> offers.answer(from, offer)).thenApply(Payload::of);
+        yield callQueued(() -> offers.handleOffer(from, offer)).thenApply(Payload::of);
       }
       case Frame.ELECT -> {
         var request = Payload.parse(body, StartLeaderElectionRequestProto.parser());
-        yield later(() -> elect(request)).thenApply(Payload::of);
+        yield callQueued(() -> elect(request)).thenApply(Payload::of);
       }
       default -> throw new IllegalArgumentException("not a Ratis message: " + kind);
     };
@@ -251,7 +254,7 @@ public final class Ratis implements AutoCloseable {
    */
   private RequestVoteReplyProto vote(long candidate, RequestVoteRequestProto request)
       throws IOException {
-    RequestVoteReplyProto reply = votes.answer(candidate, request);
+    RequestVoteReplyProto reply = votes.handleVoteRequest(candidate, request);
     roles.update();
     return reply;
   }
@@ -298,14 +301,14 @@ public final class Ratis implements AutoCloseable {
 
   private StartLeaderElectionReplyProto elect(StartLeaderElectionRequestProto request)
       throws IOException {
-    if (!votes.mayStand()) {
+    if (!votes.mayCampaign()) {
       throw new PeerError(
           PeerError.Code.REFUSED, "this member is not a voter, or its disk is not responding");
     }
     return ((RaftServerProtocol) leadership.division()).startLeaderElection(request);
   }
 
-  private <T> CompletableFuture<T> later(CheckedSupplier<T, IOException> call) {
+  private <T> CompletableFuture<T> callQueued(CheckedSupplier<T, IOException> call) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
@@ -321,7 +324,7 @@ public final class Ratis implements AutoCloseable {
     return votes;
   }
 
-  public Administration administration() {
+  public AdminClient administration() {
     return administration;
   }
 

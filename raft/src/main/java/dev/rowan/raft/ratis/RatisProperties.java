@@ -1,9 +1,9 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.files.FoundLog;
+import dev.rowan.raft.files.ExistingLog;
 import dev.rowan.raft.files.LogFiles;
-import dev.rowan.raft.files.RaftFolder;
+import dev.rowan.raft.files.RaftDirectory;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -25,14 +25,14 @@ final class RatisProperties {
 
   private RatisProperties() {}
 
-  static RaftProperties of(RaftConfig config, RaftFolder folder, FoundLog found) {
+  static RaftProperties of(RaftConfig config, RaftDirectory directory, ExistingLog found) {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, new PeerRpcType());
-    RaftServerConfigKeys.setStorageDir(properties, List.of(folder.log().toFile()));
+    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.log().toFile()));
     timing(properties, config.timing());
     log(properties, config.limits(), found.entryBytesMax());
     durability(properties);
-    unused(properties);
+    disableUnusedFeatures(properties);
     return properties;
   }
 
@@ -104,7 +104,7 @@ final class RatisProperties {
         properties, RaftServerConfigKeys.Log.CorruptionPolicy.EXCEPTION);
   }
 
-  private static void unused(RaftProperties properties) {
+  private static void disableUnusedFeatures(RaftProperties properties) {
     // Log metadata would add an entry and an fsync to each commit.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
     // Composing is disabled because it costs two thread switches and only helps concurrent appends.

@@ -1,8 +1,8 @@
 package dev.rowan.raft.ratis;
 
 import dev.rowan.raft.LogPosition;
-import dev.rowan.raft.files.FoundLog;
-import dev.rowan.raft.files.ReceivedState;
+import dev.rowan.raft.files.ExistingLog;
+import dev.rowan.raft.files.ReceivedSnapshot;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +27,8 @@ import org.apache.ratis.util.function.CheckedSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes committed entries to the {@link Applier}, on Ratis' thread {@code …-StateMachineUpdater}.
+ * Passes committed entries to the {@link EntryApplier}, on Ratis' thread {@code
+ * …-StateMachineUpdater}.
  *
  * <p>The "latest snapshot" that Ratis requests is only the position up to which the state is
  * durable. At startup, Ratis applies entries from that position on. An actual snapshot file is
@@ -37,7 +38,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private static final CompletableFuture<Message> DONE =
       CompletableFuture.completedFuture(Message.EMPTY);
 
-  private final Applier applier;
+  private final EntryApplier applier;
   private final Ratis.Events events;
 
   /**
@@ -49,12 +50,12 @@ final class RatisStateMachine extends BaseStateMachine {
   private volatile LifeCycle.State state = LifeCycle.State.RUNNING;
 
   /** The snapshot that Ratis may accept during {@link #offer}. */
-  private volatile @Nullable ReceivedState offered;
+  private volatile @Nullable ReceivedSnapshot offered;
 
   /** The snapshot that Ratis has accepted but the state machine hasn't installed yet. */
-  private volatile @Nullable ReceivedState taken;
+  private volatile @Nullable ReceivedSnapshot accepted;
 
-  RatisStateMachine(Applier applier, FoundLog found, Ratis.Events events) {
+  RatisStateMachine(EntryApplier applier, ExistingLog found, Ratis.Events events) {
     this.applier = applier;
     this.events = events;
     if (found.members() != null) {
@@ -143,9 +144,10 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Makes a call to Ratis, and allows Ratis to accept the snapshot during that call. */
-  <T> T offer(ReceivedState snapshot, LogEntryProto there, CheckedSupplier<T, IOException> call)
+  <T> T offer(
+      ReceivedSnapshot snapshot, LogEntryProto membership, CheckedSupplier<T, IOException> call)
       throws IOException {
-    members.put(there.getIndex(), there);
+    members.put(membership.getIndex(), membership);
     offered = snapshot;
     try {
       return call.get();
@@ -155,13 +157,13 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   boolean installing() {
-    return taken != null;
+    return accepted != null;
   }
 
   @Override
   public CompletableFuture<@Nullable TermIndex> notifyInstallSnapshotFromLeader(
       RoleInfoProto role, TermIndex firstInLog) {
-    ReceivedState snapshot = offered;
+    ReceivedSnapshot snapshot = offered;
     return CompletableFuture.completedFuture(
         snapshot == null ? null : new Durable(snapshot.position()).getTermIndex());
   }
@@ -173,17 +175,17 @@ final class RatisStateMachine extends BaseStateMachine {
 
   @Override
   public void pause() {
-    taken = offered;
+    accepted = offered;
     state = LifeCycle.State.PAUSED;
   }
 
   /** Installs the accepted snapshot. Ratis calls this between applying two entries. */
   @Override
   public void reinitialize() {
-    ReceivedState snapshot = Objects.requireNonNull(taken);
+    ReceivedSnapshot snapshot = Objects.requireNonNull(accepted);
     applier.install(snapshot, Objects.requireNonNull(members.get(snapshot.position().index())));
     advance(snapshot.position());
     state = LifeCycle.State.RUNNING;
-    taken = null;
+    accepted = null;
   }
 }

@@ -17,10 +17,10 @@ import org.apache.ratis.util.LifeCycle;
  */
 final class Roles {
 
-  private final Leadership leadership;
-  private final Internals internals;
+  private final RatisState leadership;
+  private final RatisInternals internals;
 
-  Roles(Leadership leadership, Internals internals) {
+  Roles(RatisState leadership, RatisInternals internals) {
     this.leadership = leadership;
     this.internals = internals;
   }
@@ -30,9 +30,9 @@ final class Roles {
     RaftServer.Division member = leadership.division();
     synchronized (member) {
       if (member.getInfo().getLifeCycleState() == LifeCycle.State.STARTING) {
-        internals.run(member);
+        internals.startAsFollower(member);
       } else if (member.getInfo().isListener()) {
-        internals.follow(member);
+        internals.becomeFollower(member);
       }
       update();
     }
@@ -52,7 +52,7 @@ final class Roles {
     RaftServer.Division member = leadership.division();
     return leadership.alive()
         && member.getInfo().isFollower()
-        && internals.hasTimer(member) != leadership.stands();
+        && internals.hasTimer(member) != leadership.mayCampaign();
   }
 
   /** Starts or stops the election timer. */
@@ -62,7 +62,7 @@ final class Roles {
       if (!outdated()) {
         return;
       }
-      if (leadership.stands()) {
+      if (leadership.mayCampaign()) {
         internals.startTimer(member);
       } else {
         internals.stopTimer(member);

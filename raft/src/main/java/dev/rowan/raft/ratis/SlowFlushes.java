@@ -20,7 +20,7 @@ final class SlowFlushes {
    * The last time that the leader either completed a flush or was not lagging behind the other
    * members.
    */
-  private long levelNanos;
+  private long caughtUpNanos;
 
   private boolean counted;
   private int slow;
@@ -45,8 +45,8 @@ final class SlowFlushes {
       counted = false;
     }
     if (moved || !othersAhead) {
-      levelNanos = nowNanos;
-    } else if (!counted && nowNanos - levelNanos > limitNanos) {
+      caughtUpNanos = nowNanos;
+    } else if (!counted && nowNanos - caughtUpNanos > limitNanos) {
       counted = true;
       slow = (slow + 1) % SLOW_MAX;
       return slow == 0;

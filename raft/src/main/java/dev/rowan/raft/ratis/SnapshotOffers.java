@@ -45,7 +45,7 @@ final class SnapshotOffers {
   /** The delay before retrying a transfer that failed for lack of disk space. */
   private static final Duration RETRY_FULL = Duration.ofMinutes(1);
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final LeaderAppends appends;
   private final RatisStateMachine machine;
   private final SnapshotFiles snapshots;
@@ -61,7 +61,7 @@ final class SnapshotOffers {
   private volatile SnapshotFiles.@Nullable Fetched fetched;
 
   SnapshotOffers(
-      Leadership leadership,
+      RatisState leadership,
       LeaderAppends appends,
       RatisStateMachine machine,
       SnapshotFiles snapshots,
@@ -79,7 +79,7 @@ final class SnapshotOffers {
     this.thread = thread;
   }
 
-  InstallSnapshotReplyProto answer(long leader, InstallSnapshotRequestProto offer)
+  InstallSnapshotReplyProto handleOffer(long leader, InstallSnapshotRequestProto offer)
       throws IOException {
     // The membership is removed from the offer, because Ratis would adopt it immediately, whether
     // committed or not.
@@ -89,7 +89,7 @@ final class SnapshotOffers {
     if (reply.getResult() != InstallSnapshotResult.SNAPSHOT_UNAVAILABLE) {
       return reply;
     }
-    discardIfNeedless();
+    discardIfObsolete();
     long committed = leadership.commitIndex();
     SnapshotFiles.Fetched copy = fetched;
     if (committed + 1 >= offer.getNotification().getFirstAvailableTermIndex().getIndex()) {
@@ -145,7 +145,7 @@ final class SnapshotOffers {
   /**
    * Returns whether a fetched snapshot is waiting to be installed. May be called from any thread.
    */
-  boolean waiting() {
+  boolean hasPendingSnapshot() {
     return fetched != null;
   }
 
@@ -153,7 +153,7 @@ final class SnapshotOffers {
    * Deletes the fetched snapshot if the log has caught up with it in the meantime. The snapshot
    * proves that the entries up to its position are committed.
    */
-  void discardIfNeedless() {
+  void discardIfObsolete() {
     SnapshotFiles.Fetched copy = fetched;
     if (copy == null) {
       return;
@@ -180,7 +180,7 @@ final class SnapshotOffers {
     long index = copy.state().position().index();
     LogEntryProto members =
         Objects.requireNonNullElse(copy.members(), offered).toBuilder().setIndex(index).build();
-    files.keepMembers(members);
+    files.saveMembers(members);
     // Truncate the conflicting log, because Ratis would keep a log file that extends past the
     // snapshot's index.
     if (leadership.last().index() > index) {

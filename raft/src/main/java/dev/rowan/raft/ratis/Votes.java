@@ -47,7 +47,7 @@ public final class Votes {
   private static final Logger LOG = LoggerFactory.getLogger(Votes.class);
 
   /** The interval between warnings that this member is waiting for another member's data. */
-  private static final Duration WARN_AGAIN = Duration.ofMinutes(1);
+  private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
   /**
    * The placeholder that a member without data reports as its last entry. With Ratis' own value,
@@ -55,17 +55,17 @@ public final class Votes {
    */
   private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
 
-  private final Leadership leadership;
+  private final RatisState leadership;
   private final Roles roles;
   private final PeerLinks links;
   private final LogFiles files;
   private final BooleanSupplier diskLags;
   private final Duration election;
   private final ElectionTimeout timeout;
-  private final Map<Thread, CompletableFuture<?>> underWay = new ConcurrentHashMap<>();
+  private final Map<Thread, CompletableFuture<?>> inFlight = new ConcurrentHashMap<>();
 
   /** The id of another member that has data, or 0 if none is known. */
-  private final AtomicLong holder = new AtomicLong();
+  private final AtomicLong memberWithData = new AtomicLong();
 
   /** The reasons for failed votes since the last known leader, keyed by the other member's id. */
   private final Map<Long, String> refusals = new ConcurrentHashMap<>();
@@ -80,7 +80,7 @@ public final class Votes {
   Votes(
       Duration election,
       ElectionTimeout timeout,
-      Leadership leadership,
+      RatisState leadership,
       Roles roles,
       PeerLinks links,
       LogFiles files,
@@ -97,7 +97,7 @@ public final class Votes {
 
   /** Records whether another member has data. */
   public void noteData(long member, boolean data) {
-    holder.updateAndGet(known -> data ? member : known == member ? 0 : known);
+    memberWithData.updateAndGet(known -> data ? member : known == member ? 0 : known);
   }
 
   private boolean empty() {
@@ -106,12 +106,12 @@ public final class Votes {
 
   /** Returns whether this member has no data but knows of a member that does. */
   private boolean awaitsData() {
-    return holder.get() != 0 && empty();
+    return memberWithData.get() != 0 && empty();
   }
 
   /** Returns whether this member may become the leader. */
-  public boolean mayStand() {
-    return leadership.stands() && !awaitsData() && !diskLags.getAsBoolean();
+  public boolean mayCampaign() {
+    return leadership.mayCampaign() && !awaitsData() && !diskLags.getAsBoolean();
   }
 
   /** Makes this member's vote for itself durable before another member learns of the term. */
@@ -125,7 +125,7 @@ public final class Votes {
   /**
    * Requests a vote for this member. Ratis calls this method on a separate thread for each voter.
    */
-  RequestVoteReplyProto ask(RequestVoteRequestProto request) throws IOException {
+  RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
     roles.prepareToLead();
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
     if (diskLags.getAsBoolean()) {
@@ -148,7 +148,8 @@ public final class Votes {
     CompletableFuture<RequestVoteReplyProto> call =
         request.getPreVote()
             ? send(voter, sent, election.multipliedBy(2))
-            : send(voter, sent, timeout.voteMax()).thenApply(reply -> timed(voter, reply, began));
+            : send(voter, sent, timeout.voteTimeout())
+                .thenApply(reply -> timed(voter, reply, began));
     if (empty && request.getPreVote()) {
       surveyOthers(voter, sent);
     }
@@ -158,7 +159,7 @@ public final class Votes {
     if (!empty && reply.hasLastEntry() && reply.getLastEntry().getIndex() < 0) {
       refusals.put(voter, "its vote is ignored because its log is empty");
     }
-    if (!mayStand()) {
+    if (!mayCampaign()) {
       reply.getServerReplyBuilder().setSuccess(false);
     }
     return reply.build();
@@ -212,11 +213,11 @@ public final class Votes {
   }
 
   private <T> T await(CompletableFuture<T> call) throws IOException {
-    underWay.put(Thread.currentThread(), call);
+    inFlight.put(Thread.currentThread(), call);
     try {
       return PeerRpc.await(call);
     } finally {
-      underWay.remove(Thread.currentThread());
+      inFlight.remove(Thread.currentThread());
     }
   }
 
@@ -225,7 +226,7 @@ public final class Votes {
    * Ratis doesn't respond to that member until its own election has finished.
    */
   void abandonElection() {
-    underWay.values().forEach(call -> call.cancel(false));
+    inFlight.values().forEach(call -> call.cancel(false));
   }
 
   /**
@@ -237,9 +238,9 @@ public final class Votes {
     if (!awaitsData() || leadership.leaderId() != 0) {
       warnNanos = now + election.multipliedBy(2).toNanos();
     } else if (now - warnNanos >= 0) {
-      warnNanos = now + WARN_AGAIN.toNanos();
+      warnNanos = now + WARNING_INTERVAL.toNanos();
       LOG.atWarn()
-          .addKeyValue("member", Peers.id(holder.get()))
+          .addKeyValue("member", Peers.id(memberWithData.get()))
           .log(
               "another member has data and this one has none, so this member is waiting. Start the"
                   + " other members that have data, or restore this member from the same"
@@ -248,7 +249,8 @@ public final class Votes {
   }
 
   /** Handles a candidate's vote request. A granted vote is made durable before it is returned. */
-  RequestVoteReplyProto answer(long candidate, RequestVoteRequestProto request) throws IOException {
+  RequestVoteReplyProto handleVoteRequest(long candidate, RequestVoteRequestProto request)
+      throws IOException {
     boolean data =
         request.hasCandidateLastEntry() && request.getCandidateLastEntry().getIndex() >= 0;
     noteData(candidate, data);

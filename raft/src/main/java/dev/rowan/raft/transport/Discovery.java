@@ -1,7 +1,7 @@
 package dev.rowan.raft.transport;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.raft.Discovered;
+import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.PeerTls;
@@ -31,16 +31,19 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
    */
   private static final Duration CONNECT_MAX = Duration.ofSeconds(2);
 
-  private final CompletableFuture<Discovered> answer = new CompletableFuture<>();
+  private final CompletableFuture<DiscoveredMember> answer = new CompletableFuture<>();
 
   private Discovery() {}
 
-  public static Discovered ask(
-      PeerAddress address, @Nullable PeerTls tls, Duration atMost, CompletableFuture<Void> givenUp)
+  public static DiscoveredMember ask(
+      PeerAddress address,
+      @Nullable PeerTls tls,
+      Duration atMost,
+      CompletableFuture<Void> cancelled)
       throws RaftException.NotDiscovered, InterruptedException {
     EventLoopGroup loop = PeerThreads.loop();
     try {
-      return new Discovery().ask(loop, address, tls, atMost, givenUp);
+      return new Discovery().ask(loop, address, tls, atMost, cancelled);
     } catch (ExecutionException e) {
       throw new RaftException.NotDiscovered(address + ": " + PeerError.of(e).getMessage(), e);
     } catch (TimeoutException e) {
@@ -50,12 +53,12 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
     }
   }
 
-  private Discovered ask(
+  private DiscoveredMember ask(
       EventLoopGroup loop,
       PeerAddress address,
       @Nullable PeerTls tls,
       Duration atMost,
-      CompletableFuture<Void> givenUp)
+      CompletableFuture<Void> cancelled)
       throws ExecutionException, TimeoutException, InterruptedException {
     Duration connectMax = atMost.compareTo(CONNECT_MAX) < 0 ? atMost : CONNECT_MAX;
     ChannelFuture connecting =
@@ -69,7 +72,7 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
     channel.closeFuture().addListener(closed -> fail("the connection was closed"));
     try {
       Object _ =
-          CompletableFuture.anyOf(answer, givenUp).get(atMost.toMillis(), TimeUnit.MILLISECONDS);
+          CompletableFuture.anyOf(answer, cancelled).get(atMost.toMillis(), TimeUnit.MILLISECONDS);
       fail("cancelled");
       return answer.get();
     } finally {
@@ -96,7 +99,7 @@ public final class Discovery extends SimpleChannelInboundHandler<ByteBuf> {
       answer.completeExceptionally(PeerError.read(frame));
     } else if (kind == Frame.REPLY && frame.readableBytes() >= 2 * Long.BYTES) {
       answer.complete(
-          new Discovered(
+          new DiscoveredMember(
               frame.readLong(), frame.readLong(), ByteString.copyFrom(frame.nioBuffer())));
     } else {
       fail("the process at this address is not a member of a quorum");

@@ -1,7 +1,7 @@
 package dev.rowan.raft.transport;
 
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.transport.PeerRoute.Lane;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -33,10 +33,11 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
    * The limits, in bytes, on a caller's unread replies. Above the high watermark, this member stops
    * reading calls from the connection.
    */
-  private static final WriteBufferWaterMark UNREAD = new WriteBufferWaterMark(4 << 20, 16 << 20);
+  private static final WriteBufferWaterMark WRITE_BUFFER_LIMITS =
+      new WriteBufferWaterMark(4 << 20, 16 << 20);
 
   private final Shared shared;
-  private final EventExecutor asked;
+  private final EventExecutor applicationExecutor;
 
   /** The peer's id on a call-back connection, or 0 on an accepted connection. */
   private final long expected;
@@ -44,7 +45,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   /** The caller's id, or 0 until the caller has identified itself. */
   private volatile long from;
 
-  private volatile RaftMeasures.@Nullable OfPeer measured;
+  private volatile RaftMetrics.@Nullable PeerTraffic peerMeasures;
 
   /** Used by the Raft thread. */
   private boolean secure;
@@ -53,13 +54,13 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   record Shared(
       RaftConfig config,
       int frameBytesMax,
-      RaftMeasures measures,
+      RaftMetrics measures,
       PeerLinks links,
       PeerService service) {}
 
-  IncomingCalls(Shared shared, EventExecutor asked, long expected) {
+  IncomingCalls(Shared shared, EventExecutor applicationExecutor, long expected) {
     this.shared = shared;
-    this.asked = asked;
+    this.applicationExecutor = applicationExecutor;
     this.expected = expected;
   }
 
@@ -73,14 +74,15 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     secure = PeerHandshakes.isSecure(context.channel());
-    context.channel().config().setWriteBufferWaterMark(UNREAD);
+    context.channel().config().setWriteBufferWaterMark(WRITE_BUFFER_LIMITS);
     var _ =
         context
             .executor()
-            .schedule(() -> closeStranger(context), HELLO_MAX.toMillis(), TimeUnit.MILLISECONDS);
+            .schedule(
+                () -> closeIfUnidentified(context), HELLO_MAX.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  private void closeStranger(ChannelHandlerContext context) {
+  private void closeIfUnidentified(ChannelHandlerContext context) {
     if (from == 0 && !context.isRemoved()) {
       var _ = context.close();
     }
@@ -88,7 +90,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
 
   @Override
   protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
-    RaftMeasures.OfPeer peer = measured;
+    RaftMetrics.PeerTraffic peer = peerMeasures;
     if (peer != null) {
       peer.received(Integer.BYTES + frame.readableBytes());
     }
@@ -103,7 +105,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
       return;
     }
     ByteBuf kept = frame.retain();
-    asked.execute(() -> {
+    applicationExecutor.execute(() -> {
       try {
         call(context, kept);
       } catch (RuntimeException e) {
@@ -122,7 +124,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     byte kind = frame.readByte();
     long call = frame.readLong();
     if (from == 0) {
-      greet(context, kind, call, frame);
+      handleHello(context, kind, call, frame);
       return;
     }
     answer(context, call, handle(context, kind, call, frame));
@@ -151,21 +153,21 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
           .service()
           .call(kind, from, body, () -> send(context, Frame.REFUSED, call, Payload.EMPTY));
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-      unreadable();
+      recordReceiveFailure();
       return CompletableFuture.failedFuture(e);
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private void unreadable() {
-    RaftMeasures.OfPeer peer = measured;
+  private void recordReceiveFailure() {
+    RaftMetrics.PeerTraffic peer = peerMeasures;
     if (peer != null) {
       peer.receiveFailed();
     }
   }
 
-  private void greet(ChannelHandlerContext context, byte kind, long call, ByteBuf body) {
+  private void handleHello(ChannelHandlerContext context, byte kind, long call, ByteBuf body) {
     if (kind == Frame.DISCOVER
         && body.readableBytes() >= Long.BYTES
         && body.readLong() == Frame.MAGIC) {
@@ -203,12 +205,12 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
           "all members' peer URLs require TLS, but this connection doesn't use it");
     } else if (!callsBack) {
       from = caller;
-      measured = shared.measures().of(caller);
-      shared.links().greetedBy(caller, body.readableBytes() >= Long.BYTES ? body.readLong() : 0);
+      peerMeasures = shared.measures().of(caller);
+      shared.links().onHello(caller, body.readableBytes() >= Long.BYTES ? body.readLong() : 0);
       send(context, Frame.REPLY, call, Payload.ofLongs(shared.config().limits().entryBytesMax()));
     } else if (!shared
         .links()
-        .calledBack(caller, Frame.lane(body.readLong()), context.channel(), this)) {
+        .adoptCallBack(caller, Frame.lane(body.readLong()), context.channel(), this)) {
       var _ = context.close();
     }
   }
@@ -222,7 +224,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   private void send(ChannelHandlerContext context, byte kind, long call, Payload body) {
     if (context.channel().isActive()) {
       ByteBuf frame = Frame.encode(context.alloc(), kind, call, body);
-      RaftMeasures.OfPeer peer = measured;
+      RaftMetrics.PeerTraffic peer = peerMeasures;
       if (peer != null) {
         peer.sent(frame.readableBytes());
       }
@@ -258,7 +260,7 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
   @Override
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (!(cause instanceof IOException)) {
-      unreadable();
+      recordReceiveFailure();
     }
     // Failed handshakes are already logged by PeerTls.
     if (!(cause.getCause() instanceof SSLHandshakeException)) {

@@ -45,7 +45,7 @@ final class PeerCall<T> {
   }
 
   /** Marks the call as sent. Returns false if it has already failed and must not be sent. */
-  boolean send() {
+  boolean markSent() {
     return state.compareAndSet(State.WAITING, State.SENT);
   }
 

@@ -1,7 +1,7 @@
 package dev.rowan.raft.transport;
 
 import dev.rowan.raft.PeerAddress;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -31,7 +31,7 @@ public final class PeerLink implements AutoCloseable {
   private final AtomicLong numbers = new AtomicLong();
   private final Channel channel;
   private final PeerThreads threads;
-  private final RaftMeasures.OfPeer measures;
+  private final RaftMetrics.PeerTraffic measures;
 
   /** Writes that were requested before the connection was established. Used by the event loop. */
   private final ArrayDeque<Runnable> early = new ArrayDeque<>();
@@ -48,7 +48,7 @@ public final class PeerLink implements AutoCloseable {
    * Calls that are queued until the other member has confirmed its identity. Used by the event
    * loop.
    */
-  private final ArrayDeque<Runnable> ungreeted = new ArrayDeque<>();
+  private final ArrayDeque<Runnable> awaitingHello = new ArrayDeque<>();
 
   /** Used by the event loop. */
   private boolean greeted;
@@ -76,7 +76,7 @@ public final class PeerLink implements AutoCloseable {
       @Nullable PeerAddress address,
       Function<ChannelHandler, ChannelFuture> connection,
       PeerThreads threads,
-      RaftMeasures.OfPeer measures,
+      RaftMetrics.PeerTraffic measures,
       Consumer<PeerRoute.Lane> callBack,
       Runnable removed) {
     this.removed = removed;
@@ -92,8 +92,10 @@ public final class PeerLink implements AutoCloseable {
         fail(String.valueOf(done.cause()));
       }
     });
-    String whose = address == null ? "from the member" : "to " + address;
-    channel.closeFuture().addListener(closed -> fail("the connection " + whose + " was closed"));
+    String peerDescription = address == null ? "from the member" : "to " + address;
+    channel
+        .closeFuture()
+        .addListener(closed -> fail("the connection " + peerDescription + " was closed"));
   }
 
   /**
@@ -118,7 +120,7 @@ public final class PeerLink implements AutoCloseable {
                     greeted();
                   } else {
                     failure.compareAndSet(null, PeerError.of(thrown).getMessage());
-                    end();
+                    forceClose();
                   }
                   greeting.complete(thrown == null);
                 },
@@ -133,12 +135,12 @@ public final class PeerLink implements AutoCloseable {
   /**
    * Returns whether the other member has confirmed its identity and the connection is still open.
    */
-  boolean works() {
+  boolean isUsable() {
     return (address == null || greeting.getNow(false)) && channel.isOpen();
   }
 
   /** Returns whether this connection was dialled to one of the given addresses. */
-  boolean leadsTo(List<PeerAddress> addresses) {
+  boolean isDialledToAnyOf(List<PeerAddress> addresses) {
     return address != null && addresses.contains(address);
   }
 
@@ -177,7 +179,7 @@ public final class PeerLink implements AutoCloseable {
     long number = numbers.incrementAndGet();
     PeerCall<T> call =
         new PeerCall<>(decoder, kind == Frame.HELLO ? () -> {} : measures::sendFailed);
-    call.send();
+    call.markSent();
     calls.put(number, call);
     if (channel.eventLoop().inEventLoop() && greeted) {
       write(kind, number, body);
@@ -202,10 +204,10 @@ public final class PeerLink implements AutoCloseable {
 
   private void ask(PeerCall<?> call, Runnable write) {
     if (!greeted) {
-      ungreeted.add(() -> ask(call, write));
+      awaitingHello.add(() -> ask(call, write));
     } else if (!channel.isActive()) {
       call.fail("the connection is closed");
-    } else if (call.send()) {
+    } else if (call.markSent()) {
       write.run();
     }
   }
@@ -217,7 +219,7 @@ public final class PeerLink implements AutoCloseable {
    *
    * @param atMost the time limit for the response, which starts once the message has been sent
    */
-  <T> CompletableFuture<T> askLarge(
+  <T> CompletableFuture<T> callLarge(
       byte kind, Payload body, Duration atMost, Function<ByteBuf, T> decoder) {
     long number = numbers.incrementAndGet();
     PeerCall<T> call = new PeerCall<>(decoder, measures::sendFailed);
@@ -240,8 +242,8 @@ public final class PeerLink implements AutoCloseable {
 
   private void greeted() {
     greeted = true;
-    ungreeted.forEach(Runnable::run);
-    ungreeted.clear();
+    awaitingHello.forEach(Runnable::run);
+    awaitingHello.clear();
   }
 
   private <T> CompletableFuture<T> await(PeerCall<T> call, long number, Duration atMost) {
@@ -304,11 +306,11 @@ public final class PeerLink implements AutoCloseable {
   @Override
   public void close() {
     if (!shared) {
-      end();
+      forceClose();
     }
   }
 
-  void end() {
+  void forceClose() {
     var _ = channel.close();
   }
 

@@ -3,7 +3,7 @@ package dev.rowan.raft.transport;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.transport.PeerRoute.Lane;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
@@ -24,7 +24,7 @@ public final class PeerLinks implements AutoCloseable {
   private final RaftConfig config;
   private final int frameBytesMax;
   private final PeerThreads threads;
-  private final RaftMeasures measures;
+  private final RaftMetrics measures;
   private final boolean listensSecurely;
   private final Map<Long, PeerRoute> routes = new ConcurrentHashMap<>();
 
@@ -39,7 +39,7 @@ public final class PeerLinks implements AutoCloseable {
   private volatile boolean refusedAsRemoved;
 
   public PeerLinks(
-      RaftConfig config, int frameBytesMax, PeerThreads threads, RaftMeasures measures) {
+      RaftConfig config, int frameBytesMax, PeerThreads threads, RaftMetrics measures) {
     this.config = config;
     this.frameBytesMax = frameBytesMax;
     this.threads = threads;
@@ -55,7 +55,7 @@ public final class PeerLinks implements AutoCloseable {
     if (config.tls() != null) {
       config.tls().expect(address);
     }
-    route(peerId, address).place(address);
+    route(peerId, address).raftAddress(address);
   }
 
   private PeerRoute route(long peerId, String address) {
@@ -109,7 +109,7 @@ public final class PeerLinks implements AutoCloseable {
    * Called when another member connects. The next call to that member skips the backoff that
    * follows a failed attempt.
    */
-  void greetedBy(long peerId, long itsRecovery) {
+  void onHello(long peerId, long itsRecovery) {
     if (itsRecovery > 0) {
       recoveries.merge(peerId, itsRecovery, Math::max);
     }
@@ -126,23 +126,23 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /** Returns a connection for a transfer. The caller must close it. */
-  public PeerLink fresh(long peerId, String address) {
-    return fresh(peerId, address, config.timing().election());
+  public PeerLink transferLink(long peerId, String address) {
+    return transferLink(peerId, address, config.timing().election());
   }
 
   /**
    * Returns a connection for a transfer, with a custom time limit for the member to confirm its
    * identity.
    */
-  public PeerLink fresh(long peerId, String address, Duration greetingMax) {
+  public PeerLink transferLink(long peerId, String address, Duration greetingMax) {
     PeerRoute route = route(peerId, address);
-    route.place(address);
-    return route.fresh(greetingMax);
+    route.raftAddress(address);
+    return route.transferLink(greetingMax);
   }
 
   public @Nullable String address(long peerId) {
     PeerRoute route = routes.get(peerId);
-    return route == null ? null : route.place();
+    return route == null ? null : route.raftAddress();
   }
 
   /** Calls a member over the connection for small messages. */
@@ -162,7 +162,7 @@ public final class PeerLinks implements AutoCloseable {
     PeerLink link = link(Lane.LARGE, peerId);
     return link == null
         ? unreachable(Lane.LARGE, peerId)
-        : link.askLarge(kind, body, atMost, decoder);
+        : link.callLarge(kind, body, atMost, decoder);
   }
 
   private <T> CompletableFuture<T> unreachable(Lane lane, long peerId) {
@@ -243,7 +243,7 @@ public final class PeerLinks implements AutoCloseable {
    * @return false if the connection isn't needed, or if it authenticates the member less strongly
    *     than a dialled connection would
    */
-  boolean calledBack(long peerId, Lane lane, Channel channel, ChannelHandler frames) {
+  boolean adoptCallBack(long peerId, Lane lane, Channel channel, ChannelHandler frames) {
     PeerRoute route = routes.get(peerId);
     PeerTls tls = config.tls();
     if (route == null) {
@@ -255,11 +255,12 @@ public final class PeerLinks implements AutoCloseable {
     }
     Function<ChannelHandler, ChannelFuture> connection =
         replies -> {
-          PeerSockets.limitSilence(channel, config.timing().election());
+          PeerSockets.setTcpUserTimeout(channel, config.timing().election());
           channel.pipeline().replace(frames, "replies", replies);
           return channel.newSucceededFuture();
         };
-    return route.calledBack(lane, () -> open(peerId, null, config.timing().election(), connection));
+    return route.adoptCallBack(
+        lane, () -> open(peerId, null, config.timing().election(), connection));
   }
 
   @Override

@@ -56,7 +56,7 @@ final class PeerNames extends AbstractAddressResolver<InetSocketAddress> {
           try {
             result.setSuccess(
                 form.apply(
-                    HostAddresses.answering(name.getHostString(), name.getPort(), ANSWER_MAX)));
+                    HostAddresses.reachable(name.getHostString(), name.getPort(), ANSWER_MAX)));
           } catch (IOException e) {
             result.setFailure(e);
           }

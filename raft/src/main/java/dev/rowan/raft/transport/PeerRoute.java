@@ -48,9 +48,9 @@ final class PeerRoute {
 
     long dialledNanos;
 
-    boolean works() {
+    boolean isUsable() {
       PeerLink now = link;
-      return now != null && now.works();
+      return now != null && now.isUsable();
     }
   }
 
@@ -64,31 +64,32 @@ final class PeerRoute {
   /** The addresses at which the last attempt found no listener. */
   private final Set<PeerAddress> refused = new HashSet<>();
 
-  private volatile String place;
+  private volatile String raftAddress;
 
   /** Selects the address to dial, and is incremented when that address fails. */
   private int turn;
 
   private boolean closed;
 
-  PeerRoute(long peerId, String place, RaftConfig config, PeerLinks links, PeerThreads threads) {
+  PeerRoute(
+      long peerId, String raftAddress, RaftConfig config, PeerLinks links, PeerThreads threads) {
     this.peerId = peerId;
-    this.place = place;
+    this.raftAddress = raftAddress;
     this.config = config;
     this.links = links;
     this.threads = threads;
   }
 
-  String place() {
-    return place;
+  String raftAddress() {
+    return raftAddress;
   }
 
-  void place(String now) {
-    place = now;
+  void raftAddress(String now) {
+    raftAddress = now;
   }
 
   List<PeerAddress> addresses() {
-    return config.directory().addresses(peerId, place, links.listensSecurely());
+    return config.directory().addresses(peerId, raftAddress, links.listensSecurely());
   }
 
   private Slot slot(Lane lane) {
@@ -99,17 +100,17 @@ final class PeerRoute {
   @Nullable PeerLink link(Lane lane) {
     PeerLink link = slot(lane).link;
     List<PeerAddress> addresses = addresses();
-    if (link == null || !link.isOpen() || !link.leadsTo(addresses)) {
-      link = renewed(lane, addresses);
+    if (link == null || !link.isOpen() || !link.isDialledToAnyOf(addresses)) {
+      link = reconnectIfDue(lane, addresses);
     }
     return link != null && link.isOpen() ? link : null;
   }
 
-  private synchronized @Nullable PeerLink renewed(Lane lane, List<PeerAddress> addresses) {
+  private synchronized @Nullable PeerLink reconnectIfDue(Lane lane, List<PeerAddress> addresses) {
     Slot slot = slot(lane);
     PeerLink link = slot.link;
     if (link != null && link.isPlainCallBack() && !links.admitsPlain()) {
-      link.end();
+      link.forceClose();
       slot.link = null;
     }
     Duration pause =
@@ -136,11 +137,11 @@ final class PeerRoute {
     slot.dialled = addresses();
     slot.dialledNanos = System.nanoTime();
     PeerAddress address = next();
-    PeerLink made = links.dial(peerId, address, config.timing().election()).shared();
-    if (!slot.works()) {
-      use(slot, made);
+    PeerLink newLink = links.dial(peerId, address, config.timing().election()).shared();
+    if (!slot.isUsable()) {
+      use(slot, newLink);
     }
-    made.whenGreeted(greeted -> dialled(lane, address, made, greeted, attempts - 1));
+    newLink.whenGreeted(greeted -> dialled(lane, address, newLink, greeted, attempts - 1));
   }
 
   /** Returns the address to dial next. */
@@ -150,29 +151,29 @@ final class PeerRoute {
   }
 
   private synchronized void dialled(
-      Lane lane, PeerAddress address, PeerLink made, boolean greeted, int attemptsLeft) {
+      Lane lane, PeerAddress address, PeerLink newLink, boolean greeted, int attemptsLeft) {
     Slot slot = slot(lane);
-    recordAttempt(address, made, greeted);
+    recordAttempt(address, newLink, greeted);
     if (greeted && closed) {
-      made.end();
+      newLink.forceClose();
     } else if (greeted) {
-      use(slot, made);
+      use(slot, newLink);
     } else {
-      boolean current = made.equals(slot.link);
+      boolean current = newLink.equals(slot.link);
       if (current) {
         links.askToCallBack(peerId, lane);
       }
-      if (attemptsLeft > 0 && (current || slot.works())) {
+      if (attemptsLeft > 0 && (current || slot.isUsable())) {
         dial(lane, attemptsLeft);
       }
     }
   }
 
-  private synchronized void recordAttempt(PeerAddress address, PeerLink made, boolean greeted) {
+  private synchronized void recordAttempt(PeerAddress address, PeerLink newLink, boolean greeted) {
     if (!greeted && address.equals(next())) {
       turn++;
     }
-    if (made.nobodyListens()) {
+    if (newLink.nobodyListens()) {
       refused.add(address);
     } else if (greeted) {
       refused.clear();
@@ -191,11 +192,11 @@ final class PeerRoute {
     if (old == null || old.equals(link)) {
       return;
     }
-    if (old.works()) {
+    if (old.isUsable()) {
       long millis = config.timing().proposal().toMillis();
-      var _ = threads.raft().schedule(old::end, millis, TimeUnit.MILLISECONDS);
+      var _ = threads.raft().schedule(old::forceClose, millis, TimeUnit.MILLISECONDS);
     } else {
-      old.end();
+      old.forceClose();
     }
   }
 
@@ -203,39 +204,39 @@ final class PeerRoute {
    * Returns a connection for a transfer, which the caller must close. If the member can't be
    * dialled at its addresses, returns the shared connection for large messages instead.
    */
-  synchronized PeerLink fresh(Duration greetingMax) {
+  synchronized PeerLink transferLink(Duration greetingMax) {
     PeerLink shared = large.link;
     if (shared != null
-        && shared.works()
-        && !shared.leadsTo(addresses())
+        && shared.isUsable()
+        && !shared.isDialledToAnyOf(addresses())
         && link(Lane.LARGE) != null) {
       return shared;
     }
     PeerAddress address = next();
-    PeerLink made = links.dial(peerId, address, greetingMax);
-    made.whenGreeted(greeted -> {
-      recordAttempt(address, made, greeted);
-      if (!greeted && !large.works()) {
+    PeerLink newLink = links.dial(peerId, address, greetingMax);
+    newLink.whenGreeted(greeted -> {
+      recordAttempt(address, newLink, greeted);
+      if (!greeted && !large.isUsable()) {
         links.askToCallBack(peerId, Lane.LARGE);
       }
     });
-    return made;
+    return newLink;
   }
 
   /**
    * Adopts a connection that the other member opened. Returns false if the lane already has a
    * working connection.
    */
-  synchronized boolean calledBack(Lane lane, Supplier<PeerLink> link) {
+  synchronized boolean adoptCallBack(Lane lane, Supplier<PeerLink> link) {
     Slot slot = slot(lane);
-    if (closed || slot.works()) {
+    if (closed || slot.isUsable()) {
       return false;
     }
     refused.clear();
     slot.dialled = addresses();
     slot.dialledNanos = System.nanoTime();
     use(slot, link.get().shared());
-    if (lane == Lane.SMALL && !large.works()) {
+    if (lane == Lane.SMALL && !large.isUsable()) {
       links.askToCallBack(peerId, Lane.LARGE);
     }
     return true;
@@ -254,7 +255,7 @@ final class PeerRoute {
 
   /** Returns whether every address refused the latest connection attempt. */
   synchronized boolean nobodyListens() {
-    return !small.works() && refused.containsAll(addresses());
+    return !small.isUsable() && refused.containsAll(addresses());
   }
 
   /** Returns the reason why the lane has no connection. */
@@ -268,7 +269,7 @@ final class PeerRoute {
     for (Slot slot : List.of(small, large)) {
       PeerLink link = slot.link;
       if (link != null) {
-        link.end();
+        link.forceClose();
       }
     }
   }

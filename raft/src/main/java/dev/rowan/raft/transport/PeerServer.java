@@ -3,7 +3,7 @@ package dev.rowan.raft.transport;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.transport.PeerRoute.Lane;
 import dev.rowan.support.SocketFiles;
 import io.netty.channel.Channel;
@@ -45,7 +45,7 @@ public final class PeerServer implements AutoCloseable {
       RaftConfig config,
       int frameBytesMax,
       PeerThreads threads,
-      RaftMeasures measures,
+      RaftMetrics measures,
       PeerLinks links) {
     this.config = config;
     this.threads = threads;
@@ -63,7 +63,7 @@ public final class PeerServer implements AutoCloseable {
       RaftConfig config,
       int frameBytesMax,
       PeerThreads threads,
-      RaftMeasures measures,
+      RaftMetrics measures,
       PeerLinks links)
       throws RaftException.AddressUnusable {
     PeerServer server = new PeerServer(config, frameBytesMax, threads, measures, links);
@@ -97,7 +97,7 @@ public final class PeerServer implements AutoCloseable {
   }
 
   private IncomingCalls calls(long expected) {
-    return new IncomingCalls(shared, threads.asked().next(), expected);
+    return new IncomingCalls(shared, threads.applicationCalls().next(), expected);
   }
 
   private static PeerService rejecting(String why) {

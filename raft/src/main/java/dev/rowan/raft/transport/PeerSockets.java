@@ -45,7 +45,7 @@ final class PeerSockets {
       Duration atMost,
       int frameBytesMax,
       ChannelHandler frames) {
-    SocketAddress target = PeerAddress.parse(address.place());
+    SocketAddress target = PeerAddress.parse(address.endpoint());
     boolean epoll = Epoll.isAvailable();
     Bootstrap bootstrap = new Bootstrap();
     if (target instanceof UnixDomainSocketAddress) {
@@ -64,7 +64,7 @@ final class PeerSockets {
             new ChannelInitializer<>() {
               @Override
               protected void initChannel(Channel made) {
-                limitSilence(made, atMost);
+                setTcpUserTimeout(made, atMost);
                 if (address.secure()) {
                   secure(made, address, tls);
                 }
@@ -78,7 +78,7 @@ final class PeerSockets {
    * Configures the connection to close after two election timeouts without a TCP acknowledgement,
    * because a new connection may take a different network path.
    */
-  static void limitSilence(Channel channel, Duration election) {
+  static void setTcpUserTimeout(Channel channel, Duration election) {
     if (channel instanceof EpollSocketChannel) {
       channel
           .config()
@@ -88,17 +88,17 @@ final class PeerSockets {
 
   private static void secure(Channel channel, PeerAddress address, @Nullable PeerTls tls) {
     if (tls == null) {
-      forbid(channel, "it requires TLS, but this member has no peer certificate");
+      failOnConnect(channel, "it requires TLS, but this member has no peer certificate");
       return;
     }
     try {
-      PeerHandshakes.dial(channel, tls, PeerAddress.host(address.place()));
+      PeerHandshakes.dial(channel, tls, PeerAddress.host(address.endpoint()));
     } catch (RuntimeException e) {
-      forbid(channel, String.valueOf(e.getMessage()));
+      failOnConnect(channel, String.valueOf(e.getMessage()));
     }
   }
 
-  private static void forbid(Channel channel, String why) {
+  private static void failOnConnect(Channel channel, String why) {
     channel
         .pipeline()
         .addLast(
@@ -121,7 +121,7 @@ final class PeerSockets {
     }
     // A missing socket file has no specific exception type, so any failure on a unix socket is
     // treated as a missing listener.
-    return failure instanceof ConnectException || address.place().startsWith(PeerAddress.UNIX);
+    return failure instanceof ConnectException || address.endpoint().startsWith(PeerAddress.UNIX);
   }
 
   /** Binds a listener, and blocks until it is bound. */

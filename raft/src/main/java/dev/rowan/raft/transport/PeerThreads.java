@@ -22,18 +22,18 @@ import java.util.concurrent.TimeUnit;
  * @param raft serves all connections and timeouts, and never blocks
  * @param ratis runs, in order, the calls to Ratis that may block on its lock or on the disk
  * @param store stores applied entries after a short delay
- * @param asked runs the application's calls, so that they don't delay Raft. The calls of one
- *     connection run in order
+ * @param applicationCalls runs the application's calls, so that they don't delay Raft. The calls of
+ *     one connection run in order
  * @param transfers writes, sends, fetches and verifies snapshots
  */
 public record PeerThreads(
     EventLoop raft,
     ScheduledExecutorService ratis,
     ScheduledExecutorService store,
-    EventExecutorGroup asked,
+    EventExecutorGroup applicationCalls,
     ExecutorService transfers)
     implements AutoCloseable {
-  private static final int ASKED = 2;
+  private static final int APPLICATION_THREADS = 2;
   private static final int TRANSFERS = 2;
   private static final int CLOSE_SECONDS = 2;
 
@@ -42,7 +42,7 @@ public record PeerThreads(
         loop(named("rowan-raft")).next(),
         single(named("rowan-ratis")),
         single(named("rowan-store")),
-        new DefaultEventExecutorGroup(ASKED, named("rowan-asked")),
+        new DefaultEventExecutorGroup(APPLICATION_THREADS, named("rowan-asked")),
         Executors.newFixedThreadPool(TRANSFERS, named("rowan-transfer")));
   }
 
@@ -88,7 +88,7 @@ public record PeerThreads(
     transfers.shutdownNow();
     ratis.shutdownNow();
     store.shutdown();
-    var _ = asked.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
+    var _ = applicationCalls.shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS);
     raft.parent()
         .shutdownGracefully(0, CLOSE_SECONDS, TimeUnit.SECONDS)
         .awaitUninterruptibly(CLOSE_SECONDS, TimeUnit.SECONDS);

@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
 class DamagedSectorTest {
   private static final int SECTOR = SegmentFile.SECTOR_BYTES;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Cluster withEntries(int count) throws Exception {
-    Cluster cluster = Cluster.of(1, folder);
+    Cluster cluster = Cluster.of(1, directory);
     for (int i = 0; i < count; i++) {
       cluster.write(i + "-".repeat(300));
     }
@@ -42,7 +42,7 @@ class DamagedSectorTest {
   }
 
   private static Path loseSector(Cluster cluster, int sector) throws IOException {
-    LogFiles files = new RaftFolder(cluster.config(1, RaftConfig.Start.NEW)).files();
+    LogFiles files = new RaftDirectory(cluster.config(1, RaftConfig.Start.NEW)).files();
     Path newest = files.list().getLast().path();
     try (FileChannel channel = FileChannel.open(newest, StandardOpenOption.WRITE)) {
       channel.write(ByteBuffer.allocate(SECTOR), (long) sector * SECTOR);

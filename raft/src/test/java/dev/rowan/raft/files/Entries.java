@@ -22,7 +22,7 @@ final class Entries {
   }
 
   /** Truncates a file to the given size. */
-  static void cut(SegmentFile file, long bytes) throws IOException {
+  static void truncate(SegmentFile file, long bytes) throws IOException {
     try (FileChannel channel = FileChannel.open(file.path(), StandardOpenOption.WRITE)) {
       channel.truncate(bytes);
     }

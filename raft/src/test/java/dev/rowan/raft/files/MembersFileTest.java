@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class MembersFileTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static LogEntryProto members(long index) {
     Peer peer = new Peer(index, "10.0.0.1:2380", Peer.Role.VOTER);
@@ -22,17 +22,17 @@ class MembersFileTest {
   private Segment segment(long... changes) {
     List<LogEntryProto> entries =
         java.util.Arrays.stream(changes).mapToObj(MembersFileTest::members).toList();
-    return new Segment(SegmentFile.open(folder, 1), 50, new TreeMap<>(), entries, 0);
+    return new Segment(SegmentFile.open(directory, 1), 50, new TreeMap<>(), entries, 0);
   }
 
   @Test
   void latestMembershipIsSavedBeforeSegmentIsDeleted() throws Exception {
-    MembersFile.keep(folder, segment(3, 7));
-    MembersFile.keep(folder, segment());
-    assertThat(MembersFile.read(folder)).isEqualTo(members(7));
+    MembersFile.save(directory, segment(3, 7));
+    MembersFile.save(directory, segment());
+    assertThat(MembersFile.read(directory)).isEqualTo(members(7));
 
-    MembersFile.write(folder, members(20));
-    MembersFile.keep(folder, segment(9));
-    assertThat(MembersFile.read(folder)).isEqualTo(members(20));
+    MembersFile.write(directory, members(20));
+    MembersFile.save(directory, segment(9));
+    assertThat(MembersFile.read(directory)).isEqualTo(members(20));
   }
 }

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Suite.Ci
 class ReplacedLogTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /**
    * Simulates a process that exited after receiving the snapshot, but before saving the snapshot's
@@ -31,14 +31,14 @@ class ReplacedLogTest {
    */
   @Test
   void membershipFromLogIsUsedWhenSnapshotReplacesLog() throws Exception {
-    Cluster cluster = Cluster.of(1, folder);
+    Cluster cluster = Cluster.of(1, directory);
     for (int i = 0; i < 10; i++) {
       cluster.write("entry" + i);
     }
     cluster.close(1);
     LogPosition last = cluster.ledger(1).position();
     LogPosition received = new LogPosition(last.term() + 1, last.index() - 1);
-    Ledger.seed(cluster.folder(1).resolve("ledger"), "another's", received);
+    Ledger.seed(cluster.dir(1).resolve("ledger"), "another's", received);
 
     try (cluster) {
       // When started with JOIN, the member can learn the membership only from its directory.
@@ -56,13 +56,13 @@ class ReplacedLogTest {
   void conflictingLogIsNotReplayedOnTopOfSnapshot() throws Exception {
     RaftConfig.Limits smallFiles =
         new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 20, 1_000, 4 << 10);
-    Cluster cluster = new Cluster(folder, smallFiles, null).begin(1);
+    Cluster cluster = new Cluster(directory, smallFiles, null).begin(1);
     for (int i = 0; i < 80; i++) {
       cluster.write(i + "-".repeat(200));
     }
     cluster.close(1);
     long end;
-    try (Stream<Path> files = Files.walk(cluster.folder(1))) {
+    try (Stream<Path> files = Files.walk(cluster.dir(1))) {
       end =
           files
               .map(SegmentFile::of)
@@ -71,9 +71,9 @@ class ReplacedLogTest {
               .min()
               .orElseThrow();
     }
-    Files.delete(cluster.folder(1).resolve("ledger"));
+    Files.delete(cluster.dir(1).resolve("ledger"));
     LogPosition received = new LogPosition(cluster.ledger(1).position().term() + 1, end);
-    Path snapshots = new RaftFolder(cluster.config(1, RaftConfig.Start.NEW)).snapshots();
+    Path snapshots = new RaftDirectory(cluster.config(1, RaftConfig.Start.NEW)).snapshots();
     Ledger.seed(
         snapshots.resolve("received-" + received.term() + "-" + end), "another's", received);
 
@@ -87,17 +87,17 @@ class ReplacedLogTest {
   /** A received snapshot must not mask the loss of the log. */
   @Test
   void missingLogIsDetectedDespiteReceivedSnapshot() throws Exception {
-    Cluster cluster = Cluster.of(1, folder);
+    Cluster cluster = Cluster.of(1, directory);
     cluster.write("entry");
     cluster.close(1);
     LogPosition last = cluster.ledger(1).position();
     LogPosition received = new LogPosition(last.term(), last.index() + 1);
     Path file =
-        new RaftFolder(cluster.config(1, RaftConfig.Start.NEW)).snapshots().resolve("from-1");
+        new RaftDirectory(cluster.config(1, RaftConfig.Start.NEW)).snapshots().resolve("from-1");
     Ledger.seed(file, "received", received);
     LogEntryProto members = Peers.entry(received, cluster.ledger(1).peers());
-    var _ = ReceivedState.keep(file, received, members);
-    try (Stream<Path> log = Files.walk(cluster.folder(1).resolve("log"))) {
+    var _ = ReceivedSnapshot.persist(file, received, members);
+    try (Stream<Path> log = Files.walk(cluster.dir(1).resolve("log"))) {
       for (Path each : log.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(each);
       }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SegmentFileTest {
   private static final int SECTOR = 512;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void fileNameWithOverlongIndexIsNotALogFile() {
@@ -28,7 +28,7 @@ class SegmentFileTest {
   }
 
   private SegmentFile tenEntries(int dataBytes, int reservedBytes) throws IOException {
-    SegmentFile file = SegmentFile.open(folder, 1);
+    SegmentFile file = SegmentFile.open(directory, 1);
     byte[] data = "x".repeat(dataBytes).getBytes(StandardCharsets.UTF_8);
     file.write(LongStream.rangeClosed(1, 10).mapToObj(i -> Entries.proposal(i, data)).toList());
     Files.write(file.path(), new byte[reservedBytes], StandardOpenOption.APPEND);
@@ -45,7 +45,7 @@ class SegmentFileTest {
    * Returns a log file in which the given sector never reached the disk. The file has ten entries,
    * each slightly larger than a sector.
    */
-  private SegmentFile without(int sector) throws IOException {
+  private SegmentFile withLostSector(int sector) throws IOException {
     SegmentFile file = tenEntries(SECTOR, 0);
     overwrite(file, (long) sector * SECTOR, new byte[SECTOR]);
     return file;
@@ -73,7 +73,7 @@ class SegmentFileTest {
 
   @Test
   void unwrittenSectorInOpenSegmentIsTreatedAsTornWrite() throws IOException {
-    SegmentFile.Content content = without(4).read();
+    SegmentFile.Content content = withLostSector(4).read();
 
     assertThat(content.damage()).isEqualTo(SegmentFile.Damage.TORN);
     assertThat(content.entries()).isEqualTo(3);
@@ -81,7 +81,7 @@ class SegmentFileTest {
 
   @Test
   void newFileWithoutItsFirstSectorHasNoEntries() throws IOException {
-    SegmentFile.Content content = without(0).read();
+    SegmentFile.Content content = withLostSector(0).read();
 
     assertThat(content.damage()).isEqualTo(SegmentFile.Damage.TORN);
     assertThat(content.entries()).isZero();
@@ -89,7 +89,7 @@ class SegmentFileTest {
 
   @Test
   void missingSectorInClosedSegmentIsReportedAsCorruption() throws IOException {
-    SegmentFile finished = without(4).renamed(10);
+    SegmentFile finished = withLostSector(4).renamed(10);
 
     assertThat(finished.read().damage()).isEqualTo(SegmentFile.Damage.BROKEN);
   }

@@ -7,7 +7,7 @@ import dev.rowan.harness.Ports;
 import dev.rowan.raft.Cluster;
 import dev.rowan.raft.Ledger;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerThreads;
 import java.nio.file.Path;
@@ -21,21 +21,21 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotFilesTest {
   private static final long MEMBER = 2;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final PeerThreads threads = PeerThreads.open();
   private Ledger ledger;
   private SnapshotFiles snapshots;
 
   @BeforeEach
   void open() {
-    ledger = new Ledger(folder.resolve("ledger"));
-    Cluster cluster = new Cluster(folder);
-    cluster.name(1, Ports.freeAddress());
+    ledger = new Ledger(directory.resolve("ledger"));
+    Cluster cluster = new Cluster(directory);
+    cluster.register(1, Ports.freeAddress());
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
-    RaftMeasures measures = new RaftMeasures();
+    RaftMetrics measures = new RaftMetrics();
     PeerLinks links = new PeerLinks(config, 1 << 20, threads, measures);
     snapshots =
-        new SnapshotFiles(ledger, new SnapshotFolder(1, folder, 0), links, threads, measures);
+        new SnapshotFiles(ledger, new SnapshotDirectory(1, directory, 0), links, threads, measures);
   }
 
   @AfterEach
@@ -59,14 +59,14 @@ class SnapshotFilesTest {
   @Test
   void abandonedSnapshotIsDeletedBeforeNextOneIsWritten() throws Exception {
     Cluster.get(snapshots.open(MEMBER));
-    assertThat(folder.resolve("to-1")).exists();
+    assertThat(directory.resolve("to-1")).exists();
 
     CountDownLatch copied = new CountDownLatch(1);
     ledger.holdSnapshots(copied);
     CompletableFuture<SnapshotFiles.Opened> next = snapshots.open(MEMBER);
     await().atMost(Cluster.PATIENCE).until(() -> ledger.snapshots() == 2);
 
-    assertThat(folder.resolve("to-1")).doesNotExist();
+    assertThat(directory.resolve("to-1")).doesNotExist();
     copied.countDown();
     Cluster.get(next);
   }

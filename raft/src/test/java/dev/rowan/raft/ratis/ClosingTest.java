@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Suite.Ci
 class ClosingTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static Object field(Object of, Class<?> type, String name) throws Exception {
     Field field = type.getDeclaredField(name);
@@ -41,10 +41,10 @@ class ClosingTest {
   void closeReturnsEvenIfRatisDeadlocksOnCacheEviction() throws Exception {
     RaftConfig.Limits smallFiles =
         new RaftConfig.Limits(1 << 16, 1_000, 1 << 20, 1_000, 5, 1 << 10);
-    try (Cluster cluster = new Cluster(folder, smallFiles, null).begin(1)) {
+    try (Cluster cluster = new Cluster(directory, smallFiles, null).begin(1)) {
       // The newest file alone is larger than the cache.
       cluster.write("-".repeat(5_000));
-      RaftLog log = ((Leadership) field(cluster.member(1), "leadership")).log();
+      RaftLog log = ((RatisState) field(cluster.member(1), "leadership")).log();
       var lock = (ReentrantReadWriteLock) field(log, RaftLogBase.class, "lock");
       var eviction = (AwaitToRun) field(log, "cacheEviction");
       var evicting = (Thread) ((AtomicReference<?>) field(eviction, "daemon")).get();

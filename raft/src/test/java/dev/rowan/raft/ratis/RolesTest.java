@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.rowan.raft.Cluster;
+import dev.rowan.raft.FakePeer;
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.Peer;
-import dev.rowan.raft.PlayedMember;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.files.Peers;
 import java.nio.file.Path;
@@ -25,18 +25,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests that a member votes regardless of its own role in the membership. */
 final class RolesTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** An empty role means that the member is absent from that configuration. */
   @ParameterizedTest
   @CsvSource({"LEARNER, LEARNER", "LEARNER, VOTER", "VOTER,", ", LEARNER"})
   void memberRestartedDuringMembershipChangeStillVotes(
       Peer.@Nullable Role before, Peer.@Nullable Role after) throws Exception {
-    try (Cluster cluster = new Cluster(folder).longElections();
-        PlayedMember other = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
+    try (Cluster cluster = new Cluster(directory).longElections();
+        FakePeer other = new FakePeer(cluster, RaftConfig.Start.JOIN)) {
       var _ = other.append(1, -1, changing(cluster, before, after));
 
-      other.restartCalled();
+      other.restartTarget();
 
       assertThat(other.askVote(2).getServerReply().getSuccess()).isTrue();
     }
@@ -46,10 +46,10 @@ final class RolesTest {
   @CsvSource({"LEARNER, LEARNER", "VOTER,"})
   void nonVoterKeepsRunningWithoutLeader(Peer.Role before, Peer.@Nullable Role after)
       throws Exception {
-    try (Cluster cluster = new Cluster(folder);
-        PlayedMember other = new PlayedMember(cluster, RaftConfig.Start.JOIN)) {
+    try (Cluster cluster = new Cluster(directory);
+        FakePeer other = new FakePeer(cluster, RaftConfig.Start.JOIN)) {
       var _ = other.append(1, -1, changing(cluster, before, after));
-      other.restartCalled();
+      other.restartTarget();
 
       // Voting starts Ratis' election timer.
       var _ = other.askVote(2);
@@ -61,13 +61,13 @@ final class RolesTest {
 
   @Test
   void promotedLearnerCanBeElectedLeader() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.open(2, RaftConfig.Start.JOIN);
       cluster.addVoter(2);
       cluster.open(3, RaftConfig.Start.JOIN);
       cluster.addVoter(3);
       cluster.write("three");
-      cluster.awaitSame("three");
+      cluster.awaitReplicated("three");
 
       cluster.close(1);
 

@@ -8,12 +8,12 @@ import dev.rowan.harness.Ports;
 import dev.rowan.harness.SmallDisk;
 import dev.rowan.harness.Suite;
 import dev.rowan.raft.Cluster;
-import dev.rowan.raft.Folders;
+import dev.rowan.raft.Directories;
+import dev.rowan.raft.FakePeer;
 import dev.rowan.raft.Ledger;
-import dev.rowan.raft.PlayedMember;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftMember;
-import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.StopReason;
 import dev.rowan.raft.Syncs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,12 +34,12 @@ class VotesTest {
   private static final RaftConfig.Timing SLOW_HEARTBEATS =
       new RaftConfig.Timing(Duration.ofMillis(200), Duration.ofSeconds(1), Cluster.PATIENCE);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void voteIsDurableBeforeItIsGranted() throws Exception {
-    try (Cluster cluster = new Cluster(folder).longElections();
-        PlayedMember candidate = new PlayedMember(cluster);
+    try (Cluster cluster = new Cluster(directory).longElections();
+        FakePeer candidate = new FakePeer(cluster);
         Syncs syncs = new Syncs()) {
       assertThat(candidate.askVote(4).getServerReply().getSuccess()).isTrue();
 
@@ -50,16 +50,16 @@ class VotesTest {
   @Test
   void fullDiskDuringVoteStopsMemberAndPreservesPreviousTerm() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(64);
-        Cluster cluster = new Cluster(disk.folder()).longElections();
-        PlayedMember candidate = new PlayedMember(cluster)) {
+        Cluster cluster = new Cluster(disk.directory()).longElections();
+        FakePeer candidate = new FakePeer(cluster)) {
       assertThat(candidate.askVote(4).getServerReply().getSuccess()).isTrue();
-      disk.leave(0);
+      disk.fillAllBut(0);
 
       assertThatThrownBy(() -> candidate.askVote(5)).isInstanceOf(ExecutionException.class);
 
       assertThat(Cluster.get(cluster.member(1).stopped())).asString().contains("No space left");
       disk.makeRoom();
-      candidate.restartCalled();
+      candidate.restartTarget();
       assertThat(cluster.member(1).status().term()).isEqualTo(4);
     }
   }
@@ -68,11 +68,11 @@ class VotesTest {
   @Test
   void candidateSyncsOwnVoteBeforeRequestingVotes() throws Exception {
     try (Syncs syncs = new Syncs();
-        Cluster cluster = new Cluster(folder).timing(Cluster.PATIENT).begin(2)) {
+        Cluster cluster = new Cluster(directory).timing(Cluster.PATIENT).begin(2)) {
       cluster.write("elected");
-      cluster.awaitSame("elected");
-      Path leader = cluster.folder(cluster.awaitLeader());
-      Path follower = cluster.folder(cluster.aFollower());
+      cluster.awaitReplicated("elected");
+      Path leader = cluster.dir(cluster.awaitLeader());
+      Path follower = cluster.dir(cluster.aFollower());
 
       List<Path> synced = syncs.paths();
 
@@ -94,11 +94,11 @@ class VotesTest {
    * restored from a snapshot.
    */
   private Cluster firstRestored() throws IOException {
-    Cluster cluster = new Cluster(folder).timing(SLOW_HEARTBEATS);
+    Cluster cluster = new Cluster(directory).timing(SLOW_HEARTBEATS);
     for (long id = 1; id <= 3; id++) {
-      cluster.name(id, Ports.freeAddress());
+      cluster.register(id, Ports.freeAddress());
     }
-    Ledger.seed(Files.createDirectories(cluster.folder(1)).resolve("ledger"), "restored");
+    Ledger.seed(Files.createDirectories(cluster.dir(1)).resolve("ledger"), "restored");
     return cluster;
   }
 
@@ -109,7 +109,7 @@ class VotesTest {
       cluster.open(3, RaftConfig.Start.NEW);
       cluster.write("empty before");
 
-      RaftStop stop = Cluster.get(cluster.open(1, RaftConfig.Start.NEW).stopped());
+      StopReason stop = Cluster.get(cluster.open(1, RaftConfig.Start.NEW).stopped());
 
       assertThat(stop).asString().contains("the other members have initialized an empty store");
       assertThat(cluster.ledger(1).texts()).containsExactly("restored");
@@ -130,11 +130,11 @@ class VotesTest {
           .during(SLOW_HEARTBEATS.election().multipliedBy(3))
           .atMost(Cluster.PATIENCE)
           .until(() -> cluster.member(2).status().lastIndex() < 0);
-      Folders.clear(cluster.folder(1));
+      Directories.clear(cluster.dir(1));
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.write("begun");
 
-      cluster.awaitSame("begun");
+      cluster.awaitReplicated("begun");
       assertThat(cluster.ledger(1).texts()).containsExactly("begun");
     }
   }

@@ -7,12 +7,12 @@ import com.google.protobuf.ByteString;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.TcpProxy;
 import dev.rowan.raft.Cluster;
-import dev.rowan.raft.Discovered;
+import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.PeerCalls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftMeasures;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.member.RaftMembers;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,20 +27,20 @@ class DiscoveryTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final Duration SHORT = Duration.ofMillis(300);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void memberReportsItsIdentityBeforeLeaderIsElected() throws Exception {
-    try (Cluster cluster = new Cluster(folder)) {
+    try (Cluster cluster = new Cluster(directory)) {
       for (long id = 1; id <= 3; id++) {
-        cluster.name(id, Ports.freeAddress());
+        cluster.register(id, Ports.freeAddress());
       }
       RaftMember alone = cluster.open(2, RaftConfig.Start.NEW);
 
-      Discovered found = RaftMembers.discover(cluster.address(2), null, LONG);
+      DiscoveredMember found = RaftMembers.discover(cluster.address(2), null, LONG);
 
       assertThat(found)
-          .isEqualTo(new Discovered(Cluster.ID, 2, ByteString.copyFromUtf8("member 2")));
+          .isEqualTo(new DiscoveredMember(Cluster.ID, 2, ByteString.copyFromUtf8("member 2")));
       assertThat(alone.status().leaderId()).isZero();
     }
   }
@@ -49,8 +49,8 @@ class DiscoveryTest {
   void discoveryFailsDuringPartitionAndSucceedsAfterItHeals() throws Exception {
     InetSocketAddress listen = Ports.freeAddress();
     try (TcpProxy way = new TcpProxy(listen);
-        Cluster cluster = new Cluster(folder)) {
-      cluster.name(1, listen, way.address());
+        Cluster cluster = new Cluster(directory)) {
+      cluster.register(1, listen, way.address());
       cluster.open(1, RaftConfig.Start.NEW);
       cluster.awaitLeader();
       String address = Cluster.text(way.address());
@@ -59,14 +59,14 @@ class DiscoveryTest {
       assertThatThrownBy(() -> RaftMembers.discover(address, null, LONG))
           .isInstanceOf(RaftException.NotDiscovered.class)
           .hasMessageContaining(address);
-      way.join();
+      way.heal();
       assertThat(RaftMembers.discover(address, null, LONG).memberId()).isEqualTo(1);
     }
   }
 
   @Test
   void memberDescriptionIsRejectedOnlyAboveSizeLimit() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder)) {
+    try (Cluster cluster = Cluster.of(1, directory)) {
       ByteString greatest = ByteString.copyFrom(new byte[PeerCalls.DESCRIPTION_BYTES_MAX]);
       cluster.asked(1).description(greatest);
       assertThat(RaftMembers.discover(cluster.address(1), null, LONG).description())
@@ -81,8 +81,8 @@ class DiscoveryTest {
 
   @Test
   void discoveryReportsThatMemberIsStillStarting() throws Exception {
-    Cluster cluster = new Cluster(folder);
-    cluster.name(1, Ports.freeAddress());
+    Cluster cluster = new Cluster(directory);
+    cluster.register(1, Ports.freeAddress());
     RaftConfig config = cluster.config(1, RaftConfig.Start.NEW);
     try (PeerThreads threads = PeerThreads.open();
         PeerServer starting =
@@ -90,8 +90,8 @@ class DiscoveryTest {
                 config,
                 1 << 20,
                 threads,
-                new RaftMeasures(),
-                new PeerLinks(config, 1 << 20, threads, new RaftMeasures()))) {
+                new RaftMetrics(),
+                new PeerLinks(config, 1 << 20, threads, new RaftMetrics()))) {
       assertThatThrownBy(() -> RaftMembers.discover(Cluster.text(starting.address()), null, LONG))
           .isInstanceOf(RaftException.NotDiscovered.class)
           .hasMessageContaining("the member is starting");

@@ -14,7 +14,7 @@ import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftConfig.Listener;
 import dev.rowan.raft.RaftConfig.Start;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import io.netty.handler.ssl.SslContext;
 import io.netty.pkitesting.X509Bundle;
 import java.net.InetSocketAddress;
@@ -33,7 +33,7 @@ class MovingMembersTest {
   private static final RaftConfig.Limits SHORT_LOG =
       new RaftConfig.Limits(1 << 20, 1_000, 1 << 22, 20, 5, 4 << 10);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final Map<Long, List<PeerAddress>> listed = new HashMap<>();
 
@@ -48,7 +48,7 @@ class MovingMembersTest {
 
   private void list(Cluster cluster, long id, PeerAddress... addresses) {
     listed.put(id, List.of(addresses));
-    cluster.directory().list(listed);
+    cluster.directory().setMembers(listed);
   }
 
   private static void restart(Cluster cluster, long id, Listener... listeners) throws Exception {
@@ -59,7 +59,7 @@ class MovingMembersTest {
 
   private static void allServe(Cluster cluster, String text) throws Exception {
     cluster.write(text);
-    cluster.awaitSame(text);
+    cluster.awaitReplicated(text);
     for (long id : cluster.open()) {
       assertThat(Cluster.get(cluster.member(id).readIndex())).isPositive();
     }
@@ -67,7 +67,7 @@ class MovingMembersTest {
 
   @Test
   void memberAtUnlistedAddressWorksAsFollowerAndAsLeader() throws Exception {
-    try (Cluster cluster = new Cluster(folder, SHORT_LOG, tls()).begin(3)) {
+    try (Cluster cluster = new Cluster(directory, SHORT_LOG, tls()).begin(3)) {
       restart(cluster, 3, new Listener(Ports.freeAddress(), true));
       allServe(cluster, "follows");
 
@@ -82,15 +82,15 @@ class MovingMembersTest {
       cluster.open(1, Start.NEW);
 
       allServe(cluster, "moved");
-      assertThat(cluster.member(1).measures().of(3).statesReceived()).isPositive();
+      assertThat(cluster.member(1).measures().of(3).snapshotsReceived()).isPositive();
     }
   }
 
   @Test
   void clusterStaysAvailableDuringRollingChangeToTlsAndBack() throws Exception {
-    try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, tls())) {
+    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, tls())) {
       for (long id = 1; id <= 3; id++) {
-        cluster.name(id, cluster.listen(id));
+        cluster.register(id, cluster.listen(id));
         cluster.listen(id, new Listener(cluster.listen(id), false));
         list(cluster, id, at(cluster.listen(id), false));
       }
@@ -113,22 +113,22 @@ class MovingMembersTest {
   @Test
   void plaintextListenerRejectsPeersOnceAllMembersRequireTls() throws Exception {
     InetSocketAddress plain = Ports.freeAddress();
-    try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, tls());
-        Cluster other = new Cluster(folder);
+    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, tls());
+        Cluster other = new Cluster(directory);
         PeerThreads threads = PeerThreads.open();
         PeerLinks links =
-            new PeerLinks(other.config(2, Start.JOIN), 1 << 20, threads, new RaftMeasures())) {
-      cluster.name(1, cluster.listen(1));
+            new PeerLinks(other.config(2, Start.JOIN), 1 << 20, threads, new RaftMetrics())) {
+      cluster.register(1, cluster.listen(1));
       cluster.listen(1, new Listener(plain, false), new Listener(cluster.listen(1), true));
       list(cluster, 1, at(plain, false));
       cluster.open(1, Start.NEW);
-      PeerLink before = links.fresh(1, Cluster.text(plain), Cluster.PATIENCE);
+      PeerLink before = links.transferLink(1, Cluster.text(plain), Cluster.PATIENCE);
       assertThat(Cluster.get(ping(before))).isTrue();
 
       list(cluster, 1, at(cluster.listen(1), true));
 
       assertThatThrownBy(() -> Cluster.get(ping(before))).hasCauseInstanceOf(PeerError.class);
-      PeerLink after = links.fresh(1, Cluster.text(plain), Cluster.PATIENCE);
+      PeerLink after = links.transferLink(1, Cluster.text(plain), Cluster.PATIENCE);
       assertThatThrownBy(() -> Cluster.get(ping(after))).hasCauseInstanceOf(PeerError.class);
     }
   }
@@ -139,13 +139,13 @@ class MovingMembersTest {
 
   @Test
   void memberWithoutCertificateDoesNotFallBackToPlaintext() throws Exception {
-    try (Cluster cluster = Cluster.of(1, folder);
+    try (Cluster cluster = Cluster.of(1, directory);
         PeerThreads threads = PeerThreads.open();
         PeerLinks links =
-            new PeerLinks(cluster.config(2, Start.JOIN), 1 << 20, threads, new RaftMeasures())) {
+            new PeerLinks(cluster.config(2, Start.JOIN), 1 << 20, threads, new RaftMetrics())) {
       list(cluster, 1, at(cluster.listen(1), true));
 
-      PeerLink link = links.fresh(1, cluster.address(1), Cluster.PATIENCE);
+      PeerLink link = links.transferLink(1, cluster.address(1), Cluster.PATIENCE);
 
       assertThatThrownBy(() -> Cluster.get(ping(link))).hasCauseInstanceOf(PeerError.class);
       await().atMost(Cluster.PATIENCE).until(() -> link.failure().contains("it requires TLS"));
@@ -162,7 +162,7 @@ class MovingMembersTest {
     }
     PeerTls tls = tls();
     try (Cluster cluster =
-        new Cluster(folder, RaftConfig.Limits.DEFAULT, new Unchecked(tls.server(), tls.client()))
+        new Cluster(directory, RaftConfig.Limits.DEFAULT, new Unchecked(tls.server(), tls.client()))
             .begin(3)) {
       long moved = cluster.aFollower();
       restart(cluster, moved, new Listener(Ports.freeAddress(), true));
@@ -185,17 +185,17 @@ class MovingMembersTest {
 
   @Test
   void membersFailOverBetweenAddressesAndUnixSockets() throws Exception {
-    try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, tls())) {
+    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, tls())) {
       for (long id = 1; id <= 3; id++) {
-        Path socket = folder.resolve("127.0.0.1:" + id);
+        Path socket = directory.resolve("127.0.0.1:" + id);
         boolean secure = id != 1;
-        cluster.name(id, PeerAddress.UNIX + socket);
+        cluster.register(id, PeerAddress.UNIX + socket);
         cluster.listen(id, new Listener(UnixDomainSocketAddress.of(socket), secure));
         list(
             cluster,
             id,
             at(Ports.freeAddress(), secure),
-            new PeerAddress(PeerAddress.UNIX + folder.resolve("missing"), secure),
+            new PeerAddress(PeerAddress.UNIX + directory.resolve("missing"), secure),
             new PeerAddress(PeerAddress.UNIX + socket, secure));
       }
       for (long id = 1; id <= 3; id++) {
@@ -207,13 +207,13 @@ class MovingMembersTest {
       cluster.close(leader);
 
       allServe(cluster, "without the leader");
-      assertThat(folder.resolve("127.0.0.1:" + leader)).doesNotExist();
+      assertThat(directory.resolve("127.0.0.1:" + leader)).doesNotExist();
     }
   }
 
   @Test
   void failedSendsToStoppedPeerAreCountedByEveryMember() throws Exception {
-    try (Cluster cluster = Cluster.of(3, folder)) {
+    try (Cluster cluster = Cluster.of(3, directory)) {
       long down = cluster.aFollower();
       Map<Long, Long> before = new HashMap<>();
       cluster

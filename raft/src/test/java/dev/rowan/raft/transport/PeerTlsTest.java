@@ -9,7 +9,7 @@ import dev.rowan.raft.Cluster;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
-import dev.rowan.raft.RaftMeasures;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.member.RaftMembers;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Suite.Ci
 class PeerTlsTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   static X509Bundle authority() throws Exception {
     return new CertificateBuilder()
@@ -65,10 +65,10 @@ class PeerTlsTest {
     X509Bundle ours = authority();
     X509Bundle theirs = authority();
     PeerTls good = tls("member", ours, ours, "127.0.0.1");
-    try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, good).begin(3);
+    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, good).begin(3);
         PeerThreads threads = PeerThreads.open()) {
       cluster.write("over TLS");
-      cluster.awaitSame("over TLS");
+      cluster.awaitReplicated("over TLS");
       String address = Cluster.text(cluster.member(1).address());
 
       assertThat(pinged(threads, cluster, address, good)).isTrue();
@@ -86,7 +86,7 @@ class PeerTlsTest {
     X509Bundle theirs = authority();
     PeerTls good = tls("member", ours, ours, "127.0.0.1");
     PeerTls stranger = tls("stranger", theirs, ours, "127.0.0.1");
-    try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, good).begin(2)) {
+    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, good).begin(2)) {
       ByteString request = ByteString.copyFrom(new byte[4 << 20]);
       assertThat(Cluster.get(cluster.member(1).call(2, request, Cluster.PATIENCE)).equals(request))
           .isTrue();
@@ -104,7 +104,7 @@ class PeerTlsTest {
   void connectionFailsIfPeerCertificateIsForAnotherHost() throws Exception {
     X509Bundle ours = authority();
     PeerTls elsewhere = tls("elsewhere", ours, ours, "127.0.0.9");
-    try (Cluster cluster = new Cluster(folder, RaftConfig.Limits.DEFAULT, elsewhere).begin(1);
+    try (Cluster cluster = new Cluster(directory, RaftConfig.Limits.DEFAULT, elsewhere).begin(1);
         PeerThreads threads = PeerThreads.open()) {
       String address = Cluster.text(cluster.member(1).address());
 
@@ -119,15 +119,15 @@ class PeerTlsTest {
         new RaftConfig(
             Cluster.ID,
             1,
-            member.folder(),
+            member.dir(),
             cluster.listen(1),
             member.peers(),
             member.start(),
             member.timing(),
             member.limits(),
             tls);
-    try (PeerLinks links = new PeerLinks(caller, 1 << 20, threads, new RaftMeasures());
-        PeerLink link = links.fresh(1, address, Cluster.PATIENCE)) {
+    try (PeerLinks links = new PeerLinks(caller, 1 << 20, threads, new RaftMetrics());
+        PeerLink link = links.transferLink(1, address, Cluster.PATIENCE)) {
       return Cluster.get(
           link.call(Frame.PING, Payload.EMPTY, Cluster.PATIENCE, body -> true)
               .exceptionally(thrown -> false));

@@ -52,7 +52,7 @@ public final class AuthInterceptor {
 
   private final Authenticator authenticator;
   private final Store store;
-  private final @Nullable SurvivorGate survivor;
+  private final @Nullable LeaderlessGate survivor;
   private final boolean certificatesNameUsers;
 
   /**
@@ -62,7 +62,7 @@ public final class AuthInterceptor {
    * @param certificatesNameUsers whether {@code --client-cert-auth} is set
    */
   public AuthInterceptor(
-      Store store, @Nullable SurvivorGate survivor, boolean certificatesNameUsers) {
+      Store store, @Nullable LeaderlessGate survivor, boolean certificatesNameUsers) {
     this.store = store;
     this.authenticator = store.authenticator();
     this.survivor = survivor;
@@ -79,9 +79,9 @@ public final class AuthInterceptor {
   private <Q, R> ServerMethodDefinition<Q, R> guard(ServerMethodDefinition<Q, R> method) {
     CallRule rule = CallRule.of(method.getMethodDescriptor().getFullMethodName());
     ServerCallHandler<Q, R> next = method.getServerCallHandler();
-    boolean brief = brief(method.getMethodDescriptor());
+    boolean isShortLived = isShortLived(method.getMethodDescriptor());
     return method.withServerCallHandler((call, headers) -> {
-      if (brief && authenticator.off()) {
+      if (isShortLived && authenticator.isCertainlyDisabled()) {
         return next.startCall(call, headers);
       }
       Credentials credentials = credentials(call, headers);
@@ -93,7 +93,7 @@ public final class AuthInterceptor {
    * Returns whether calls of a method are short-lived. A long-lived call may need its credentials
    * later, if auth is enabled while it is running.
    */
-  private static boolean brief(MethodDescriptor<?, ?> method) {
+  private static boolean isShortLived(MethodDescriptor<?, ?> method) {
     return method.getType() == MethodType.UNARY
         && String.valueOf(method.getServiceName()).startsWith("etcdserverpb.");
   }
@@ -122,12 +122,12 @@ public final class AuthInterceptor {
     ServerCall.Listener<Q> start() {
       boolean mustCatchUp =
           (rule.checkedOnce() && authenticator.shared())
-              || authenticator.positionToKnow(credentials) > store.view().position();
+              || authenticator.requiredLogPosition(credentials) > store.view().position();
       return mustCatchUp ? authorizeWhenCurrent() : authorize(!authenticator.shared());
     }
 
     private ServerCall.Listener<Q> authorizeWhenCurrent() {
-      return AwaitedCall.start(this::await, call, () -> authorize(true));
+      return DeferredCall.start(this::await, call, () -> authorize(true));
     }
 
     private void await(LinearizableRead read) {
@@ -138,7 +138,7 @@ public final class AuthInterceptor {
       // Calls other than Snapshot use a shorter wait, because etcdctl times them out after 5 s.
       // They also aren't guaranteed to reflect acknowledged writes.
       boolean snapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
-      survivor.whenCurrentOrAlone(snapshot ? SurvivorGate.SNAPSHOT_ELECTIONS : 1, read);
+      survivor.whenCaughtUpOrLeaderless(snapshot ? LeaderlessGate.SNAPSHOT_ELECTIONS : 1, read);
     }
 
     private ServerCall.Listener<Q> authorize(boolean current) {

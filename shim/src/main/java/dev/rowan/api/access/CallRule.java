@@ -26,31 +26,31 @@ enum CallRule {
   private static final Map<String, CallRule> BY_METHOD = new HashMap<>();
 
   static {
-    table(
+    register(
         CHECKED_LATER,
         "etcdserverpb.KV/",
         List.of("Range", "RangeStream", "Put", "DeleteRange", "Txn"));
-    table(ROOT, "etcdserverpb.KV/", List.of("Compact"));
-    table(CHECKED_LATER, "etcdserverpb.Watch/", List.of("Watch"));
-    table(USER, "etcdserverpb.Lease/", List.of("LeaseGrant", "LeaseRevoke", "LeaseTimeToLive"));
-    table(CHECKED_LATER, "etcdserverpb.Lease/", List.of("LeaseKeepAlive", "LeaseLeases"));
-    table(USER, "etcdserverpb.Cluster/", List.of("MemberList"));
-    table(
+    register(ROOT, "etcdserverpb.KV/", List.of("Compact"));
+    register(CHECKED_LATER, "etcdserverpb.Watch/", List.of("Watch"));
+    register(USER, "etcdserverpb.Lease/", List.of("LeaseGrant", "LeaseRevoke", "LeaseTimeToLive"));
+    register(CHECKED_LATER, "etcdserverpb.Lease/", List.of("LeaseKeepAlive", "LeaseLeases"));
+    register(USER, "etcdserverpb.Cluster/", List.of("MemberList"));
+    register(
         ROOT,
         "etcdserverpb.Cluster/",
         List.of("MemberAdd", "MemberRemove", "MemberUpdate", "MemberPromote"));
-    table(USER, "etcdserverpb.Maintenance/", List.of("Status"));
-    table(ALARM, "etcdserverpb.Maintenance/", List.of("Alarm"));
-    table(ROOT, "etcdserverpb.Maintenance/", List.of("MoveLeader", "Downgrade"));
-    table(
+    register(USER, "etcdserverpb.Maintenance/", List.of("Status"));
+    register(ALARM, "etcdserverpb.Maintenance/", List.of("Alarm"));
+    register(ROOT, "etcdserverpb.Maintenance/", List.of("MoveLeader", "Downgrade"));
+    register(
         ROOT_CHECKED_ONCE,
         "etcdserverpb.Maintenance/",
         List.of("Defragment", "Hash", "HashKV", "Snapshot"));
-    table(
+    register(
         CHECKED_LATER,
         "etcdserverpb.Auth/",
         List.of("AuthStatus", "Authenticate", "UserGet", "RoleGet"));
-    table(
+    register(
         ROOT,
         "etcdserverpb.Auth/",
         List.of(
@@ -67,18 +67,19 @@ enum CallRule {
             "RoleDelete",
             "RoleGrantPermission",
             "RoleRevokePermission"));
-    table(CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
-    table(USER, "rowanpb.History/", List.of("Activity"));
-    table(ROOT_CHECKED_ONCE, "rowanpb.Takeover/", List.of("Switch"));
+    register(
+        CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
+    register(USER, "rowanpb.History/", List.of("Activity"));
+    register(ROOT_CHECKED_ONCE, "rowanpb.Takeover/", List.of("Switch"));
     // These services call KV, Lease and Watch with their caller's credentials.
-    table(CHECKED_LATER, "v3lockpb.Lock/", List.of("Lock", "Unlock"));
-    table(
+    register(CHECKED_LATER, "v3lockpb.Lock/", List.of("Lock", "Unlock"));
+    register(
         CHECKED_LATER,
         "v3electionpb.Election/",
         List.of("Campaign", "Proclaim", "Leader", "Observe", "Resign"));
   }
 
-  private static void table(CallRule rule, String service, List<String> methods) {
+  private static void register(CallRule rule, String service, List<String> methods) {
     methods.forEach(method -> BY_METHOD.put(service + method, rule));
   }
 

@@ -45,10 +45,10 @@ public final class ForwardedCredentials implements ClientInterceptor {
   }
 
   /** An empty stream that carries the credentials object. */
-  private static final class Held extends InputStream {
+  private static final class CredentialsStream extends InputStream {
     private final Credentials credentials;
 
-    Held(Credentials credentials) {
+    CredentialsStream(Credentials credentials) {
       this.credentials = credentials;
     }
 
@@ -61,12 +61,12 @@ public final class ForwardedCredentials implements ClientInterceptor {
   private static final class InProcess implements Metadata.BinaryStreamMarshaller<Credentials> {
     @Override
     public InputStream toStream(Credentials credentials) {
-      return new Held(credentials);
+      return new CredentialsStream(credentials);
     }
 
     @Override
     public Credentials parseStream(InputStream stream) {
-      return stream instanceof Held held ? held.credentials : Credentials.NONE;
+      return stream instanceof CredentialsStream held ? held.credentials : Credentials.NONE;
     }
   }
 }

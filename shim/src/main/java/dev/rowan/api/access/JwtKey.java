@@ -34,7 +34,7 @@ public final class JwtKey implements StoreConfig.SignedTokens {
   private final Cache<String, Verified> verified =
       Caffeine.newBuilder().maximumSize(VERIFIED_MAX).build();
 
-  private record Verified(Caller.Named holder, Instant from, Instant until) {
+  private record Verified(Caller.AuthenticatedUser holder, Instant from, Instant until) {
     boolean valid() {
       Instant now = Instant.now();
       return !now.isBefore(from) && now.isBefore(until);
@@ -82,7 +82,7 @@ public final class JwtKey implements StoreConfig.SignedTokens {
 
   /** Returns the user that a token identifies, or null if the token is invalid. */
   @Override
-  public Caller.@Nullable Named holder(String token) {
+  public Caller.@Nullable AuthenticatedUser holder(String token) {
     Verified known = verified.getIfPresent(token);
     if (known == null) {
       known = verify(token);
@@ -109,7 +109,7 @@ public final class JwtKey implements StoreConfig.SignedTokens {
       String user = claims.getStringClaim("username");
       return user != null && claims.getClaim("revision") instanceof Number revision
           ? new Verified(
-              new Caller.Named(user, revision.longValue(), Caller.Proof.SIGNED),
+              new Caller.AuthenticatedUser(user, revision.longValue(), Caller.Proof.SIGNED),
               instant(claims.getNotBeforeTime(), Instant.MIN),
               instant(claims.getExpirationTime(), Instant.MAX))
           : null;

@@ -73,11 +73,11 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
               + String.join(", ", METHODS.keySet().stream().sorted().toList()));
     }
     byte[] secret = file("priv-key");
-    byte[] shown = file("pub-key");
+    byte[] publicKeyPem = file("pub-key");
     try {
       return method.startsWith("HS")
           ? mac(algorithm, secret)
-          : pair(algorithm, keyAlgorithm(method), secret, shown);
+          : pair(algorithm, keyAlgorithm(method), secret, publicKeyPem);
     } catch (JOSEException e) {
       throw new IllegalArgumentException(
           method + " is not compatible with the key: " + e.getMessage(), e);
@@ -115,24 +115,27 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
       throw new IllegalArgumentException(
           "priv-key must have at least " + bytesMin + " bytes for " + algorithm);
     }
-    return triedOut(algorithm, new MACSigner(secret), new MACVerifier(secret));
+    return createAndTestKey(algorithm, new MACSigner(secret), new MACVerifier(secret));
   }
 
   private JwtKey pair(
-      JWSAlgorithm algorithm, KeyAlgorithm keys, byte @Nullable [] secret, byte @Nullable [] shown)
+      JWSAlgorithm algorithm,
+      KeyAlgorithm keys,
+      byte @Nullable [] secret,
+      byte @Nullable [] publicKeyPem)
       throws JOSEException {
-    if (secret == null && shown == null) {
+    if (secret == null && publicKeyPem == null) {
       throw new IllegalArgumentException(
           algorithm + " needs a priv-key, or a pub-key if tokens are only verified");
     }
-    PublicKey given = shown == null ? null : publicKey(keys, shown);
+    PublicKey given = publicKeyPem == null ? null : publicKey(keys, publicKeyPem);
     if (secret == null) {
       return new JwtKey(
           algorithm, null, requireSupport(algorithm, verifier(requireNonNull(given))), ttl);
     }
     PrivateKey privateKey = privateKey(keys, secret);
     PublicKey publicKey = given != null ? given : publicKeyOf(keys, privateKey);
-    return triedOut(algorithm, signer(privateKey), verifier(publicKey));
+    return createAndTestKey(algorithm, signer(privateKey), verifier(publicKey));
   }
 
   private static PublicKey publicKeyOf(KeyAlgorithm keys, PrivateKey key) {
@@ -184,7 +187,7 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
   }
 
   /** Creates a key and tests it: the public key must verify a token signed with the private key. */
-  private JwtKey triedOut(JWSAlgorithm algorithm, JWSSigner signer, JWSVerifier verifier)
+  private JwtKey createAndTestKey(JWSAlgorithm algorithm, JWSSigner signer, JWSVerifier verifier)
       throws JOSEException {
     JwtKey key =
         new JwtKey(

@@ -40,7 +40,7 @@ public final class Passwords {
    * The cost used for warm-up. It gives the JVM enough rounds to compile bcrypt, but takes only a
    * fraction of the time of a login.
    */
-  private static final int PREPARING_COST = 8;
+  private static final int WARM_UP_COST = 8;
 
   private final int cost;
 
@@ -56,7 +56,7 @@ public final class Passwords {
   /** Hashes and checks one password, so that the JVM compiles bcrypt before the first login. */
   public void warmUp() {
     byte[] none = {};
-    boolean _ = matches("", ByteString.copyFrom(HASHER.hash(Math.min(cost, PREPARING_COST), none)));
+    boolean _ = matches("", ByteString.copyFrom(HASHER.hash(Math.min(cost, WARM_UP_COST), none)));
   }
 
   /**

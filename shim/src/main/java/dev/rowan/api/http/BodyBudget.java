@@ -9,31 +9,31 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class BodyBudget {
   /** The heap size is divided by this number to get the budget for request bodies. */
-  private static final int HEAP_PART = 8;
+  private static final int HEAP_DIVISOR = 8;
 
   /** The heap size is divided by this number to get the budget for large responses. */
-  private static final int ANSWERS_HEAP_PART = 2;
+  private static final int RESPONSES_HEAP_DIVISOR = 2;
 
   /**
    * The maximum number of large bodies that are parsed concurrently. The parsed objects need more
    * memory than the raw bytes.
    */
-  private static final int READ_AT_A_TIME = 4;
+  private static final int CONCURRENT_PARSES_MAX = 4;
 
   private final long bytesMax;
-  private final AtomicLong held = new AtomicLong();
-  private final Semaphore readers = new Semaphore(READ_AT_A_TIME);
+  private final AtomicLong reservedBytes = new AtomicLong();
+  private final Semaphore readers = new Semaphore(CONCURRENT_PARSES_MAX);
 
   BodyBudget(long bytesMax) {
     this.bytesMax = bytesMax;
   }
 
   static BodyBudget ofHeap() {
-    return new BodyBudget(Runtime.getRuntime().maxMemory() / HEAP_PART);
+    return new BodyBudget(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
   }
 
-  static BodyBudget forAnswers() {
-    return new BodyBudget(Runtime.getRuntime().maxMemory() / ANSWERS_HEAP_PART);
+  static BodyBudget forResponses() {
+    return new BodyBudget(Runtime.getRuntime().maxMemory() / RESPONSES_HEAP_DIVISOR);
   }
 
   long bytesMax() {
@@ -41,16 +41,16 @@ final class BodyBudget {
   }
 
   /** Reserves bytes from the budget. Returns false if not enough are available. */
-  boolean take(long bytes) {
-    if (held.addAndGet(bytes) <= bytesMax) {
+  boolean tryReserve(long bytes) {
+    if (reservedBytes.addAndGet(bytes) <= bytesMax) {
       return true;
     }
-    held.addAndGet(-bytes);
+    reservedBytes.addAndGet(-bytes);
     return false;
   }
 
-  void giveBack(long bytes) {
-    held.addAndGet(-bytes);
+  void release(long bytes) {
+    reservedBytes.addAndGet(-bytes);
   }
 
   /** Parses a large body. Blocks while too many other bodies are being parsed. */

@@ -36,7 +36,7 @@ final class BrowserSession {
   }
 
   /** Returns the path and query string that a browser must open to gain access to the site. */
-  String entrance() {
+  String loginPath() {
     return "/?" + TOKEN + "=" + token;
   }
 
@@ -52,18 +52,18 @@ final class BrowserSession {
   /**
    * Responds to a request that {@link #admit} rejected, exchanging a valid token for the cookie.
    */
-  Answer answer(Map<String, List<String>> query) {
-    boolean invited =
+  BufferedResponse answer(Map<String, List<String>> query) {
+    boolean hasValidToken =
         query.getOrDefault(TOKEN, List.of()).stream().anyMatch(each -> isSame(token, each));
-    if (!invited || used.getAndSet(true)) {
-      return Answer.error(
+    if (!hasValidToken || used.getAndSet(true)) {
+      return BufferedResponse.error(
           HttpResponseStatus.FORBIDDEN,
-          (invited
+          (hasValidToken
                   ? "This address has already been used."
                   : "Open this console with the address that rowan console printed.")
               + " Run rowan console again to get a new address.");
     }
-    return Answer.empty(HttpResponseStatus.SEE_OTHER)
+    return BufferedResponse.empty(HttpResponseStatus.SEE_OTHER)
         .with("Location", root + Console.PATH + "/")
         .with("Cache-Control", "no-store")
         .with(

@@ -76,14 +76,14 @@ public final class Console {
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
           + " require-trusted-types-for 'script'; trusted-types 'none'";
 
-  private static final List<Answer.Header> HEADERS =
+  private static final List<BufferedResponse.Header> HEADERS =
       List.of(
-          new Answer.Header("Content-Security-Policy", POLICY),
-          new Answer.Header("X-Content-Type-Options", "nosniff"),
-          new Answer.Header("X-Frame-Options", "DENY"),
-          new Answer.Header("Referrer-Policy", "no-referrer"),
-          new Answer.Header("Cache-Control", "no-cache"),
-          new Answer.Header("Vary", "Accept-Encoding"));
+          new BufferedResponse.Header("Content-Security-Policy", POLICY),
+          new BufferedResponse.Header("X-Content-Type-Options", "nosniff"),
+          new BufferedResponse.Header("X-Frame-Options", "DENY"),
+          new BufferedResponse.Header("Referrer-Policy", "no-referrer"),
+          new BufferedResponse.Header("Cache-Control", "no-cache"),
+          new BufferedResponse.Header("Vary", "Accept-Encoding"));
 
   private static final int TAG_BYTES = 12;
   private static final Pattern NOT_ACCEPTED = Pattern.compile("q=0(\\.0*)?$");
@@ -102,15 +102,15 @@ public final class Console {
    * @param tag the ETag of this encoding
    * @param known the response for a client that has already cached the file
    */
-  private record Encoded(String tag, Answer whole, Answer known) {
-    static Encoded of(String tag, ByteString body, List<Answer.Header> headers) {
-      List<Answer.Header> all = new ArrayList<>(HEADERS);
+  private record Encoded(String tag, BufferedResponse whole, BufferedResponse known) {
+    static Encoded of(String tag, ByteString body, List<BufferedResponse.Header> headers) {
+      List<BufferedResponse.Header> all = new ArrayList<>(HEADERS);
       all.addAll(headers);
-      all.add(new Answer.Header("ETag", tag));
+      all.add(new BufferedResponse.Header("ETag", tag));
       return new Encoded(
           tag,
-          new Answer(HttpResponseStatus.OK, all, body),
-          new Answer(HttpResponseStatus.NOT_MODIFIED, all, body));
+          new BufferedResponse(HttpResponseStatus.OK, all, body),
+          new BufferedResponse(HttpResponseStatus.NOT_MODIFIED, all, body));
     }
   }
 
@@ -119,13 +119,13 @@ public final class Console {
       byte[] content = content(name);
       String hash = hash(content);
       String type = TYPES.get(name.substring(name.lastIndexOf('.') + 1));
-      var typed = new Answer.Header("Content-Type", Objects.requireNonNull(type, name));
+      var typed = new BufferedResponse.Header("Content-Type", Objects.requireNonNull(type, name));
       return new File(
           Encoded.of('"' + hash + '"', ByteString.copyFrom(content), List.of(typed)),
           Encoded.of(
               '"' + hash + "-gzip\"",
               compressed(content),
-              List.of(typed, new Answer.Header("Content-Encoding", "gzip"))));
+              List.of(typed, new BufferedResponse.Header("Content-Encoding", "gzip"))));
     }
 
     private static byte[] content(String name) {
@@ -161,17 +161,18 @@ public final class Console {
   }
 
   /** Returns the response to a request, based on its method, path and headers. */
-  Answer answer(HttpMethod method, String path, HttpHeaders headers) {
+  BufferedResponse answer(HttpMethod method, String path, HttpHeaders headers) {
     if (!method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD)) {
-      return Answer.methodNotAllowed();
+      return BufferedResponse.methodNotAllowed();
     }
     if (path.equals(PATH)) {
       // The redirect is relative because a proxy may serve Rowan under a path prefix.
-      return Answer.empty(HttpResponseStatus.MOVED_PERMANENTLY).with("Location", "console/");
+      return BufferedResponse.empty(HttpResponseStatus.MOVED_PERMANENTLY)
+          .with("Location", "console/");
     }
     File file = files.get(path);
     if (file == null) {
-      return Answer.notFound();
+      return BufferedResponse.notFound();
     }
     boolean gzip =
         list(headers, HttpHeaderNames.ACCEPT_ENCODING)

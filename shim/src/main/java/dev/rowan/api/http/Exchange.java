@@ -4,7 +4,8 @@ import io.netty.buffer.ByteBuf;
 
 /**
  * One HTTP request and its response. The connection calls these methods on its event loop. The
- * exchange calls {@link Responder#more} when it is ready for the next chunk of the body.
+ * exchange calls {@link Responder#requestNextChunk} when it is ready for the next chunk of the
+ * body.
  */
 interface Exchange {
   /** Receives the next chunk of the request body. The buffer is only valid during the call. */
@@ -17,5 +18,5 @@ interface Exchange {
   void writable();
 
   /** Called when the connection has closed, so that no response can be sent. */
-  void gone();
+  void connectionClosed();
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implements Responder {
   private @Nullable ChannelHandlerContext context;
   private @Nullable ChannelFuture lastWrite;
-  private Reading reading = Reading.NONE;
+  private ReadState reading = ReadState.NONE;
 
   /** The request that is being served, or null between requests. */
   @Nullable Exchange exchange;
@@ -26,7 +26,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
    * The state of reading the next message: no read is requested (NONE), a read is scheduled
    * (PLANNED), or a read has been issued and the message hasn't arrived yet (PENDING).
    */
-  private enum Reading {
+  private enum ReadState {
     NONE,
     PLANNED,
     PENDING
@@ -42,7 +42,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   public final void handlerAdded(ChannelHandlerContext ctx) {
     context = ctx;
     open();
-    more();
+    requestNextChunk();
   }
 
   final ChannelHandlerContext context() {
@@ -76,9 +76,9 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
    * reading each one from within the handler of the previous one would overflow the stack.
    */
   @Override
-  public final void more() {
-    if (reading == Reading.NONE) {
-      reading = Reading.PLANNED;
+  public final void requestNextChunk() {
+    if (reading == ReadState.NONE) {
+      reading = ReadState.PLANNED;
       loop().execute(this::read);
     }
   }
@@ -87,14 +87,14 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
     // A WebSocket handler may have replaced this handler. The WebSocket handler issues its own
     // reads.
     if (!context().isRemoved()) {
-      reading = Reading.PENDING;
+      reading = ReadState.PENDING;
       context().read();
     }
   }
 
   @Override
   public final void channelRead(ChannelHandlerContext ctx, Object message) {
-    reading = Reading.NONE;
+    reading = ReadState.NONE;
     try {
       received(message);
     } finally {
@@ -105,7 +105,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
   /** Issues another read if the bytes received so far did not complete a message. */
   @Override
   public final void channelReadComplete(ChannelHandlerContext ctx) {
-    if (reading == Reading.PENDING) {
+    if (reading == ReadState.PENDING) {
       ctx.read();
     }
   }
@@ -127,7 +127,7 @@ abstract class ExchangeConnection extends ChannelInboundHandlerAdapter implement
     Exchange abandoned = exchange;
     exchange = null;
     if (abandoned != null) {
-      abandoned.gone();
+      abandoned.connectionClosed();
     }
   }
 }

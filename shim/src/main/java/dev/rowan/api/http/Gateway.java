@@ -25,10 +25,10 @@ public final class Gateway {
   static final ByteString LINE_END = ByteString.copyFromUtf8("\n");
 
   /** The headers sent with every successful response. */
-  static final List<Answer.Header> HEADERS =
+  static final List<BufferedResponse.Header> HEADERS =
       List.of(
-          new Answer.Header("Content-Type", "application/json"),
-          new Answer.Header("Grpc-Metadata-Content-Type", "application/grpc"));
+          new BufferedResponse.Header("Content-Type", "application/json"),
+          new BufferedResponse.Header("Grpc-Metadata-Content-Type", "application/grpc"));
 
   /**
    * The ratio of the maximum body size to the maximum gRPC message size. Base64 adds a third to the
@@ -40,8 +40,8 @@ public final class Gateway {
   private final int messageBytesMax;
   private final Executor threads;
   private final Duration messageTimeMax;
-  private final BodyBudget bodies = BodyBudget.ofHeap();
-  private final BodyBudget answers = BodyBudget.forAnswers();
+  private final BodyBudget bodyBudget = BodyBudget.ofHeap();
+  private final BodyBudget responseBudget = BodyBudget.forResponses();
 
   /**
    * Creates a gateway to the services of a channel.
@@ -51,7 +51,7 @@ public final class Gateway {
    * @param threads the executor that parses and prints large JSON messages
    */
   public Gateway(Channel channel, int messageBytesMax, Executor threads) {
-    this(channel, messageBytesMax, threads, HttpConnection.BODY_MAX);
+    this(channel, messageBytesMax, threads, HttpConnection.BODY_TIMEOUT);
   }
 
   /** Creates a gateway with a custom time limit for receiving each message of a stream. */
@@ -67,12 +67,12 @@ public final class Gateway {
     var _ = GatewayMethods.BY_PATH;
   }
 
-  BodyBudget bodies() {
-    return bodies;
+  BodyBudget bodyBudget() {
+    return bodyBudget;
   }
 
-  BodyBudget answers() {
-    return answers;
+  BodyBudget responseBudget() {
+    return responseBudget;
   }
 
   boolean serves(String path) {
@@ -80,7 +80,7 @@ public final class Gateway {
   }
 
   /** Returns whether the method at a path accepts a stream of request messages. */
-  boolean takesStream(String path) {
+  boolean isClientStreaming(String path) {
     MethodDescriptor<Message, Message> method = GatewayMethods.BY_PATH.get(path);
     return method != null && !method.getType().clientSendsOneMessage();
   }
@@ -125,9 +125,10 @@ public final class Gateway {
   }
 
   /** Returns the response for a failed call. */
-  static Answer error(Status status) {
-    Answer answer =
-        Answer.of(httpStatus(status.getCode()), "application/json", Json.print(proto(status)));
+  static BufferedResponse error(Status status) {
+    BufferedResponse answer =
+        BufferedResponse.of(
+            httpStatus(status.getCode()), "application/json", Json.print(proto(status)));
     return status.getCode() == Status.Code.UNAUTHENTICATED
         ? answer.with("WWW-Authenticate", String.valueOf(status.getDescription()))
         : answer;
@@ -139,8 +140,9 @@ public final class Gateway {
   }
 
   /** Returns the response for a stream that failed before its first line was sent. */
-  static Answer streamError(Status status) {
-    return Answer.of(httpStatus(status.getCode()), "application/json", errorLine(status) + "\n");
+  static BufferedResponse streamError(Status status) {
+    return BufferedResponse.of(
+        httpStatus(status.getCode()), "application/json", errorLine(status) + "\n");
   }
 
   private static com.google.rpc.Status proto(Status status) {
@@ -169,8 +171,8 @@ public final class Gateway {
   }
 
   /** Returns the response for a successful call that has a single reply. */
-  static Answer success(ByteString json) {
-    return new Answer(HttpResponseStatus.OK, HEADERS, json);
+  static BufferedResponse success(ByteString json) {
+    return new BufferedResponse(HttpResponseStatus.OK, HEADERS, json);
   }
 
   /** Encodes one line of a streamed response for sending. */

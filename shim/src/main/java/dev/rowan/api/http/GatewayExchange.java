@@ -28,7 +28,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
    * The maximum number of JSON bytes that are parsed directly on the event loop. Parsing this much
    * takes a few hundred microseconds.
    */
-  static final int IN_PLACE_BYTES_MAX = 64 * 1024;
+  static final int INLINE_BYTES_MAX = 64 * 1024;
 
   final Gateway gateway;
   final CallHeaders headers;
@@ -48,7 +48,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     this.method = method;
     this.headers = headers;
     this.responder = responder;
-    objects = new JsonObjects(gateway.bodyBytesMax(), gateway.bodies());
+    objects = new JsonObjects(gateway.bodyBytesMax(), gateway.bodyBudget());
     call = gateway.channel().newCall(method, CallOptions.DEFAULT);
     boolean lines = !method.getType().serverSendsOneMessage();
     replies = new GatewayReplies(call, lines, responder, gateway, this);
@@ -82,20 +82,20 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
    * immediately, and a large one asynchronously.
    */
   final void parse(ByteString json) throws StatusException {
-    if (json.size() <= IN_PLACE_BYTES_MAX) {
-      take(Json.parse(json, prototype()));
+    if (json.size() <= INLINE_BYTES_MAX) {
+      sendIfWithinLimit(Json.parse(json, prototype()));
     } else {
-      gateway.threads().execute(() -> gateway.bodies().read(() -> parseElsewhere(json)));
+      gateway.threads().execute(() -> gateway.bodyBudget().read(() -> parseOffEventLoop(json)));
     }
   }
 
-  private void parseElsewhere(ByteString json) {
+  private void parseOffEventLoop(ByteString json) {
     Runnable next;
     try {
       Message message = Json.parse(json, prototype());
       next =
           () -> {
-            take(message);
+            sendIfWithinLimit(message);
             ready();
           };
     } catch (StatusException e) {
@@ -107,7 +107,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
     responder.loop().execute(next);
   }
 
-  private void take(Message message) {
+  private void sendIfWithinLimit(Message message) {
     int bytes = message.getSerializedSize();
     if (bytes > gateway.messageBytesMax()) {
       replies.fail(Limits.tooLarge(bytes, gateway.messageBytesMax()));
@@ -127,7 +127,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
   abstract void ready();
 
   /** Called when the response is complete. Discards any remaining part of the request body. */
-  void answered() {
+  void responseCompleted() {
     objects.clear();
     cancel(timeout);
   }
@@ -144,8 +144,8 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
   }
 
   @Override
-  public final void gone() {
-    answered();
+  public final void connectionClosed() {
+    responseCompleted();
     replies.abandon();
   }
 }

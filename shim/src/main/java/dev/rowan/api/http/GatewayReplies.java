@@ -26,19 +26,19 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   /**
    * The maximum size, in bytes, of a message that is converted to JSON directly on the event loop.
    */
-  private static final int IN_PLACE_BYTES_MAX = GatewayExchange.IN_PLACE_BYTES_MAX;
+  private static final int INLINE_BYTES_MAX = GatewayExchange.INLINE_BYTES_MAX;
 
   /**
    * The number of stream messages to prefetch. Requesting messages one at a time would slow down
    * bursts.
    */
-  private static final int AHEAD_MAX = 8;
+  private static final int PREFETCH_MAX = 8;
 
   /**
    * The number of messages requested from a unary call. Like gRPC's stubs, this class requests two
    * so that an erroneous second reply is detected.
    */
-  private static final int OF_ONE = 2;
+  private static final int UNARY_REQUEST_COUNT = 2;
 
   /**
    * The transitions are NEW → OPEN ⇄ PRINTING, and finally DONE once the call has completed, failed
@@ -57,38 +57,38 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   }
 
   /** A reply message and, if the message is large, its memory reservation. */
-  private record Reply(Message message, @Nullable JsonAnswer large) {}
+  private record Reply(Message message, @Nullable JsonResponse large) {}
 
-  private record Printed(ByteString json, @Nullable JsonAnswer large) {}
+  private record Printed(ByteString json, @Nullable JsonResponse large) {}
 
   private static final ByteString EMPTY = ByteString.copyFromUtf8("{}");
   private static final ByteString RESULT = ByteString.copyFromUtf8("{\"result\":");
   private static final ByteString RESULT_END = ByteString.copyFromUtf8("}");
 
   private final ClientCall<Message, Message> call;
-  private final boolean lines;
+  private final boolean streaming;
   private final Responder responder;
   private final Gateway gateway;
   private final GatewayExchange exchange;
   private final Deque<Reply> received = new ArrayDeque<>();
   private State state = State.NEW;
   private boolean lineSent;
-  private @Nullable Printed whole;
+  private @Nullable Printed unaryReply;
   private @Nullable Status closed;
 
   /**
    * Creates the listener for the replies of a call.
    *
-   * @param lines whether the server sends a stream of replies
+   * @param streaming whether the server sends a stream of replies
    */
   GatewayReplies(
       ClientCall<Message, Message> call,
-      boolean lines,
+      boolean streaming,
       Responder responder,
       Gateway gateway,
       GatewayExchange exchange) {
     this.call = call;
-    this.lines = lines;
+    this.streaming = streaming;
     this.responder = responder;
     this.gateway = gateway;
     this.exchange = exchange;
@@ -97,7 +97,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   void start(Metadata headers) {
     state = State.OPEN;
     call.start(this, headers);
-    call.request(lines ? AHEAD_MAX : OF_ONE);
+    call.request(streaming ? PREFETCH_MAX : UNARY_REQUEST_COUNT);
   }
 
   boolean done() {
@@ -106,7 +106,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
 
   @Override
   public void onMessage(Message message) {
-    responder.loop().execute(() -> take(message));
+    responder.loop().execute(() -> enqueue(message));
   }
 
   @Override
@@ -119,13 +119,14 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     responder.loop().execute(exchange::ready);
   }
 
-  private void take(Message message) {
+  private void enqueue(Message message) {
     if (state == State.DONE) {
       return;
     }
     try {
-      boolean large = message.getSerializedSize() > IN_PLACE_BYTES_MAX;
-      received.add(new Reply(message, large ? new JsonAnswer(message, gateway.answers()) : null));
+      boolean large = message.getSerializedSize() > INLINE_BYTES_MAX;
+      received.add(
+          new Reply(message, large ? new JsonResponse(message, gateway.responseBudget()) : null));
     } catch (StatusRuntimeException noMemory) {
       fail(noMemory.getStatus());
       return;
@@ -142,12 +143,12 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   void drain() {
     while (state == State.OPEN && !received.isEmpty() && responder.writable()) {
       Reply reply = received.remove();
-      JsonAnswer large = reply.large;
+      JsonResponse large = reply.large;
       if (large == null) {
         emit(new Printed(ByteString.copyFromUtf8(Json.print(reply.message)), null));
       } else {
         state = State.PRINTING;
-        gateway.threads().execute(() -> printElsewhere(large));
+        gateway.threads().execute(() -> printOffEventLoop(large));
       }
     }
     if (state == State.OPEN && received.isEmpty() && closed != null) {
@@ -155,7 +156,7 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     }
   }
 
-  private void printElsewhere(JsonAnswer large) {
+  private void printOffEventLoop(JsonResponse large) {
     Status failure;
     try {
       Printed printed = new Printed(large.print(), large);
@@ -183,8 +184,8 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   }
 
   private void emit(Printed printed) {
-    if (!lines) {
-      whole = printed;
+    if (!streaming) {
+      unaryReply = printed;
       return;
     }
     lineSent = true;
@@ -193,13 +194,13 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     call.request(1);
   }
 
-  private void releaseWhenWritten(@Nullable JsonAnswer large) {
+  private void releaseWhenWritten(@Nullable JsonResponse large) {
     if (large != null) {
       responder.whenWritten(large::release);
     }
   }
 
-  private static void release(@Nullable JsonAnswer large) {
+  private static void release(@Nullable JsonResponse large) {
     if (large != null) {
       large.release();
     }
@@ -207,29 +208,29 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
 
   private void finish(Status status) {
     state = State.DONE;
-    Printed last = whole;
-    whole = null;
-    exchange.answered();
+    Printed last = unaryReply;
+    unaryReply = null;
+    exchange.responseCompleted();
     if (!status.isOk()) {
-      answer(status);
-    } else if (lines) {
+      respondWithError(status);
+    } else if (streaming) {
       responder.end();
     } else {
-      responder.whole(Gateway.success(last == null ? EMPTY : last.json));
+      responder.respond(Gateway.success(last == null ? EMPTY : last.json));
     }
     if (last != null) {
       releaseWhenWritten(last.large);
     }
   }
 
-  private void answer(Status status) {
+  private void respondWithError(Status status) {
     if (lineSent) {
       responder.line(ByteString.copyFromUtf8(Gateway.errorLine(status)));
       responder.end();
     } else {
       // As in etcd, only an error from the service itself is formatted as a line of the stream.
-      responder.whole(
-          lines && closed != null ? Gateway.streamError(status) : Gateway.error(status));
+      responder.respond(
+          streaming && closed != null ? Gateway.streamError(status) : Gateway.error(status));
     }
   }
 
@@ -237,8 +238,8 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
   void fail(Status status) {
     if (state != State.DONE) {
       abandon();
-      exchange.answered();
-      answer(status);
+      exchange.responseCompleted();
+      respondWithError(status);
     }
   }
 
@@ -248,8 +249,8 @@ final class GatewayReplies extends ClientCall.Listener<Message> {
     state = State.DONE;
     received.forEach(reply -> release(reply.large));
     received.clear();
-    if (whole != null) {
-      release(whole.large);
+    if (unaryReply != null) {
+      release(unaryReply.large);
     }
     if (running) {
       call.cancel("the HTTP request has already finished", null);

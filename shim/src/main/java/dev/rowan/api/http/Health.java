@@ -100,7 +100,7 @@ public final class Health {
     return query.containsKey("verbose") ? Map.of("verbose", List.of()) : Map.of();
   }
 
-  private void health(Map<String, List<String>> query, Consumer<Answer> reply) {
+  private void health(Map<String, List<String>> query, Consumer<BufferedResponse> reply) {
     List<String> excluded = query.getOrDefault("exclude", List.of());
     for (AlarmMember alarm : alarms.get()) {
       AlarmType type = alarm.getAlarm();
@@ -113,18 +113,18 @@ public final class Health {
     }
     boolean serializable =
         query.getOrDefault("serializable", List.of("")).getFirst().equals("true");
-    if (!serializable && !leadership.place().leaderKnown()) {
+    if (!serializable && !leadership.progress().leaderKnown()) {
       reply.accept(health("RAFT NO LEADER"));
       return;
     }
     CompletableFuture<String> read = serializable ? serializableRead() : linearizableRead();
     var _ =
         read.thenAccept(
-            wrong -> reply.accept(health(wrong.isEmpty() ? OK : "RANGE ERROR:" + wrong)));
+            failure -> reply.accept(health(failure.isEmpty() ? OK : "RANGE ERROR:" + failure)));
   }
 
-  private Answer health(String reason) {
-    metrics.answered(reason.isEmpty());
+  private BufferedResponse health(String reason) {
+    metrics.responded(reason.isEmpty());
     if (!reason.isEmpty()) {
       log.atWarn().addKeyValue("reason", reason).log("not healthy");
     }
@@ -136,20 +136,20 @@ public final class Health {
    *
    * @param reason why the member is unhealthy; empty if it is healthy
    */
-  static Answer answer(String reason) {
+  static BufferedResponse answer(String reason) {
     boolean healthy = reason.isEmpty();
     String body = "{\"health\":\"" + healthy + "\",\"reason\":\"" + reason + "\"}";
     if (healthy) {
-      return Answer.of(HttpResponseStatus.OK, "text/plain; charset=utf-8", body);
+      return BufferedResponse.of(HttpResponseStatus.OK, "text/plain; charset=utf-8", body);
     }
-    return Answer.error(HttpResponseStatus.SERVICE_UNAVAILABLE, body);
+    return BufferedResponse.error(HttpResponseStatus.SERVICE_UNAVAILABLE, body);
   }
 
   private void run(
       String type,
       Map<String, Check> checks,
       Map<String, List<String>> query,
-      Consumer<Answer> reply) {
+      Consumer<BufferedResponse> reply) {
     List<String> excluded = query.getOrDefault("exclude", List.of());
     Map<String, CompletableFuture<String>> running = new LinkedHashMap<>();
     checks.forEach((name, check) -> {
@@ -159,26 +159,27 @@ public final class Health {
     });
     var _ =
         CompletableFuture.allOf(running.values().toArray(CompletableFuture[]::new))
-            .thenRun(() -> reply.accept(found(type, running, query.containsKey("verbose"))));
+            .thenRun(() -> reply.accept(summarize(type, running, query.containsKey("verbose"))));
   }
 
-  private Answer found(
+  private BufferedResponse summarize(
       String type, Map<String, CompletableFuture<String>> checks, boolean verbose) {
     StringBuilder all = new StringBuilder();
     boolean healthy = true;
     for (Map.Entry<String, CompletableFuture<String>> check : checks.entrySet()) {
       String name = check.getKey();
-      String wrong = check.getValue().resultNow();
-      metrics.checked(type, name, wrong.isEmpty());
-      healthy &= wrong.isEmpty();
+      String failure = check.getValue().resultNow();
+      metrics.checked(type, name, failure.isEmpty());
+      healthy &= failure.isEmpty();
       all.append(
-          wrong.isEmpty() ? "[+]" + name + " ok\n" : "[-]" + name + " failed: " + wrong + "\n");
+          failure.isEmpty() ? "[+]" + name + " ok\n" : "[-]" + name + " failed: " + failure + "\n");
     }
     if (healthy) {
-      return Answer.plain(HttpResponseStatus.OK, (verbose ? all.toString() : "") + "ok\n");
+      return BufferedResponse.plain(
+          HttpResponseStatus.OK, (verbose ? all.toString() : "") + "ok\n");
     }
     log.atWarn().addKeyValue("checks", all).log("not healthy");
-    return Answer.error(HttpResponseStatus.SERVICE_UNAVAILABLE, all.toString());
+    return BufferedResponse.error(HttpResponseStatus.SERVICE_UNAVAILABLE, all.toString());
   }
 
   private CompletableFuture<String> corruption() {
@@ -188,7 +189,7 @@ public final class Health {
   }
 
   private CompletableFuture<String> nonLearner() {
-    boolean learner = leadership.place().learner();
+    boolean learner = leadership.progress().learner();
     return CompletableFuture.completedFuture(learner ? "not supported for learner" : OK);
   }
 

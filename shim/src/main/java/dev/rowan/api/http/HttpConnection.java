@@ -36,7 +36,7 @@ final class HttpConnection extends ExchangeConnection {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
 
   /** The time limit for receiving the head of the first request. */
-  static final Duration HEAD_MAX = Duration.ofSeconds(30);
+  static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * The maximum idle time between a response and the head of the next request. etcd uses the same
@@ -45,7 +45,7 @@ final class HttpConnection extends ExchangeConnection {
   static final Duration IDLE_MAX = Duration.ofMinutes(5);
 
   /** The time limit for receiving a request body. It doesn't apply to streams. */
-  static final Duration BODY_MAX = Duration.ofSeconds(60);
+  static final Duration BODY_TIMEOUT = Duration.ofSeconds(60);
 
   /** The time limit for receiving the rest of a request body after the response has been sent. */
   private static final Duration LINGER_MAX = Duration.ofSeconds(5);
@@ -82,7 +82,7 @@ final class HttpConnection extends ExchangeConnection {
      */
     LINGERING;
 
-    boolean answerBegun() {
+    boolean responseStarted() {
       return this == STREAMING || this == ANSWERING;
     }
   }
@@ -96,7 +96,7 @@ final class HttpConnection extends ExchangeConnection {
 
   // The following fields describe the current request.
   private HttpVersion version = HttpVersion.HTTP_1_1;
-  private @Nullable String readableFor;
+  private @Nullable String allowedOrigin;
   private boolean keepAlive;
 
   HttpConnection(HttpPipeline pipeline) {
@@ -105,7 +105,7 @@ final class HttpConnection extends ExchangeConnection {
 
   @Override
   void open() {
-    closeAfter(HEAD_MAX);
+    closeAfter(HEAD_TIMEOUT);
   }
 
   @Override
@@ -135,7 +135,7 @@ final class HttpConnection extends ExchangeConnection {
       if (message instanceof LastHttpContent) {
         close();
       } else {
-        more();
+        requestNextChunk();
       }
     } else if (message instanceof HttpRequest request) {
       if (state == State.WAITING) {
@@ -157,12 +157,12 @@ final class HttpConnection extends ExchangeConnection {
     version = request.protocolVersion();
     keepAlive = HttpUtil.isKeepAlive(request);
     Route route = Route.of(pipeline.site(), request, context());
-    readableFor = route.readableFor();
+    allowedOrigin = route.allowedOrigin();
     exchange = route.exchange().apply(this);
-    if (route.endless()) {
+    if (route.streamingBody()) {
       cancelDeadline();
     } else {
-      closeAfter(BODY_MAX);
+      closeAfter(BODY_TIMEOUT);
     }
     if (HttpUtil.is100ContinueExpected(request)) {
       var _ =
@@ -171,7 +171,7 @@ final class HttpConnection extends ExchangeConnection {
                   new DefaultFullHttpResponse(
                       HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
     }
-    more();
+    requestNextChunk();
   }
 
   private void body(HttpContent content, Exchange current) {
@@ -182,7 +182,7 @@ final class HttpConnection extends ExchangeConnection {
     if (content.content().isReadable()) {
       current.body(content.content());
     } else {
-      more();
+      requestNextChunk();
     }
     if (content instanceof LastHttpContent) {
       bodyEnd(current);
@@ -198,7 +198,7 @@ final class HttpConnection extends ExchangeConnection {
     state = state == State.STREAMING ? State.ANSWERING : State.RECEIVED;
     cancelDeadline();
     current.bodyEnd();
-    more();
+    requestNextChunk();
   }
 
   private void reject(@Nullable Throwable cause) {
@@ -209,16 +209,16 @@ final class HttpConnection extends ExchangeConnection {
             ? HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
             : HttpResponseStatus.BAD_REQUEST;
     abandon();
-    if (state.answerBegun()) {
+    if (state.responseStarted()) {
       close();
     } else {
-      readableFor = null;
-      whole(Answer.error(status, status.toString()));
+      allowedOrigin = null;
+      respond(BufferedResponse.error(status, status.toString()));
     }
   }
 
   @Override
-  public void whole(Answer answer) {
+  public void respond(BufferedResponse answer) {
     var response =
         new DefaultFullHttpResponse(
             HttpVersion.HTTP_1_1,
@@ -226,13 +226,13 @@ final class HttpConnection extends ExchangeConnection {
             Unpooled.wrappedBuffer(answer.body().asReadOnlyByteBuffer()));
     HttpUtil.setContentLength(response, answer.body().size());
     answer.headers().forEach(header -> response.headers().set(header.name(), header.value()));
-    beginAnswer(response);
+    startResponse(response);
     send(response).addListener(this::sent);
   }
 
   @Override
   public void line(ByteString json) {
-    if (!state.answerBegun()) {
+    if (!state.responseStarted()) {
       beginLines(true);
     }
     var _ = send(new DefaultHttpContent(Gateway.line(json)));
@@ -240,7 +240,7 @@ final class HttpConnection extends ExchangeConnection {
 
   @Override
   public void end() {
-    if (!state.answerBegun()) {
+    if (!state.responseStarted()) {
       beginLines(false);
     }
     context().writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT).addListener(this::sent);
@@ -257,15 +257,15 @@ final class HttpConnection extends ExchangeConnection {
     } else {
       HttpUtil.setTransferEncodingChunked(response, true);
     }
-    beginAnswer(response);
+    startResponse(response);
     var _ = context().write(response);
   }
 
-  private void beginAnswer(HttpResponse response) {
+  private void startResponse(HttpResponse response) {
     state = state == State.RECEIVED ? State.ANSWERING : State.STREAMING;
     keepAlive &= state == State.ANSWERING || HttpUtil.isTransferEncodingChunked(response);
     keepAlive &= HttpUtil.isKeepAlive(response);
-    StandardHeaders.add(response.headers(), readableFor, keepAlive, version);
+    StandardHeaders.add(response.headers(), allowedOrigin, keepAlive, version);
   }
 
   private void sent(Future<? super Void> written) {
@@ -292,7 +292,7 @@ final class HttpConnection extends ExchangeConnection {
     if (!tls && context().channel() instanceof DuplexChannel channel) {
       var _ = channel.shutdownOutput();
     }
-    more();
+    requestNextChunk();
   }
 
   /** Serves the next request, which may have arrived already. */
@@ -302,7 +302,7 @@ final class HttpConnection extends ExchangeConnection {
     HttpRequest request = next;
     next = null;
     if (request == null) {
-      more();
+      requestNextChunk();
     } else {
       begin(request);
     }

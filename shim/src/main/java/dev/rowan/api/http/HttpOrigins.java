@@ -43,7 +43,7 @@ public record HttpOrigins(
    * Returns the error response for a request that is not allowed, or null if the request is
    * allowed.
    */
-  @Nullable Answer rejection(HttpRequest head, String path, @Nullable SSLSession tls) {
+  @Nullable BufferedResponse rejection(HttpRequest head, String path, @Nullable SSLSession tls) {
     HttpHeaders headers = head.headers();
     if (path.startsWith(Gateway.PREFIX)
         && !head.method().equals(HttpMethod.OPTIONS)
@@ -54,12 +54,12 @@ public record HttpOrigins(
       String host = host(headers);
       return allows(hosts, host)
           ? null
-          : Answer.error(
+          : BufferedResponse.error(
               HttpResponseStatus.MISDIRECTED_REQUEST,
               "the host \"" + host + "\" is not listed in --host-whitelist");
     }
     if (path.startsWith(Gateway.PREFIX) && certificatesAreUsers.getAsBoolean() && hasName(tls)) {
-      return Answer.error(
+      return BufferedResponse.error(
           HttpResponseStatus.BAD_REQUEST,
           "CommonName of client sending a request against gateway will be ignored and not used as"
               + " expected");
@@ -117,7 +117,7 @@ public record HttpOrigins(
    * Returns the value for the response's Access-Control-Allow-Origin header, or null to omit the
    * header.
    */
-  @Nullable String readableFor(HttpHeaders headers) {
+  @Nullable String allowedOrigin(HttpHeaders headers) {
     if (allows(origins, "*")) {
       return "*";
     }

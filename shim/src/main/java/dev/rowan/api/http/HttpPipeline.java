@@ -30,7 +30,7 @@ public final class HttpPipeline implements HttpHandlers {
   static final int HEADERS_BYTES_MAX = 128 * 1024;
 
   /** The maximum size of the chunks in which a request body is delivered, in bytes. */
-  private static final int PIECE_BYTES_MAX = 64 * 1024;
+  private static final int CHUNK_BYTES_MAX = 64 * 1024;
 
   /** How long a client may stop reading before its connection is closed. */
   private static final Duration STALL_MAX = Duration.ofSeconds(60);
@@ -60,7 +60,7 @@ public final class HttpPipeline implements HttpHandlers {
             new HttpDecoderConfig()
                 .setMaxInitialLineLength(LINE_BYTES_MAX)
                 .setMaxHeaderSize(HEADERS_BYTES_MAX)
-                .setMaxChunkSize(PIECE_BYTES_MAX)),
+                .setMaxChunkSize(CHUNK_BYTES_MAX)),
         new FlowControlHandler(),
         new StalledWrites(),
         new HttpConnection(this));

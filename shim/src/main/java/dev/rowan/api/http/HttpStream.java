@@ -39,15 +39,15 @@ final class HttpStream implements Responder {
   private final Http2ConnectionHandler handler;
   private final ChannelHandlerContext ctx;
   private final Http2Stream stream;
-  private final IntConsumer held;
+  private final IntConsumer bufferedBytes;
   private final Queue<ByteBuf> pieces = new ArrayDeque<>();
 
   private @Nullable Exchange exchange;
-  private @Nullable String readableFor;
+  private @Nullable String allowedOrigin;
   private @Nullable ScheduledFuture<?> deadline;
   private boolean wanted;
   private boolean bodyEnded;
-  private boolean answerBegun;
+  private boolean responseStarted;
 
   private @Nullable ChannelFuture lastWrite;
 
@@ -58,11 +58,11 @@ final class HttpStream implements Responder {
       Http2ConnectionHandler handler,
       ChannelHandlerContext ctx,
       Http2Stream stream,
-      IntConsumer held) {
+      IntConsumer bufferedBytes) {
     this.handler = handler;
     this.ctx = ctx;
     this.stream = stream;
-    this.held = held;
+    this.bufferedBytes = bufferedBytes;
   }
 
   /** Starts serving the request once its headers have arrived. */
@@ -70,19 +70,22 @@ final class HttpStream implements Responder {
     HttpRequest head = HttpConversionUtil.toHttpRequest(stream.id(), headers, true);
     headersOnly = head.method().equals(HttpMethod.HEAD);
     if (HttpUtil.is100ContinueExpected(head)) {
-      Http2Headers goOn = new DefaultHttp2Headers().status("100");
-      var _ = handler.encoder().writeHeaders(ctx, stream.id(), goOn, 0, false, ctx.newPromise());
+      Http2Headers continueHeaders = new DefaultHttp2Headers().status("100");
+      var _ =
+          handler
+              .encoder()
+              .writeHeaders(ctx, stream.id(), continueHeaders, 0, false, ctx.newPromise());
       handler.flush(ctx);
     }
     Route route = Route.of(site, head, ctx);
-    readableFor = route.readableFor();
+    allowedOrigin = route.allowedOrigin();
     exchange = route.exchange().apply(this);
-    if (!route.endless()) {
+    if (!route.streamingBody()) {
       deadline =
           loop()
               .schedule(
                   () -> reset(Http2Error.CANCEL),
-                  HttpConnection.BODY_MAX.toNanos(),
+                  HttpConnection.BODY_TIMEOUT.toNanos(),
                   TimeUnit.NANOSECONDS);
     }
     wanted = true;
@@ -94,7 +97,7 @@ final class HttpStream implements Responder {
   /** Queues a chunk of the request body. The buffer is released once it has been consumed. */
   void piece(ByteBuf piece) {
     pieces.add(piece);
-    held.accept(piece.readableBytes());
+    bufferedBytes.accept(piece.readableBytes());
     deliver();
   }
 
@@ -114,8 +117,8 @@ final class HttpStream implements Responder {
         exchange.body(piece);
       } finally {
         piece.release();
-        held.accept(-bytes);
-        used(bytes);
+        bufferedBytes.accept(-bytes);
+        consumeBytes(bytes);
       }
     }
     if (exchange != null && bodyEnded && pieces.isEmpty()) {
@@ -125,7 +128,7 @@ final class HttpStream implements Responder {
   }
 
   /** Returns consumed bytes to the flow-control window, so that the client can send more. */
-  private void used(int bytes) {
+  private void consumeBytes(int bytes) {
     try {
       if (handler.connection().local().flowController().consumeBytes(stream, bytes)) {
         handler.flush(ctx);
@@ -136,7 +139,7 @@ final class HttpStream implements Responder {
   }
 
   @Override
-  public void more() {
+  public void requestNextChunk() {
     // This runs as a separate task to avoid recursion, because an exchange may ask for more while
     // it handles each chunk.
     loop()
@@ -163,10 +166,10 @@ final class HttpStream implements Responder {
   }
 
   @Override
-  public void whole(Answer answer) {
+  public void respond(BufferedResponse answer) {
     HttpHeaders headers = new DefaultHttpHeaders();
     headers.set(HttpHeaderNames.CONTENT_LENGTH, answer.body().size());
-    beginAnswer(answer.status(), headers, answer.headers());
+    startResponse(answer.status(), headers, answer.headers());
     finish(
         headersOnly || answer.status().equals(HttpResponseStatus.NOT_MODIFIED)
             ? Unpooled.EMPTY_BUFFER
@@ -175,8 +178,8 @@ final class HttpStream implements Responder {
 
   @Override
   public void line(ByteString json) {
-    if (!answerBegun) {
-      beginAnswer(HttpResponseStatus.OK, new DefaultHttpHeaders(), Gateway.HEADERS);
+    if (!responseStarted) {
+      startResponse(HttpResponseStatus.OK, new DefaultHttpHeaders(), Gateway.HEADERS);
     }
     lastWrite =
         handler
@@ -192,17 +195,19 @@ final class HttpStream implements Responder {
 
   @Override
   public void end() {
-    if (!answerBegun) {
-      beginAnswer(HttpResponseStatus.OK, new DefaultHttpHeaders(), List.of());
+    if (!responseStarted) {
+      startResponse(HttpResponseStatus.OK, new DefaultHttpHeaders(), List.of());
     }
     finish(Unpooled.EMPTY_BUFFER);
   }
 
-  private void beginAnswer(
-      HttpResponseStatus status, HttpHeaders headers, List<Answer.Header> more) {
-    answerBegun = true;
-    more.forEach(header -> headers.set(header.name(), header.value()));
-    StandardHeaders.add(headers, readableFor, true, HttpVersion.HTTP_1_1);
+  private void startResponse(
+      HttpResponseStatus status,
+      HttpHeaders headers,
+      List<BufferedResponse.Header> requestNextChunk) {
+    responseStarted = true;
+    requestNextChunk.forEach(header -> headers.set(header.name(), header.value()));
+    StandardHeaders.add(headers, allowedOrigin, true, HttpVersion.HTTP_1_1);
     // The conversion drops the headers that are specific to an HTTP/1.1 connection.
     Http2Headers http2 = HttpConversionUtil.toHttp2Headers(headers, true);
     http2.status(status.codeAsText());
@@ -239,10 +244,10 @@ final class HttpStream implements Responder {
     Exchange abandoned = exchange;
     exchange = null;
     if (abandoned != null) {
-      abandoned.gone();
+      abandoned.connectionClosed();
     }
     for (ByteBuf piece : pieces) {
-      held.accept(-piece.readableBytes());
+      bufferedBytes.accept(-piece.readableBytes());
       piece.release();
     }
     pieces.clear();

@@ -24,16 +24,16 @@ final class HttpStreams extends Http2FrameListenerDecorator {
 
   private final HttpPipeline pipeline;
   private final Http2ConnectionHandler handler;
-  private final IntConsumer held;
+  private final IntConsumer bufferedBytes;
   private final Http2Connection.PropertyKey requests;
 
   private HttpStreams(
       HttpPipeline pipeline,
       Http2ConnectionHandler handler,
-      IntConsumer held,
+      IntConsumer bufferedBytes,
       Http2FrameListener grpc) {
     super(grpc);
-    this.held = held;
+    this.bufferedBytes = bufferedBytes;
     this.pipeline = pipeline;
     this.handler = handler;
     requests = handler.connection().newKey();
@@ -43,8 +43,10 @@ final class HttpStreams extends Http2FrameListenerDecorator {
    * Installs a listener that intercepts the non-gRPC streams of a connection. gRPC streams remain
    * with the existing handler.
    */
-  static void install(HttpPipeline pipeline, Http2ConnectionHandler handler, IntConsumer held) {
-    var streams = new HttpStreams(pipeline, handler, held, handler.decoder().frameListener());
+  static void install(
+      HttpPipeline pipeline, Http2ConnectionHandler handler, IntConsumer bufferedBytes) {
+    var streams =
+        new HttpStreams(pipeline, handler, bufferedBytes, handler.decoder().frameListener());
     handler.decoder().frameListener(streams);
     handler.connection().addListener(streams.new Closing());
     handler.connection().remote().flowController().listener(streams::writabilityChanged);
@@ -75,7 +77,8 @@ final class HttpStreams extends Http2FrameListenerDecorator {
   /**
    * Handles a headers frame unless it belongs to a gRPC call, and returns whether it was handled.
    */
-  private boolean took(ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean end)
+  private boolean handleIfNotGrpc(
+      ChannelHandlerContext ctx, int streamId, Http2Headers headers, boolean end)
       throws Http2Exception {
     HttpStream known = request(streamId);
     if (known != null) {
@@ -88,7 +91,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
     if (stream == null || (type != null && type.toString().startsWith(GRPC))) {
       return false;
     }
-    HttpStream request = new HttpStream(handler, ctx, stream, held);
+    HttpStream request = new HttpStream(handler, ctx, stream, bufferedBytes);
     stream.setProperty(requests, request);
     request.begin(pipeline.site(), headers, end);
     return true;
@@ -98,7 +101,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
   public void onHeadersRead(
       ChannelHandlerContext ctx, int streamId, Http2Headers headers, int padding, boolean end)
       throws Http2Exception {
-    if (!took(ctx, streamId, headers, end)) {
+    if (!handleIfNotGrpc(ctx, streamId, headers, end)) {
       super.onHeadersRead(ctx, streamId, headers, padding, end);
     }
   }
@@ -114,7 +117,7 @@ final class HttpStreams extends Http2FrameListenerDecorator {
       int padding,
       boolean end)
       throws Http2Exception {
-    if (!took(ctx, streamId, headers, end)) {
+    if (!handleIfNotGrpc(ctx, streamId, headers, end)) {
       super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, end);
     }
   }

@@ -22,13 +22,13 @@ final class JsonObjects {
 
   private final int bytesMax;
   private final BodyBudget budget;
-  private long held;
-  private byte[] gathered = new byte[START_BYTES];
+  private long reservedBytes;
+  private byte[] buffer = new byte[START_BYTES];
   private int begin;
   private int end;
 
   // These fields hold the scan position and state for the object that starts at offset "begin".
-  private int at;
+  private int scanOffset;
   private int depth;
   private int values;
   private boolean inString;
@@ -58,10 +58,10 @@ final class JsonObjects {
           .withDescription("a message in the request body is larger than " + bytesMax + " bytes")
           .asException();
     }
-    if (end + bytes > gathered.length) {
+    if (end + bytes > buffer.length) {
       makeRoom(bytes);
     }
-    piece.getBytes(piece.readerIndex(), gathered, end, bytes);
+    piece.getBytes(piece.readerIndex(), buffer, end, bytes);
     end += bytes;
   }
 
@@ -69,20 +69,18 @@ final class JsonObjects {
     int kept = end - begin;
     int needed = kept + bytes;
     int capacity =
-        needed <= gathered.length
-            ? gathered.length
-            : Math.min(bytesMax, Math.max(needed, 2 * kept));
-    int more = Math.max(0, capacity - gathered.length);
-    if (!budget.take(more)) {
+        needed <= buffer.length ? buffer.length : Math.min(bytesMax, Math.max(needed, 2 * kept));
+    int more = Math.max(0, capacity - buffer.length);
+    if (!budget.tryReserve(more)) {
       throw Status.RESOURCE_EXHAUSTED
           .withDescription("the server is buffering too many incomplete HTTP requests")
           .asException();
     }
-    held += more;
-    byte[] target = capacity == gathered.length ? gathered : new byte[capacity];
-    System.arraycopy(gathered, begin, target, 0, kept);
-    gathered = target;
-    at -= begin;
+    reservedBytes += more;
+    byte[] target = capacity == buffer.length ? buffer : new byte[capacity];
+    System.arraycopy(buffer, begin, target, 0, kept);
+    buffer = target;
+    scanOffset -= begin;
     begin = 0;
     end = kept;
   }
@@ -106,12 +104,12 @@ final class JsonObjects {
     if (depth == 0) {
       skipSpace();
     }
-    for (; at < end; at++) {
-      if (closes(gathered[at])) {
-        at++;
+    for (; scanOffset < end; scanOffset++) {
+      if (closes(buffer[scanOffset])) {
+        scanOffset++;
         values = 0;
-        ByteString object = ByteString.copyFrom(gathered, begin, at - begin);
-        begin = at;
+        ByteString object = ByteString.copyFrom(buffer, begin, scanOffset - begin);
+        begin = scanOffset;
         return object;
       }
       if (values > VALUES_MAX) {
@@ -127,11 +125,11 @@ final class JsonObjects {
   }
 
   private void skipSpace() throws StatusException {
-    while (begin < end && isSpace(gathered[begin])) {
+    while (begin < end && isSpace(buffer[begin])) {
       begin++;
     }
-    at = begin;
-    if (begin < end && gathered[begin] != '{') {
+    scanOffset = begin;
+    if (begin < end && buffer[begin] != '{') {
       throw malformed("a JSON object is expected");
     }
   }
@@ -171,12 +169,12 @@ final class JsonObjects {
 
   /** Discards all buffered bytes and returns their memory to the budget. */
   void clear() {
-    budget.giveBack(held);
-    held = 0;
-    gathered = new byte[0];
+    budget.release(reservedBytes);
+    reservedBytes = 0;
+    buffer = new byte[0];
     begin = 0;
     end = 0;
-    at = 0;
+    scanOffset = 0;
     depth = 0;
   }
 

@@ -65,7 +65,7 @@ public final class LoopbackConsole implements AutoCloseable {
     BrowserSession browser = new BrowserSession();
     Gateway gateway = new Gateway(new Reads(server), MESSAGE_BYTES_MAX, Runnable::run);
     HttpOrigins access = new HttpOrigins(Set.of(), Set.of(HOST, "localhost"), () -> false);
-    HttpPipeline pipeline = new HttpPipeline(Site.behind(browser, gateway, access));
+    HttpPipeline pipeline = new HttpPipeline(Site.forBrowserSession(browser, gateway, access));
     EventLoops loops = EventLoops.open();
     ChannelFuture bound =
         new ServerBootstrap()
@@ -86,7 +86,7 @@ public final class LoopbackConsole implements AutoCloseable {
     }
     int chosen = ((InetSocketAddress) bound.channel().localAddress()).getPort();
     return new LoopbackConsole(
-        loops, URI.create("http://" + HOST + ":" + chosen + browser.entrance()));
+        loops, URI.create("http://" + HOST + ":" + chosen + browser.loginPath()));
   }
 
   /** Returns the console's URL, including the one-time token. */

@@ -34,7 +34,7 @@ final class MessageExchange extends GatewayExchange {
         objects.clear();
       }
     }
-    responder.more();
+    responder.requestNextChunk();
   }
 
   @Override

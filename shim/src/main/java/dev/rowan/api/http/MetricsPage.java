@@ -22,35 +22,35 @@ record MetricsPage(PrometheusRegistry registry, Executor threads) implements Pag
       "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
   @Override
-  public boolean forGetAlone() {
+  public boolean isGetOnly() {
     return false;
   }
 
   @Override
-  public void answer(Map<String, List<String>> query, Consumer<Answer> reply) {
+  public void answer(Map<String, List<String>> query, Consumer<BufferedResponse> reply) {
     threads.execute(() -> reply.accept(scrapeOrFail()));
   }
 
-  private Answer scrapeOrFail() {
+  private BufferedResponse scrapeOrFail() {
     try {
       return scrape();
     } catch (RuntimeException | Error e) {
       log.atError().setCause(e).log("the metrics could not be read");
-      return Answer.error(
+      return BufferedResponse.error(
           HttpResponseStatus.INTERNAL_SERVER_ERROR, "see the server log for details");
     }
   }
 
-  private Answer scrape() {
+  private BufferedResponse scrape() {
     var text = ByteString.newOutput();
     try {
       PrometheusTextFormatWriter.create().write(text, registry.scrape());
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
     }
-    return new Answer(
+    return new BufferedResponse(
         HttpResponseStatus.OK,
-        List.of(new Answer.Header("Content-Type", METRICS_TYPE)),
+        List.of(new BufferedResponse.Header("Content-Type", METRICS_TYPE)),
         text.toByteString());
   }
 }

@@ -12,10 +12,10 @@ interface Page {
    * @param query the request's query parameters
    * @param reply receives the response; must be called once, on any thread
    */
-  void answer(Map<String, List<String>> query, Consumer<Answer> reply);
+  void answer(Map<String, List<String>> query, Consumer<BufferedResponse> reply);
 
   /** Returns whether GET is the only allowed method. */
-  default boolean forGetAlone() {
+  default boolean isGetOnly() {
     return true;
   }
 }

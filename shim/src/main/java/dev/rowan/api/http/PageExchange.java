@@ -18,7 +18,7 @@ final class PageExchange implements Exchange {
   private final Page page;
   private final Map<String, List<String>> query;
   private final Responder responder;
-  private boolean gone;
+  private boolean connectionClosed;
 
   PageExchange(Page page, Map<String, List<String>> query, Responder responder) {
     this.page = page;
@@ -27,29 +27,31 @@ final class PageExchange implements Exchange {
   }
 
   /** Creates an exchange that sends a fixed response, already determined from the request head. */
-  static PageExchange of(Answer answer, Responder responder) {
+  static PageExchange of(BufferedResponse answer, Responder responder) {
     return new PageExchange((query, reply) -> reply.accept(answer), Map.of(), responder);
   }
 
   @Override
   public void body(ByteBuf piece) {
-    responder.more();
+    responder.requestNextChunk();
   }
 
   @Override
   public void bodyEnd() {
-    Consumer<Answer> reply = answer -> responder.loop().execute(() -> send(answer));
+    Consumer<BufferedResponse> reply = answer -> responder.loop().execute(() -> send(answer));
     try {
       page.answer(query, reply);
     } catch (RuntimeException e) {
       log.atError().setCause(e).log("failed to serve an HTTP page");
-      send(Answer.error(HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error"));
+      send(
+          BufferedResponse.error(
+              HttpResponseStatus.INTERNAL_SERVER_ERROR, "Internal Server Error"));
     }
   }
 
-  private void send(Answer answer) {
-    if (!gone) {
-      responder.whole(answer);
+  private void send(BufferedResponse answer) {
+    if (!connectionClosed) {
+      responder.respond(answer);
     }
   }
 
@@ -57,7 +59,7 @@ final class PageExchange implements Exchange {
   public void writable() {}
 
   @Override
-  public void gone() {
-    gone = true;
+  public void connectionClosed() {
+    connectionClosed = true;
   }
 }

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 public final class Pages {
-  private final Map<String, Page> both = new HashMap<>();
+  private final Map<String, Page> commonPages = new HashMap<>();
   private final Map<String, Page> clients = new HashMap<>();
 
   /**
@@ -38,35 +38,35 @@ public final class Pages {
       Executor threads,
       Supplier<Versions> versions,
       Supplier<JsonObject> raftStatus) {
-    both.putAll(health.pages());
-    both.put("/metrics", new MetricsPage(metrics, threads));
+    commonPages.putAll(health.pages());
+    commonPages.put("/metrics", new MetricsPage(metrics, threads));
     clients.put("/version", (query, reply) -> reply.accept(version(versions.get())));
     clients.put("/debug/vars", (query, reply) -> reply.accept(vars(raftStatus.get())));
   }
 
   Map<String, Page> forMetrics() {
-    return Map.copyOf(both);
+    return Map.copyOf(commonPages);
   }
 
   Map<String, Page> forClients() {
-    Map<String, Page> all = new HashMap<>(both);
+    Map<String, Page> all = new HashMap<>(commonPages);
     all.putAll(clients);
     return all;
   }
 
-  private static Answer version(Versions versions) {
+  private static BufferedResponse version(Versions versions) {
     var json = new JsonObject();
     json.addProperty("etcdserver", versions.server());
     json.addProperty("etcdcluster", versions.cluster());
     json.addProperty("storage", versions.storage());
-    return Answer.of(HttpResponseStatus.OK, "application/json", json.toString());
+    return BufferedResponse.of(HttpResponseStatus.OK, "application/json", json.toString());
   }
 
   /**
    * Builds the response for /debug/vars. Like etcd, it omits the command line, which may contain
    * the database password.
    */
-  private static Answer vars(JsonObject raftStatus) {
+  private static BufferedResponse vars(JsonObject raftStatus) {
     Runtime runtime = Runtime.getRuntime();
     long used = runtime.totalMemory() - runtime.freeMemory();
     var memory = new JsonObject();
@@ -77,6 +77,7 @@ public final class Pages {
     var json = new JsonObject();
     json.add("memstats", memory);
     json.add("raft.status", raftStatus);
-    return Answer.of(HttpResponseStatus.OK, "application/json; charset=utf-8", json + "\n");
+    return BufferedResponse.of(
+        HttpResponseStatus.OK, "application/json; charset=utf-8", json + "\n");
   }
 }

@@ -11,7 +11,7 @@ interface Responder {
   EventExecutor loop();
 
   /** Sends a complete response. */
-  void whole(Answer answer);
+  void respond(BufferedResponse answer);
 
   /**
    * Sends one line of a streamed response. The JSON must not contain a line break. Sending the
@@ -32,5 +32,5 @@ interface Responder {
   boolean writable();
 
   /** Requests the next chunk of the request body. */
-  void more();
+  void requestNextChunk();
 }

@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes how to serve a request, based only on the request head.
  *
- * @param readableFor the value for the response's Access-Control-Allow-Origin header, or null
- * @param endless whether the body is a stream and therefore has no time limit
+ * @param allowedOrigin the value for the response's Access-Control-Allow-Origin header, or null
+ * @param streamingBody whether the body is a stream and therefore has no time limit
  * @param exchange starts serving the request
  */
 record Route(
-    @Nullable String readableFor, boolean endless, Function<Responder, Exchange> exchange) {
+    @Nullable String allowedOrigin, boolean streamingBody, Function<Responder, Exchange> exchange) {
   private static final String BETA = "/v3beta/";
 
   /** Matches the scheme and host of an absolute URL, which proxies may send instead of a path. */
@@ -57,36 +57,36 @@ record Route(
   private static Route of(
       Site site,
       HttpRequest head,
-      String asked,
+      String requestedPath,
       Map<String, List<String>> query,
       ChannelHandlerContext ctx) {
     HttpHeaders headers = head.headers();
-    String path = asked;
+    String path = requestedPath;
     if (path.startsWith(BETA)) {
       path = Gateway.PREFIX + path.substring(BETA.length());
     }
-    String readableFor = null;
+    String allowedOrigin = null;
     HttpOrigins access = site.access();
     if (access != null) {
-      Answer rejection = access.rejection(head, path, tls(ctx));
+      BufferedResponse rejection = access.rejection(head, path, tls(ctx));
       if (rejection != null) {
         return fixed(rejection, null);
       }
-      readableFor = access.readableFor(headers);
+      allowedOrigin = access.allowedOrigin(headers);
       if (head.method().equals(HttpMethod.OPTIONS)) {
-        return fixed(Answer.empty(HttpResponseStatus.OK), readableFor);
+        return fixed(BufferedResponse.empty(HttpResponseStatus.OK), allowedOrigin);
       }
     }
     Gateway gateway = site.gateway();
     if (gateway != null && path.startsWith(Gateway.PREFIX)) {
-      return gateway(gateway, head, path, readableFor, ctx);
+      return gateway(gateway, head, path, allowedOrigin, ctx);
     }
     Console console = site.console();
     if (console != null && Console.serves(path)) {
-      return fixed(console.answer(head.method(), path, headers), readableFor);
+      return fixed(console.answer(head.method(), path, headers), allowedOrigin);
     }
     Page page = site.page(head.method().name(), path);
-    return new Route(readableFor, false, responder -> new PageExchange(page, query, responder));
+    return new Route(allowedOrigin, false, responder -> new PageExchange(page, query, responder));
   }
 
   private static Map<String, List<String>> parameters(QueryStringDecoder uri) {
@@ -107,29 +107,29 @@ record Route(
    * request may be malformed too.
    */
   private static Route malformed(String text) {
-    Answer answer = Answer.error(HttpResponseStatus.BAD_REQUEST, text);
+    BufferedResponse answer = BufferedResponse.error(HttpResponseStatus.BAD_REQUEST, text);
     return fixed(answer.with("Connection", "close"), null);
   }
 
-  private static Route fixed(Answer answer, @Nullable String readableFor) {
-    return new Route(readableFor, false, responder -> PageExchange.of(answer, responder));
+  private static Route fixed(BufferedResponse answer, @Nullable String allowedOrigin) {
+    return new Route(allowedOrigin, false, responder -> PageExchange.of(answer, responder));
   }
 
   private static Route gateway(
       Gateway gateway,
       HttpRequest head,
       String path,
-      @Nullable String readableFor,
+      @Nullable String allowedOrigin,
       ChannelHandlerContext ctx) {
     if (asksForWebSocket(head.headers())) {
       return new Route(
-          readableFor,
+          allowedOrigin,
           false,
           responder -> new WebSocketUpgrade(gateway, head, path, ctx, responder));
     }
     return new Route(
-        readableFor,
-        gateway.takesStream(path),
+        allowedOrigin,
+        gateway.isClientStreaming(path),
         responder -> gateway.exchange(head.method().name(), path, head.headers(), responder));
   }
 

@@ -5,10 +5,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The pages and the gateway that are served at one address. Immutable. */
 public final class Site {
-  private static final Page NOT_FOUND = (query, reply) -> reply.accept(Answer.notFound());
+  private static final Page NOT_FOUND = (query, reply) -> reply.accept(BufferedResponse.notFound());
 
   private final Map<String, Page> pages;
-  private final Page elsewhere;
+  private final Page fallback;
   private final @Nullable Gateway gateway;
   private final @Nullable Console console;
   private final @Nullable HttpOrigins access;
@@ -16,14 +16,14 @@ public final class Site {
 
   private Site(
       Map<String, Page> pages,
-      Page elsewhere,
+      Page fallback,
       @Nullable Gateway gateway,
       @Nullable Console console,
       @Nullable HttpOrigins access,
       @Nullable BrowserSession browser) {
     this.browser = browser;
     this.pages = Map.copyOf(pages);
-    this.elsewhere = elsewhere;
+    this.fallback = fallback;
     this.gateway = gateway;
     this.console = console;
     this.access = access;
@@ -47,7 +47,7 @@ public final class Site {
 
   /** Creates the site that is served at the client URLs until the store has loaded. */
   public static Site forClients(StartPages pages, HttpOrigins access) {
-    return new Site(pages.all(), pages::notYet, null, null, access, null);
+    return new Site(pages.all(), pages::unavailable, null, null, access, null);
   }
 
   /** Creates the site that is served at --listen-metrics-urls until the store has loaded. */
@@ -56,7 +56,7 @@ public final class Site {
   }
 
   /** Creates the site for {@code rowan console}. */
-  static Site behind(BrowserSession browser, Gateway gateway, HttpOrigins access) {
+  static Site forBrowserSession(BrowserSession browser, Gateway gateway, HttpOrigins access) {
     return new Site(Map.of(), NOT_FOUND, gateway, new Console(), access, browser);
   }
 
@@ -79,10 +79,10 @@ public final class Site {
   Page page(String method, String path) {
     Page page = pages.get(path);
     if (page == null) {
-      return elsewhere;
+      return fallback;
     }
-    return page.forGetAlone() && !method.equals("GET")
-        ? (query, reply) -> reply.accept(Answer.methodNotAllowed())
+    return page.isGetOnly() && !method.equals("GET")
+        ? (query, reply) -> reply.accept(BufferedResponse.methodNotAllowed())
         : page;
   }
 }

@@ -22,15 +22,15 @@ final class StandardHeaders {
   /**
    * Adds the standard headers to a response.
    *
-   * @param readableFor the value of Access-Control-Allow-Origin, or null
+   * @param allowedOrigin the value of Access-Control-Allow-Origin, or null
    * @param keepAlive whether the connection stays open
    * @param version the HTTP version of the request
    */
   static void add(
-      HttpHeaders headers, @Nullable String readableFor, boolean keepAlive, HttpVersion version) {
+      HttpHeaders headers, @Nullable String allowedOrigin, boolean keepAlive, HttpVersion version) {
     headers.set(HttpHeaderNames.DATE, DATE.format(Instant.now()));
-    if (readableFor != null) {
-      headers.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, readableFor);
+    if (allowedOrigin != null) {
+      headers.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, allowedOrigin);
       headers.set(HttpHeaderNames.ACCESS_CONTROL_ALLOW_METHODS, "POST, GET, OPTIONS, PUT, DELETE");
       headers.set(
           HttpHeaderNames.ACCESS_CONTROL_ALLOW_HEADERS, "accept, content-type, authorization");

@@ -64,7 +64,7 @@ public final class StartPages {
   }
 
   /** Responds to a request for any other path with a retryable error. */
-  void notYet(Map<String, List<String>> query, Consumer<Answer> reply) {
+  void unavailable(Map<String, List<String>> query, Consumer<BufferedResponse> reply) {
     reply.accept(Gateway.error(Status.UNAVAILABLE.withDescription(stage.text)));
   }
 
@@ -72,15 +72,16 @@ public final class StartPages {
    * Serves /health. As in etcd, {@code serializable=true} only requires this process itself to be
    * healthy.
    */
-  private void health(Map<String, List<String>> query, Consumer<Answer> reply) {
-    boolean alone = query.getOrDefault("serializable", List.of("")).getFirst().equals("true");
-    health.answered(alone);
-    reply.accept(Health.answer(alone ? "" : stage.text));
+  private void health(Map<String, List<String>> query, Consumer<BufferedResponse> reply) {
+    boolean serializable =
+        query.getOrDefault("serializable", List.of("")).getFirst().equals("true");
+    health.responded(serializable);
+    reply.accept(Health.answer(serializable ? "" : stage.text));
   }
 
   /** Reports that the process is alive. No checks are listed, because none are run. */
-  private static void alive(Map<String, List<String>> query, Consumer<Answer> reply) {
-    reply.accept(Answer.plain(HttpResponseStatus.OK, "ok\n"));
+  private static void alive(Map<String, List<String>> query, Consumer<BufferedResponse> reply) {
+    reply.accept(BufferedResponse.plain(HttpResponseStatus.OK, "ok\n"));
   }
 
   /**
@@ -88,10 +89,10 @@ public final class StartPages {
    * the failures aren't recorded in the metrics, where they would suggest a CORRUPT alarm that was
    * never raised.
    */
-  private void notReady(List<String> checks, Consumer<Answer> reply) {
+  private void notReady(List<String> checks, Consumer<BufferedResponse> reply) {
     String reason = stage.text;
     reply.accept(
-        Answer.error(
+        BufferedResponse.error(
             HttpResponseStatus.SERVICE_UNAVAILABLE,
             checks.stream()
                 .map(name -> "[-]" + name + " failed: " + reason + "\n")

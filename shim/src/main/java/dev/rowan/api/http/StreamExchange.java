@@ -36,7 +36,7 @@ final class StreamExchange extends GatewayExchange {
   private State state = State.SENDING;
 
   /** The timer that fails the call if a partially received object isn't completed in time. */
-  private @Nullable ScheduledFuture<?> incomplete;
+  private @Nullable ScheduledFuture<?> messageDeadline;
 
   StreamExchange(
       Gateway gateway,
@@ -78,8 +78,8 @@ final class StreamExchange extends GatewayExchange {
     while (state == State.SENDING && !replies.done() && call.isReady()) {
       ByteString object = objects.next();
       if (object != null) {
-        cancel(incomplete);
-        incomplete = null;
+        cancel(messageDeadline);
+        messageDeadline = null;
         state = State.PARSING;
         parse(object);
       } else if (objects.ended()) {
@@ -87,7 +87,7 @@ final class StreamExchange extends GatewayExchange {
         call.halfClose();
       } else {
         awaitRest();
-        responder.more();
+        responder.requestNextChunk();
         return;
       }
     }
@@ -100,8 +100,8 @@ final class StreamExchange extends GatewayExchange {
   }
 
   private void awaitRest() {
-    if (incomplete == null && objects.inObject()) {
-      incomplete =
+    if (messageDeadline == null && objects.inObject()) {
+      messageDeadline =
           failAfter(
               gateway.messageTimeMax(),
               "timed out waiting for the rest of a message in the request body");
@@ -109,8 +109,8 @@ final class StreamExchange extends GatewayExchange {
   }
 
   @Override
-  void answered() {
-    super.answered();
-    cancel(incomplete);
+  void responseCompleted() {
+    super.responseCompleted();
+    cancel(messageDeadline);
   }
 }

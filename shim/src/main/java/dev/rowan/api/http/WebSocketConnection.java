@@ -56,21 +56,21 @@ final class WebSocketConnection extends ExchangeConnection {
       var _ =
           context()
               .writeAndFlush(new PongWebSocketFrame(ping.content().retain()))
-              .addListener(written -> more());
+              .addListener(written -> requestNextChunk());
     } else if (message instanceof WebSocketFrame frame
         && !(frame instanceof PongWebSocketFrame)
         && frame.content().isReadable()) {
       current.body(frame.content());
-      if (frame.isFinalFragment() && !gateway.takesStream(path)) {
+      if (frame.isFinalFragment() && !gateway.isClientStreaming(path)) {
         current.bodyEnd();
       }
     } else {
-      more();
+      requestNextChunk();
     }
   }
 
   @Override
-  public void whole(Answer answer) {
+  public void respond(BufferedResponse answer) {
     ByteString body = answer.body();
     line(body.endsWith(Gateway.LINE_END) ? body.substring(0, body.size() - 1) : body);
     end();

@@ -42,7 +42,7 @@ final class WebSocketUpgrade implements Exchange {
 
   @Override
   public void body(ByteBuf piece) {
-    responder.more();
+    responder.requestNextChunk();
   }
 
   @Override
@@ -69,8 +69,8 @@ final class WebSocketUpgrade implements Exchange {
     } catch (WebSocketHandshakeException e) {
       // Fall through, because a failed handshake gets the same response as an unsupported version.
     }
-    responder.whole(
-        Answer.error(HttpResponseStatus.BAD_REQUEST, "Bad Request")
+    responder.respond(
+        BufferedResponse.error(HttpResponseStatus.BAD_REQUEST, "Bad Request")
             .with("Sec-WebSocket-Version", "13"));
   }
 
@@ -101,5 +101,5 @@ final class WebSocketUpgrade implements Exchange {
   public void writable() {}
 
   @Override
-  public void gone() {}
+  public void connectionClosed() {}
 }

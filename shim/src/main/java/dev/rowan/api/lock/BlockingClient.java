@@ -102,14 +102,14 @@ final class BlockingClient {
     return leaseId != 0 ? leaseId : LeaseGrpc.newBlockingV2Stub(channel).leaseGrant(grant).getID();
   }
 
-  void requireCaller() throws StatusException {
+  void throwIfCancelled() throws StatusException {
     if (untilCancelled.isCancelled()) {
       throw Status.CANCELLED.asException();
     }
   }
 
   /** Waits until the caller is ready for another response or cancels the call. */
-  void awaitRoom() throws InterruptedException {
+  void awaitReady() throws InterruptedException {
     while (!reply.isReady() && !untilCancelled.isCancelled()) {
       wakeups.acquire();
     }

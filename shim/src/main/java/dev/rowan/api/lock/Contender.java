@@ -58,7 +58,7 @@ final class Contender implements AutoCloseable {
    *
    * @param more additional reads to run in the same transaction
    */
-  TxnResponse enter(ByteString value, RequestOp... more) throws StatusException {
+  TxnResponse createKey(ByteString value, RequestOp... more) throws StatusException {
     var old = RangeRequest.newBuilder().setKey(key.getKey());
     var txn = ifCreated(key, put(key, value));
     txn.addFailure(RequestOp.newBuilder().setRequestRange(old));
@@ -110,7 +110,7 @@ final class Contender implements AutoCloseable {
    * the call.
    */
   void win() throws StatusException {
-    client.requireCaller();
+    client.throwIfCancelled();
     won = true;
   }
 

@@ -42,7 +42,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     long leaseId = client.lease(request.getLease());
     ByteString value = request.getValue();
     try (var candidate = new Contender(client, request.getName(), leaseId)) {
-      var entry = candidate.enter(value);
+      var entry = candidate.createKey(value);
       if (!entry.getSucceeded()
           && !entry.getResponses(0).getResponseRange().getKvs(0).getValue().equals(value)) {
         var _ = proclaim(client, candidate.key(), value);
@@ -184,7 +184,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             .setStartRevision(leader.getHeader().getRevision() + 1);
     try (var watch = client.watch(changes)) {
       while (true) {
-        client.awaitRoom();
+        client.awaitReady();
         var changed = watch.next();
         for (Event event : changed.getEventsList()) {
           if (event.getType() == Event.EventType.DELETE) {

@@ -36,7 +36,7 @@ public final class LockService extends LockGrpc.LockImplBase {
       // The contenders are counted in the same transaction, so that acquiring a free lock takes
       // only one request.
       var count = RequestOp.newBuilder().setRequestRange(Contender.keys(name).setCountOnly(true));
-      var entry = contender.enter(ByteString.EMPTY, count.build());
+      var entry = contender.createKey(ByteString.EMPTY, count.build());
       ByteString key = contender.key().getKey();
       var header = entry.getHeader();
       if (entry.getResponses(1).getResponseRange().getCount() > 1) {

@@ -81,7 +81,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
     store.auth(command, Credentials.current(), reply);
   }
 
-  private void onHashing(StreamObserver<?> reply, Runnable task) {
+  private void runOnHashingThread(StreamObserver<?> reply, Runnable task) {
     try {
       store
           .scheduler()
@@ -123,7 +123,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
   public void authenticate(
       AuthenticateRequest request, StreamObserver<AuthenticateResponse> reply) {
     store.whenCurrent(
-        LinearizableRead.of(() -> onHashing(reply, () -> login(request, reply)), reply::onError));
+        LinearizableRead.of(
+            () -> runOnHashingThread(reply, () -> login(request, reply)), reply::onError));
   }
 
   /**
@@ -155,30 +156,32 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       AuthenticateRequest request,
       StreamObserver<AuthenticateResponse> reply) {
     var response = AuthenticateResponse.newBuilder().setHeader(loggedIn.header());
-    Consumer<String> answer = token -> Replies.answer(reply, response.setToken(token).build());
+    Consumer<String> answer = token -> Replies.respond(reply, response.setToken(token).build());
     JwtKey key = jwt;
-    if (loggedIn.again()) {
-      onHashing(reply, () -> login(request, reply));
+    if (loggedIn.passwordChanged()) {
+      runOnHashingThread(reply, () -> login(request, reply));
     } else if (key == null) {
       answer.accept(loggedIn.token());
     } else {
-      onHashing(reply, () -> answer.accept(key.sign(request.getName(), loggedIn.authRevision())));
+      runOnHashingThread(
+          reply, () -> answer.accept(key.sign(request.getName(), loggedIn.authRevision())));
     }
   }
 
   @Override
   public void userAdd(AuthUserAddRequest request, StreamObserver<AuthUserAddResponse> reply) {
-    AuthUserAddRequest.Builder without = request.toBuilder().clearPassword().clearHashedPassword();
+    AuthUserAddRequest.Builder withoutPassword =
+        request.toBuilder().clearPassword().clearHashedPassword();
     if (request.getOptions().getNoPassword()) {
-      submit(new AuthCommand.UserAdd(without.build()), reply);
+      submit(new AuthCommand.UserAdd(withoutPassword.build()), reply);
       return;
     }
     Credentials credentials = Credentials.current();
-    onHashing(
+    runOnHashingThread(
         reply,
         () -> {
-          without.setHashedPassword(encoded(passwords.hash(request.getPassword())));
-          store.auth(new AuthCommand.UserAdd(without.build()), credentials, reply);
+          withoutPassword.setHashedPassword(encoded(passwords.hash(request.getPassword())));
+          store.auth(new AuthCommand.UserAdd(withoutPassword.build()), credentials, reply);
         });
   }
 
@@ -214,7 +217,7 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
       return;
     }
     Credentials credentials = Credentials.current();
-    onHashing(
+    runOnHashingThread(
         reply,
         () -> {
           AuthUserChangePasswordRequest hashed =

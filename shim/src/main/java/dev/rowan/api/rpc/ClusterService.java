@@ -58,7 +58,7 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     if (request.getLinearizable() && store.isShared()) {
       readers.run(timed -> list(instances.announce(), timed), reply);
     } else {
-      list(instances.living(), reply);
+      list(instances.liveInstances(), reply);
     }
   }
 
@@ -118,8 +118,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
     reply.onError(rejection(request.getID(), EtcdError.NO_LEARNER));
   }
 
-  private EtcdException rejection(long memberId, EtcdError ofAMember) {
-    boolean known = members(instances.living()).containsKey(memberId);
-    return (known ? ofAMember : EtcdError.MEMBER_NOT_FOUND).exception();
+  private EtcdException rejection(long memberId, EtcdError errorIfMember) {
+    boolean known = members(instances.liveInstances()).containsKey(memberId);
+    return (known ? errorIfMember : EtcdError.MEMBER_NOT_FOUND).exception();
   }
 }

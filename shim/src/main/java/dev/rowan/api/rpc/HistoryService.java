@@ -50,7 +50,7 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
    * these reads are interactive, and because the first read loads jOOQ, which takes seconds on a
    * busy host.
    */
-  private static final int PATIENCE = 4;
+  private static final int TIMEOUT_FACTOR = 4;
 
   private final Store store;
   private final Authenticator authenticator;
@@ -70,26 +70,26 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     this.backups = backups;
     this.store = store;
     this.authenticator = store.authenticator();
-    this.readers = store.scheduler().historyReads(requestTimeout.multipliedBy(PATIENCE));
+    this.readers = store.scheduler().historyReads(requestTimeout.multipliedBy(TIMEOUT_FACTOR));
     this.history = store.history();
   }
 
   @Override
   public void range(HistoryRangeRequest request, StreamObserver<HistoryRangeResponse> reply) {
-    Asked asked =
-        new Asked(
+    RequestedKeys scope =
+        new RequestedKeys(
             request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
-    read(asked, () -> history.range(request).setHeader(header()).build(), reply);
+    read(scope, () -> history.range(request).setHeader(header()).build(), reply);
   }
 
   @Override
   public void changes(HistoryChangesRequest request, StreamObserver<HistoryChangesResponse> reply) {
-    Asked asked =
-        new Asked(
+    RequestedKeys scope =
+        new RequestedKeys(
             request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
     Credentials credentials = Credentials.current();
     read(
-        asked,
+        scope,
         () ->
             history
                 .changes(request, authenticator.readablePrefixes(credentials))
@@ -117,12 +117,12 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
     ManifestStream stream = new ManifestStream(readers, call);
     call.setOnReadyHandler(stream::resume);
     call.setOnCancelHandler(stream::cancel);
-    Asked asked =
-        new Asked(
+    RequestedKeys scope =
+        new RequestedKeys(
             request.getKey(), request.getRangeEnd(), request.getFilter(), request.getShowSecrets());
     Credentials credentials = Credentials.current();
     whenPermitted(
-        asked,
+        scope,
         permit -> {
           Predicate<ByteString> readable = authenticator.readablePrefixes(credentials);
           stream.start(permit, history.manifests(request, readable));
@@ -164,16 +164,17 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
    * The parts of a request that are relevant to authorization. The caller needs permission for the
    * whole key range, before the filter is applied.
    */
-  private record Asked(ByteString key, ByteString rangeEnd, KeyFilter filter, boolean secrets) {}
+  private record RequestedKeys(
+      ByteString key, ByteString rangeEnd, KeyFilter filter, boolean secrets) {}
 
-  private interface Answer<R> {
+  private interface ResponseSupplier<R> {
     R make() throws LogException;
   }
 
-  private <R> void read(Asked asked, Answer<R> answer, StreamObserver<R> reply) {
+  private <R> void read(RequestedKeys scope, ResponseSupplier<R> answer, StreamObserver<R> reply) {
     Context call = Context.current();
     whenPermitted(
-        asked,
+        scope,
         permit ->
             readers.run(
                 timed -> {
@@ -191,13 +192,14 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
   }
 
   /** Runs a read once this instance has caught up and the caller has been authorized. */
-  private void whenPermitted(Asked asked, Consumer<ReadPermit> read, StreamObserver<?> reply) {
-    if (asked.key.isEmpty()) {
+  private void whenPermitted(
+      RequestedKeys scope, Consumer<ReadPermit> read, StreamObserver<?> reply) {
+    if (scope.key.isEmpty()) {
       reply.onError(EtcdError.EMPTY_KEY.exception());
       return;
     }
     Credentials credentials = Credentials.current();
-    whenCurrent(() -> read.accept(permit(asked, credentials)), reply);
+    whenCurrent(() -> read.accept(permit(scope, credentials)), reply);
   }
 
   /**
@@ -205,17 +207,17 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
    * the client.
    */
   private void whenCurrent(Runnable read, StreamObserver<?> reply) {
-    store.whenCurrent(LinearizableRead.answering(reply, read));
+    store.whenCurrent(LinearizableRead.reportingErrorsTo(reply, read));
   }
 
-  private ReadPermit permit(Asked asked, Credentials credentials) {
-    ReadPermit permit = authenticator.permitRead(credentials, asked.key, asked.rangeEnd);
-    if (asked.secrets) {
+  private ReadPermit permit(RequestedKeys scope, Credentials credentials) {
+    ReadPermit permit = authenticator.permitRead(credentials, scope.key, scope.rangeEnd);
+    if (scope.secrets) {
       log.atInfo()
           .addKeyValue("user", authenticator.nameOf(credentials))
-          .addKeyValue("key", asked.key.toStringUtf8())
-          .addKeyValue("range-end", asked.rangeEnd.toStringUtf8())
-          .addKeyValue("namespace", asked.filter.getNamespace())
+          .addKeyValue("key", scope.key.toStringUtf8())
+          .addKeyValue("range-end", scope.rangeEnd.toStringUtf8())
+          .addKeyValue("namespace", scope.filter.getNamespace())
           .log("the values of secrets were asked for");
     }
     return permit;

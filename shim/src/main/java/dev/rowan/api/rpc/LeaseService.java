@@ -72,7 +72,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
      * Completes once a response has been sent for every request received so far. Only accessed by
      * the call's thread.
      */
-    private CompletableFuture<Void> answered = CompletableFuture.completedFuture(null);
+    private CompletableFuture<Void> allResponded = CompletableFuture.completedFuture(null);
 
     KeepAlives(ServerCallStreamObserver<LeaseKeepAliveResponse> call) {
       this.call = call;
@@ -88,7 +88,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
               Replies.of(renewed::complete, renewed::completeExceptionally)));
       // If a renewal fails, the later stages of the chain don't run, so no further responses are
       // sent.
-      answered = answered.thenCompose(_ -> renewed.whenComplete(this::answer).thenRun(() -> {}));
+      allResponded =
+          allResponded.thenCompose(_ -> renewed.whenComplete(this::answer).thenRun(() -> {}));
     }
 
     private void answer(LeaseKeepAliveResponse response, @Nullable Throwable failure) {
@@ -109,7 +110,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public void onCompleted() {
-      var _ = answered.thenRun(session::close).thenRun(call::onCompleted);
+      var _ = allResponded.thenRun(session::close).thenRun(call::onCompleted);
     }
   }
 

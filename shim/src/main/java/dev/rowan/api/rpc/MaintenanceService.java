@@ -46,7 +46,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
-    Replies.answer(reply, store.status());
+    Replies.respond(reply, store.status());
   }
 
   /**
@@ -86,7 +86,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             .moveTo(request.getTargetID())
             .whenComplete((moved, rejection) -> {
               if (rejection == null) {
-                Replies.answer(reply, MoveLeaderResponse.getDefaultInstance());
+                Replies.respond(reply, MoveLeaderResponse.getDefaultInstance());
               } else {
                 reply.onError(rejection);
               }

@@ -37,10 +37,10 @@ final class ManifestStream {
   }
 
   /** Starts the call. The instance must already have caught up, and the read must be authorized. */
-  void start(ReadPermit granted, HistoryManifests wanted) {
+  void start(ReadPermit granted, HistoryManifests manifests) {
     synchronized (this) {
       permit = granted;
-      objects = wanted;
+      objects = manifests;
     }
     resume();
   }
@@ -53,7 +53,7 @@ final class ManifestStream {
       }
       running = true;
     }
-    runPiece();
+    scheduleStep();
   }
 
   /**
@@ -69,9 +69,9 @@ final class ManifestStream {
     end();
   }
 
-  private void runPiece() {
+  private void scheduleStep() {
     try {
-      readers.runPiece(this::piece, this::fail);
+      readers.runStreamPart(this::step, this::fail);
     } catch (EtcdException rejection) {
       fail(rejection);
     }
@@ -91,23 +91,23 @@ final class ManifestStream {
     }
   }
 
-  private void piece() throws LogException {
-    HistoryManifests wanted = objects;
+  private void step() throws LogException {
+    HistoryManifests manifests = objects;
     ReadPermit granted = permit;
-    if (call.isCancelled() || wanted == null || granted == null) {
+    if (call.isCancelled() || manifests == null || granted == null) {
       end();
       return;
     }
-    ManifestFile left = documents;
-    if (left == null && !wanted.readPage()) {
-      left = wanted.file();
-      documents = left;
+    ManifestFile remaining = documents;
+    if (remaining == null && !manifests.readPage()) {
+      remaining = manifests.file();
+      documents = remaining;
     }
-    if (left != null) {
-      send(left, granted);
+    if (remaining != null) {
+      send(remaining, granted);
     }
-    if (hasNextPiece()) {
-      runPiece();
+    if (hasNextStep()) {
+      scheduleStep();
     }
   }
 
@@ -115,18 +115,18 @@ final class ManifestStream {
    * Returns whether the next step should run immediately. If not, a later {@link #resume} or {@link
    * #cancel} continues or terminates the call.
    */
-  private synchronized boolean hasNextPiece() {
+  private synchronized boolean hasNextStep() {
     running = !done && (call.isReady() || call.isCancelled());
     return running;
   }
 
-  private void send(ManifestFile left, ReadPermit granted) {
-    HistoryManifestsResponse part = left.nextPart();
+  private void send(ManifestFile remaining, ReadPermit granted) {
+    HistoryManifestsResponse part = remaining.nextPart();
     granted.confirm();
     if (!part.equals(HistoryManifestsResponse.getDefaultInstance())) {
       call.onNext(part);
     }
-    if (left.isComplete()) {
+    if (remaining.isComplete()) {
       end();
       call.onCompleted();
     }

@@ -46,7 +46,7 @@ public final class Archive implements AutoCloseable {
 
   private static final String CLAIMS = "claims/";
   static final String READY = "ready";
-  private static final String PULSE = "alive";
+  private static final String HEARTBEAT = "alive";
   private static final String EXPIRED = "expired-";
   private static final int JSON_BYTES_MAX = 1 << 16;
   private static final int BUFFER_BYTES = 1 << 16;
@@ -145,11 +145,11 @@ public final class Archive implements AutoCloseable {
   }
 
   /** Records that the store's only changes up to the point's revision were lease expirations. */
-  public void markExpiredOnly(Point point) throws IOException {
+  public void markExpiredOnly(RestorePoint point) throws IOException {
     put(point.generation().name() + "/" + EXPIRED + point.revision(), ByteSource.empty());
   }
 
-  boolean isExpiredOnly(Point point) throws BucketException {
+  boolean isExpiredOnly(RestorePoint point) throws BucketException {
     return bucket.list(point.generation().name() + "/").stream()
         .anyMatch(entry -> entry.name().equals(EXPIRED + point.revision()));
   }
@@ -169,47 +169,47 @@ public final class Archive implements AutoCloseable {
   }
 
   /** Returns the writer's latest heartbeat, or null if it is missing or damaged. */
-  public @Nullable Pulse pulse() throws BucketException {
-    var numbered = new NumberedPulses(bucket);
+  public @Nullable Pulse heartbeat() throws BucketException {
+    var numbered = new NumberedHeartbeats(bucket);
     List<Long> claims = numbered.exist() ? claims() : List.of();
     String name = claims.isEmpty() ? null : numbered.newest(claims.getLast());
-    Pulse.Builder pulse = Pulse.newBuilder();
-    return parse(text(name == null ? PULSE : name), pulse) && pulse.getBeat() > 0
-        ? pulse.build()
+    Pulse.Builder heartbeat = Pulse.newBuilder();
+    return parse(text(name == null ? HEARTBEAT : name), heartbeat) && heartbeat.getBeat() > 0
+        ? heartbeat.build()
         : null;
   }
 
   /**
-   * Reads the heartbeat like {@link #pulse}, but also returns null if the bucket fails to return
-   * the object.
+   * Reads the heartbeat like {@link #heartbeat}, but also returns null if the bucket fails to
+   * return the object.
    */
-  public @Nullable Pulse pulseIfReadable() {
+  public @Nullable Pulse heartbeatIfReadable() {
     try {
-      return pulse();
+      return heartbeat();
     } catch (BucketException e) {
       return null;
     }
   }
 
-  public void put(Pulse pulse) throws IOException {
-    bucket.put(PULSE, json(pulse));
+  public void put(Pulse heartbeat) throws IOException {
+    bucket.put(HEARTBEAT, json(heartbeat));
   }
 
   /**
    * Stores a heartbeat under a new name. The last two heartbeats are retained, so that a reader can
    * still fetch the one that it has just listed.
    */
-  public void putNumbered(Pulse pulse, long claim) throws IOException {
-    bucket.put(NumberedPulses.name(claim, pulse.getBeat()), json(pulse));
+  public void putNumbered(Pulse heartbeat, long claim) throws IOException {
+    bucket.put(NumberedHeartbeats.name(claim, heartbeat.getBeat()), json(heartbeat));
     try {
-      bucket.delete(NumberedPulses.name(claim, Math.max(0, pulse.getBeat() - 2)));
+      bucket.delete(NumberedHeartbeats.name(claim, Math.max(0, heartbeat.getBeat() - 2)));
     } catch (BucketException e) {
       // The failure is ignored because the old heartbeat will be deleted together with its claim.
     }
   }
 
   public void deleteClaim(long number) throws BucketException {
-    new NumberedPulses(bucket).delete(number);
+    new NumberedHeartbeats(bucket).delete(number);
     bucket.delete(claimName(number));
   }
 
@@ -260,23 +260,24 @@ public final class Archive implements AutoCloseable {
    * Returns the points of a generation in order, even if there are gaps between them. The list is
    * empty if the writer stopped before finishing the snapshot.
    */
-  public List<Point> points(Generation generation) throws BucketException {
-    List<Point> points = new ArrayList<>();
+  public List<RestorePoint> points(Generation generation) throws BucketException {
+    List<RestorePoint> points = new ArrayList<>();
     long snapshotBytes = 0;
     for (Bucket.Entry entry : bucket.list(generation.name() + "/")) {
-      Point segment = Point.ofSegment(generation, entry);
+      RestorePoint segment = RestorePoint.ofSegment(generation, entry);
       if (segment != null) {
         points.add(segment);
-      } else if (entry.name().equals(Point.SNAPSHOT)) {
+      } else if (entry.name().equals(RestorePoint.SNAPSHOT)) {
         snapshotBytes = entry.bytes();
       }
     }
     Ready ready = generation.ready();
     if (ready != null) {
       long revision = ready.getHead().getRevision();
-      points.add(new Point(generation, 0, revision, generation.began(), snapshotBytes));
+      points.add(
+          new RestorePoint(generation, 0, revision, generation.snapshotTime(), snapshotBytes));
     }
-    points.sort(Comparator.comparingInt(Point::number));
+    points.sort(Comparator.comparingInt(RestorePoint::number));
     return points;
   }
 
@@ -285,15 +286,15 @@ public final class Archive implements AutoCloseable {
    *
    * @param generations the result of {@link #generations}
    */
-  public @Nullable Point newest(List<Generation> generations) throws BucketException {
-    Point newest = null;
+  public @Nullable RestorePoint newest(List<Generation> generations) throws BucketException {
+    RestorePoint newest = null;
     for (Generation generation : generations.reversed()) {
       // Search all generations of the last writer. A writer keeps appending to its old generation
       // until a new one is ready, and creating a new one may fail repeatedly.
       if (newest != null && generation.writer() != newest.generation().writer()) {
         break;
       }
-      List<Point> points = points(generation);
+      List<RestorePoint> points = points(generation);
       if (!points.isEmpty() && (newest == null || points.getLast().follows(newest))) {
         newest = points.getLast();
       }
@@ -305,7 +306,7 @@ public final class Archive implements AutoCloseable {
    * Returns a warning if a newer generation is unfinished or the last archived object is missing.
    * Otherwise returns an empty string.
    */
-  public String unfinished() throws BucketException {
+  public String missingDataWarning() throws BucketException {
     List<Long> claims = claims();
     List<Generation> generations = generations();
     long last = claims.isEmpty() ? 0 : claims.getLast();
@@ -317,14 +318,14 @@ public final class Archive implements AutoCloseable {
     }
     // Read the heartbeat before listing the bucket, so that the listing can't predate the object
     // named in the heartbeat.
-    Pulse pulse = pulseIfReadable();
-    String archived = pulse == null ? "" : pulse.getNewest();
+    Pulse heartbeat = heartbeatIfReadable();
+    String archived = heartbeat == null ? "" : heartbeat.getNewest();
     int slash = archived.indexOf('/') + 1;
-    boolean there =
+    boolean present =
         slash == 0
             || bucket.list(archived.substring(0, slash)).stream()
                 .anyMatch(entry -> entry.name().equals(archived.substring(slash)));
-    return there ? "" : archived + " was archived but is now missing\n";
+    return present ? "" : archived + " was archived but is now missing\n";
   }
 
   /**
@@ -338,26 +339,27 @@ public final class Archive implements AutoCloseable {
     }
     bucket.delete(generation.name() + "/" + READY);
     for (Bucket.Entry entry : bucket.list(generation.name() + "/")) {
-      if (Point.ofSegment(generation, entry) != null || entry.name().matches(EXPIRED + "[0-9]+")) {
+      if (RestorePoint.ofSegment(generation, entry) != null
+          || entry.name().matches(EXPIRED + "[0-9]+")) {
         bucket.delete(generation.name() + "/" + entry.name());
       }
     }
-    bucket.delete(generation.name() + "/" + Point.SNAPSHOT);
+    bucket.delete(generation.name() + "/" + RestorePoint.SNAPSHOT);
   }
 
   /**
    * Returns a stream that compresses and encrypts an object.
    *
-   * @param number the segment number, as in {@link Point}
+   * @param number the segment number, as in {@link RestorePoint}
    */
   public OutputStream encode(String generation, int number, OutputStream out) throws IOException {
-    return new QuickGzip(keys.encrypt(place(generation, number), out));
+    return new QuickGzip(keys.encrypt(associatedData(generation, number), out));
   }
 
   /**
    * Returns the associated data that binds an object's encryption to its position in the archive.
    */
-  private static String place(String generation, int number) {
+  private static String associatedData(String generation, int number) {
     return generation + "/" + number;
   }
 
@@ -367,7 +369,7 @@ public final class Archive implements AutoCloseable {
   }
 
   /** Downloads an object, and reads it as {@link #read(Point, InputStream, Reader)} does. */
-  <T> T read(Point point, Reader<T> reader) throws IOException {
+  <T> T read(RestorePoint point, Reader<T> reader) throws IOException {
     return read(point, Download.open(bucket, point.name(), point.bytes()), reader);
   }
 
@@ -378,16 +380,17 @@ public final class Archive implements AutoCloseable {
    * @throws ArchiveException if the object is missing or damaged
    * @throws BucketException if the download was interrupted
    */
-  <T> T read(Point point, @Nullable InputStream stored, Reader<T> reader) throws IOException {
+  <T> T read(RestorePoint point, @Nullable InputStream stored, Reader<T> reader)
+      throws IOException {
     if (stored == null) {
       throw new ArchiveException(point.name() + " is missing");
     }
-    var download = new WatchedStream(() -> stored);
-    String place = place(point.generation().name(), point.number());
+    var download = new FailureTrackingStream(() -> stored);
+    String associatedData = associatedData(point.generation().name(), point.number());
     String key = keyOf(point.generation());
     var decoded =
-        new WatchedStream(
-            () -> new GZIPInputStream(keys.decrypt(key, place, download), BUFFER_BYTES));
+        new FailureTrackingStream(
+            () -> new GZIPInputStream(keys.decrypt(key, associatedData, download), BUFFER_BYTES));
     try (stored;
         decoded) {
       T result = reader.read(decoded);
@@ -413,7 +416,7 @@ public final class Archive implements AutoCloseable {
    * would.
    */
   public Archive withKeysOnDisk() throws IOException {
-    return new Archive(bucket, keys.readAgain(), url);
+    return new Archive(bucket, keys.reload(), url);
   }
 
   /** Returns whether the key file contains the key for a generation, which must be ready. */
@@ -517,7 +520,7 @@ public final class Archive implements AutoCloseable {
    * exception alone doesn't distinguish an interrupted download from a damaged object. Not
    * thread-safe.
    */
-  private static final class WatchedStream extends InputStream {
+  private static final class FailureTrackingStream extends InputStream {
     private final Source source;
 
     private @Nullable InputStream in;
@@ -529,7 +532,7 @@ public final class Archive implements AutoCloseable {
       InputStream open() throws IOException;
     }
 
-    WatchedStream(Source source) {
+    FailureTrackingStream(Source source) {
       this.source = source;
     }
 

@@ -15,7 +15,7 @@ public record ArchiveConfig(BucketConfig bucket, ArchiveKeys keys) {
    */
   Archive openForCommand() {
     Archive archive = open();
-    archive.bucket().outlastThrottling();
+    archive.bucket().retryWhenThrottled();
     return archive;
   }
 

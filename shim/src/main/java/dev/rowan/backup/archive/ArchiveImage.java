@@ -52,9 +52,9 @@ public final class ArchiveImage implements AutoCloseable {
    * The heap size is divided by this number to get the memory limit for {@link Superseded}. The
    * limit is low because a restore drill shares the heap with the server.
    */
-  private static final int HEAP_SHARE = 16;
+  private static final int HEAP_DIVISOR = 16;
 
-  private final Chain chain;
+  private final RestoreChain chain;
   private final Ready ready;
   private final TempFile snapshot;
 
@@ -64,7 +64,7 @@ public final class ArchiveImage implements AutoCloseable {
   private final MetaRows meta = new MetaRows();
   private Head head;
 
-  private ArchiveImage(Chain chain, Ready ready, TempFile snapshot, TempFile rows) {
+  private ArchiveImage(RestoreChain chain, Ready ready, TempFile snapshot, TempFile rows) {
     this.chain = chain;
     this.ready = ready;
     this.snapshot = snapshot;
@@ -79,17 +79,17 @@ public final class ArchiveImage implements AutoCloseable {
    *     restorable point before that object
    * @throws BucketException if the bucket doesn't respond
    */
-  public static ArchiveImage download(Archive archive, Chain chain, Path folder, Progress progress)
-      throws IOException {
+  public static ArchiveImage download(
+      Archive archive, RestoreChain chain, Path directory, Progress progress) throws IOException {
     Ready ready = chain.generation().ready();
     if (ready == null) {
-      throw Chain.unusable(archive, chain.generation());
+      throw RestoreChain.unusable(archive, chain.generation());
     }
     archive.checkKey(chain.generation());
-    TempFile snapshot = TempFile.open(folder, ready.getBytes());
+    TempFile snapshot = TempFile.open(directory, ready.getBytes());
     ArchiveImage image = null;
     try {
-      image = new ArchiveImage(chain, ready, snapshot, TempFile.open(folder, 0));
+      image = new ArchiveImage(chain, ready, snapshot, TempFile.open(directory, 0));
       image.download(archive, progress);
       return image;
     } catch (IOException | RuntimeException e) {
@@ -101,17 +101,17 @@ public final class ArchiveImage implements AutoCloseable {
   }
 
   private void download(Archive archive, Progress progress) throws IOException {
-    List<Point> points = chain.points().subList(0, chain.unbroken());
-    List<Point> segments = points.subList(1, points.size());
-    long all = points.stream().mapToLong(Point::bytes).sum();
+    List<RestorePoint> points = chain.points().subList(0, chain.contiguousCount());
+    List<RestorePoint> segments = points.subList(1, points.size());
+    long all = points.stream().mapToLong(RestorePoint::bytes).sum();
     long done = points.getFirst().bytes();
-    Point reached = null;
+    RestorePoint reached = null;
     try (Downloads downloads = new Downloads(archive.bucket(), segments)) {
       double share = (double) done / Math.max(1, ready.getBytes());
       downloadSnapshot(archive, (bytes, _) -> progress.at((long) (bytes * share), all));
       reached = points.getFirst();
       CodedOutputStream out = CodedOutputStream.newInstance(rows.appending(), BUFFER_BYTES);
-      for (Point segment : segments) {
+      for (RestorePoint segment : segments) {
         downloadSegment(archive, segment, downloads.next(), out);
         reached = segment;
         done += segment.bytes();
@@ -122,12 +122,13 @@ public final class ArchiveImage implements AutoCloseable {
         throw new ArchiveException(chain.missing());
       }
     } catch (ArchiveException e) {
-      throw Chain.damaged(archive, chain.generation(), reached, String.valueOf(e.getMessage()));
+      throw RestoreChain.damaged(
+          archive, chain.generation(), reached, String.valueOf(e.getMessage()));
     }
   }
 
   private void downloadSnapshot(Archive archive, Progress progress) throws IOException {
-    Point point = chain.points().getFirst();
+    RestorePoint point = chain.points().getFirst();
     OutputStream reporting =
         new FilterOutputStream(snapshot.appending()) {
           @Override
@@ -139,7 +140,7 @@ public final class ArchiveImage implements AutoCloseable {
     ArchivedSnapshot.download(archive, point, reporting);
     SnapshotReader reader = reader();
     if (Math.max(0, reader.compactRevision()) != Math.max(0, head.compactRevision())) {
-      throw new ArchiveException(chain.generation().notReady());
+      throw new ArchiveException(chain.generation().notReadyReason());
     }
     reader.meta(meta::apply);
   }
@@ -149,7 +150,7 @@ public final class ArchiveImage implements AutoCloseable {
   }
 
   private void downloadSegment(
-      Archive archive, Point segment, @Nullable InputStream stored, CodedOutputStream out)
+      Archive archive, RestorePoint segment, @Nullable InputStream stored, CodedOutputStream out)
       throws IOException {
     boolean partly = segment.revision() > chain.revision();
     Map<ByteString, Long> leases = new HashMap<>();
@@ -182,7 +183,7 @@ public final class ArchiveImage implements AutoCloseable {
       ByteString id = LeaseRows.id(lease);
       if (lease != 0 && meta.find(LeaseRows.BUCKET, id) == null) {
         MetaRow granted = later.find(LeaseRows.BUCKET, id);
-        meta.apply(granted != null ? granted : HistoryImage.endedLease(lease));
+        meta.apply(granted != null ? granted : HistoryImage.recreatedLease(lease));
       }
     }
   }
@@ -213,7 +214,7 @@ public final class ArchiveImage implements AutoCloseable {
   }
 
   /** Returns a fingerprint that is the same for every download of the same point in time. */
-  long state() {
+  long fingerprint() {
     return ready.getSha256().asReadOnlyByteBuffer().getLong()
         + 31 * head.position()
         + (head.revision() << 20);
@@ -222,7 +223,7 @@ public final class ArchiveImage implements AutoCloseable {
   /** Passes the rows to a sink, skipping those that a compaction made unreadable. */
   public void rows(RowSink sink, Progress progress) throws IOException, LogException {
     var superseded =
-        new Superseded(head.compactRevision(), Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+        new Superseded(head.compactRevision(), Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
     long compacted = ready.getHead().getCompactRevision();
     if (head.compactRevision() > compacted) {
       allRows(row -> {
@@ -245,7 +246,7 @@ public final class ArchiveImage implements AutoCloseable {
 
   private void allRows(RowSink sink) throws IOException, LogException {
     if (reader().rows(sink) != ready.getHead().getRevision()) {
-      throw new ArchiveException(chain.generation().notReady());
+      throw new ArchiveException(chain.generation().notReadyReason());
     }
     try (InputStream stream = rows.content().openStream()) {
       CodedInputStream in = CodedInputStream.newInstance(stream, BUFFER_BYTES);
@@ -262,7 +263,7 @@ public final class ArchiveImage implements AutoCloseable {
    *
    * @param bump the revision bump, as in {@link RestoreSource}
    */
-  public RestoreReport fill(RestoreTarget target, long bump, Progress progress)
+  public RestoreReport restoreInto(RestoreTarget target, long bump, Progress progress)
       throws IOException, LogException, CommandException {
     long revision = Restore.bumped(head.revision(), bump);
     rows(target::add, progress);

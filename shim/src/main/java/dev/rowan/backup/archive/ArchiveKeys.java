@@ -86,7 +86,7 @@ public final class ArchiveKeys {
     return new ArchiveKeys(keys, Files.isRegularFile(file) ? file : null);
   }
 
-  ArchiveKeys readAgain() throws IOException {
+  ArchiveKeys reload() throws IOException {
     return file == null ? this : read(file);
   }
 

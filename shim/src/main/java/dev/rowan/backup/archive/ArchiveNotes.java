@@ -68,11 +68,11 @@ public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleF
    *
    * @param revision the value for {@code restored_revision} in the note
    */
-  static List<MetaRow> restoredFrom(ArchiveEnd end, long revision, String silent) {
+  static List<MetaRow> restoredFrom(ArchiveTail end, long revision, String inactiveWriterMarker) {
     ArchiveNote.Builder note =
-        ArchiveNote.newBuilder().setRestoredRevision(revision).setSilent(silent);
+        ArchiveNote.newBuilder().setRestoredRevision(revision).setSilent(inactiveWriterMarker);
     LastWrite lastWrite = end.lastWrite();
-    Point newest = end.newest();
+    RestorePoint newest = end.newest();
     return List.of(
         row((lastWrite == null ? note : note.setRestored(lastWrite)).build()),
         new MetaRow(BUCKET, POINT, ByteString.copyFromUtf8(newest == null ? "" : newest.name())),

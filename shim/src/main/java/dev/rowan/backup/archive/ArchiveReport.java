@@ -23,13 +23,14 @@ public final class ArchiveReport {
       text.append(line("GENERATION", "FROM", "TO", "REVISIONS", "SIZE", "KEY"));
       List<Generation> generations = finished(archive);
       for (Generation generation : generations) {
-        generation.checkAnswered();
+        generation.throwIfTemporarilyUnreadable();
         text.append(describe(generation, archive.points(generation)));
       }
       if (generations.stream().allMatch(each -> each.ready() == null)) {
-        throw new CommandException("nothing can be restored: " + generations.getLast().notReady());
+        throw new CommandException(
+            "nothing can be restored: " + generations.getLast().notReadyReason());
       }
-      return text + archive.unfinished();
+      return text + archive.missingDataWarning();
     } catch (IOException e) {
       throw ArchiveRestore.failure(e);
     }
@@ -52,18 +53,18 @@ public final class ArchiveReport {
     return finished;
   }
 
-  private static String describe(Generation generation, List<Point> points) {
+  private static String describe(Generation generation, List<RestorePoint> points) {
     Ready ready = generation.ready();
     if (ready == null) {
-      return generation.notReady() + "\n";
+      return generation.notReadyReason() + "\n";
     }
-    Point first = points.getFirst();
+    RestorePoint first = points.getFirst();
     if (first.bytes() == 0) {
       return first.name() + " is missing\n";
     }
-    Chain chain = new Chain(points, points.getLast().revision());
-    Point last = points.get(chain.unbroken() - 1);
-    double bytes = points.stream().mapToLong(Point::bytes).sum();
+    RestoreChain chain = new RestoreChain(points, points.getLast().revision());
+    RestorePoint last = points.get(chain.contiguousCount() - 1);
+    double bytes = points.stream().mapToLong(RestorePoint::bytes).sum();
     return line(
             generation.name(),
             first.timeText(),
@@ -71,7 +72,7 @@ public final class ArchiveReport {
             first.revision() + "-" + last.revision(),
             String.format(Locale.ROOT, "%.1f MiB", bytes / (1 << 20)),
             ready.getKey().isEmpty() ? "none" : ready.getKey())
-        + (chain.unbroken() < points.size() ? chain.missing() + "\n" : "");
+        + (chain.contiguousCount() < points.size() ? chain.missing() + "\n" : "");
   }
 
   private static String line(
@@ -120,7 +121,7 @@ public final class ArchiveReport {
                 + " generations cannot be fully restored\n"
                 + text.toString().strip());
       }
-      return text + archive.unfinished();
+      return text + archive.missingDataWarning();
     } catch (IOException e) {
       throw ArchiveRestore.failure(e);
     } catch (LogException e) {
@@ -132,10 +133,10 @@ public final class ArchiveReport {
   private static String verify(Archive archive, Generation generation, Progress progress)
       throws IOException, LogException {
     if (generation.ready() == null) {
-      throw new ArchiveException(generation.notReady());
+      throw new ArchiveException(generation.notReadyReason());
     }
-    List<Point> points = archive.points(generation);
-    Chain chain = new Chain(points, points.getLast().revision());
+    List<RestorePoint> points = archive.points(generation);
+    RestoreChain chain = new RestoreChain(points, points.getLast().revision());
     try (var image =
         ArchiveImage.download(archive, chain, Endpoint.TEMPORARY, progress.firstHalf())) {
       image.rows(_ -> {}, progress.secondHalf());

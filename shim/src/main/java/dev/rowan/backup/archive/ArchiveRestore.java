@@ -33,7 +33,7 @@ public final class ArchiveRestore {
    *
    * @param warning a warning that later writes may have been lost, or an empty string
    */
-  public record Restored(Chain chain, RestoreReport report, String warning) {}
+  public record Restored(RestoreChain chain, RestoreReport report, String warning) {}
 
   /**
    * The store to restore into.
@@ -47,10 +47,11 @@ public final class ArchiveRestore {
    *
    * @param bump computes the revision bump, as in {@link RestoreSource}
    * @param unattended whether the store must be able to serve without operator intervention
-   * @param silent the last activity marker of the archive's writer, if the caller has waited long
-   *     enough to consider that writer inactive
+   * @param inactiveWriterMarker the last activity marker of the archive's writer, if the caller has
+   *     waited long enough to consider that writer inactive
    */
-  public record Plan(ToLongFunction<Chain> bump, boolean unattended, String silent) {}
+  public record Plan(
+      ToLongFunction<RestoreChain> bump, boolean unattended, String inactiveWriterMarker) {}
 
   /**
    * Restores a point in time, and returns a description of the result.
@@ -93,17 +94,17 @@ public final class ArchiveRestore {
     }
     // Read the end of the archive before the chain. If the archive grows between the two reads, the
     // restored store is then barred from writing to the archive.
-    ArchiveEnd end = ArchiveEnd.read(archive);
-    Chain chain = Chain.find(archive, at);
+    ArchiveTail end = ArchiveTail.read(archive);
+    RestoreChain chain = RestoreChain.find(archive, at);
     if (chain == null) {
       return null;
     }
     if (member != null && at == null && chain.generation().clusterId() == member.clusterId()) {
-      RunningQuorum.check(archive, chain.generation());
+      RunningQuorumCheck.check(archive, chain.generation());
     }
     String warning = warning(archive, at, chain);
-    long raised = plan.bump.applyAsLong(chain);
-    Point newest = end.newest();
+    long revisionBump = plan.bump.applyAsLong(chain);
+    RestorePoint newest = end.newest();
     boolean whole =
         at == null
             || (newest != null
@@ -111,57 +112,61 @@ public final class ArchiveRestore {
                 && chain.revision() == newest.revision());
     List<MetaRow> notes =
         ArchiveNotes.restoredFrom(
-            end, whole ? Restore.bumped(chain.revision(), raised) : 0, plan.silent);
-    Path folder = existing(target.endpoint().spoolFolder());
-    try (ArchiveImage image = ArchiveImage.download(archive, chain, folder, progress.firstHalf());
+            end,
+            whole ? Restore.bumped(chain.revision(), revisionBump) : 0,
+            plan.inactiveWriterMarker);
+    Path directory = nearestExistingDirectory(target.endpoint().spoolDirectory());
+    try (ArchiveImage image =
+            ArchiveImage.download(archive, chain, directory, progress.firstHalf());
         RestoreTarget store =
             member == null
                 ? RestoreTarget.open(target.endpoint())
-                : RestoreTarget.open(member, image.state() + raised)) {
+                : RestoreTarget.open(member, image.fingerprint() + revisionBump)) {
       if (plan.unattended) {
         image.dropSpaceAlarms();
       }
       for (MetaRow note : notes) {
         store.add(note);
       }
-      return new Restored(chain, image.fill(store, raised, progress.secondHalf()), warning);
+      return new Restored(
+          chain, image.restoreInto(store, revisionBump, progress.secondHalf()), warning);
     }
   }
 
-  private static String warning(Archive archive, @Nullable Moment at, Chain chain)
+  private static String warning(Archive archive, @Nullable Moment at, RestoreChain chain)
       throws IOException {
     if (at == null) {
-      return archive.unfinished();
+      return archive.missingDataWarning();
     }
     if (at.getRevision() > 0) {
       return chain.unreadWarning(archive);
     }
-    Point newest = archive.newest(archive.generations());
+    RestorePoint newest = archive.newest(archive.generations());
     boolean last = newest != null && newest.name().equals(chain.last().name());
     return chain.unreadWarning(archive)
         + chain.clockWarning(archive)
-        + (last ? archive.unfinished() : "");
+        + (last ? archive.missingDataWarning() : "");
   }
 
   /**
    * Returns the directory or its nearest existing ancestor, because a new data directory is only
    * created after the download.
    */
-  private static Path existing(Path folder) {
-    Path parent = folder.getParent();
-    return parent == null || Files.exists(folder) ? folder : existing(parent);
+  private static Path nearestExistingDirectory(Path directory) {
+    Path parent = directory.getParent();
+    return parent == null || Files.exists(directory) ? directory : nearestExistingDirectory(parent);
   }
 
   /** Exports a point in time to a new snapshot file, and returns a description of the result. */
   public static String export(ArchiveConfig from, @Nullable Moment at, Path file, Progress progress)
       throws CommandException {
-    Path folder = Export.folderOfNew(file);
+    Path directory = Export.directoryOfNew(file);
     try (Archive archive = from.openForCommand()) {
-      Chain chain = Chain.find(archive, at);
+      RestoreChain chain = RestoreChain.find(archive, at);
       if (chain == null) {
         throw empty(archive);
       }
-      try (var image = ArchiveImage.download(archive, chain, folder, progress.firstHalf())) {
+      try (var image = ArchiveImage.download(archive, chain, directory, progress.firstHalf())) {
         Export.Scan scan =
             visitor -> {
               var _ = visitor.head(image.head());

@@ -39,20 +39,20 @@ public final class ArchivedSnapshot implements AutoCloseable {
    * the rows.
    *
    * @param known the fields of the ready object that don't depend on the snapshot
-   * @param folder a directory with enough space for both the store and its compressed copy
+   * @param directory a directory with enough space for both the store and its compressed copy
    */
   public static ArchivedSnapshot take(
       Store store,
       Archive archive,
       String generation,
       Ready known,
-      Path folder,
+      Path directory,
       InstantSource clock)
       throws IOException, LogException {
     Ready.Builder ready =
         known.toBuilder().setVersion(Archive.VERSION).setKey(archive.keys().current());
-    TempFile encoded = TempFile.open(folder, 0);
-    try (TempFile plain = TempFile.open(folder, store.bytesInUse())) {
+    TempFile encoded = TempFile.open(directory, 0);
+    try (TempFile plain = TempFile.open(directory, store.bytesInUse())) {
       Snapshots.write(
           store, plain, head -> ready.setHead(Segments.encode(head)).setTimeMs(clock.millis()));
       ByteSource content = plain.content();
@@ -87,12 +87,13 @@ public final class ArchivedSnapshot implements AutoCloseable {
 
   /** Uploads the snapshot, and returns the size of its object. */
   public long upload(Archive archive) throws IOException {
-    archive.put(generation + "/" + Point.SNAPSHOT, encoded.content());
+    archive.put(generation + "/" + RestorePoint.SNAPSHOT, encoded.content());
     return encoded.channel().size();
   }
 
   /** Downloads a snapshot to a stream, omitting the trailing checksum, and verifies it. */
-  static void download(Archive archive, Point snapshot, OutputStream out) throws IOException {
+  static void download(Archive archive, RestorePoint snapshot, OutputStream out)
+      throws IOException {
     Ready ready = Objects.requireNonNull(snapshot.generation().ready());
     ByteString sha256 =
         archive.read(snapshot, content -> copy(ByteStreams.limit(content, ready.getBytes()), out));

@@ -24,30 +24,30 @@ final class Downloads implements AutoCloseable {
    * The number of objects to prefetch. It matches the JDK's limit on keep-alive connections per
    * host.
    */
-  private static final int AHEAD = 5;
+  private static final int PREFETCH_COUNT = 5;
 
   /** The maximum size of a prefetched object. Larger objects are streamed when they are needed. */
   private static final int SMALL_BYTES = 1 << 20;
 
   private final Bucket bucket;
-  private final List<Point> points;
+  private final List<RestorePoint> points;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final Deque<Future<Optional<InputStream>>> ahead = new ArrayDeque<>();
   private int begun;
   private int taken;
 
-  Downloads(Bucket bucket, List<Point> points) {
+  Downloads(Bucket bucket, List<RestorePoint> points) {
     this.bucket = bucket;
     this.points = points;
   }
 
   /** Opens the next object, or returns null if it is missing. */
   @Nullable InputStream next() throws IOException {
-    while (begun < points.size() && ahead.size() < AHEAD) {
-      Point point = points.get(begun++);
-      ahead.add(threads.submit(() -> small(point)));
+    while (begun < points.size() && ahead.size() < PREFETCH_COUNT) {
+      RestorePoint point = points.get(begun++);
+      ahead.add(threads.submit(() -> prefetchIfSmall(point)));
     }
-    Point point = points.get(taken++);
+    RestorePoint point = points.get(taken++);
     try {
       Optional<InputStream> downloaded = ahead.remove().get();
       return downloaded.isPresent()
@@ -63,7 +63,7 @@ final class Downloads implements AutoCloseable {
     }
   }
 
-  private Optional<InputStream> small(Point point) throws IOException {
+  private Optional<InputStream> prefetchIfSmall(RestorePoint point) throws IOException {
     try (InputStream in = point.bytes() > SMALL_BYTES ? null : bucket.get(point.name())) {
       byte[] whole = in == null ? null : in.readNBytes((int) point.bytes());
       return whole == null || whole.length < point.bytes()

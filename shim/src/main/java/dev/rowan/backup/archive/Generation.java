@@ -61,14 +61,14 @@ public record Generation(
    * Throws if reading {@code ready} failed temporarily, in which case the state of this generation
    * is unknown.
    */
-  void checkAnswered() throws BucketException {
+  void throwIfTemporarilyUnreadable() throws BucketException {
     if (unreadable instanceof BucketException failure && failure.isTemporary()) {
       throw failure;
     }
   }
 
   /** Explains why a generation without a usable {@code ready} object cannot be restored. */
-  public String notReady() {
+  public String notReadyReason() {
     return unreadable != null
         ? String.valueOf(unreadable.getMessage())
         : name + "/" + Archive.READY + " is " + (complete ? "damaged" : "missing");
@@ -80,7 +80,7 @@ public record Generation(
   }
 
   /** Returns the timestamp of the snapshot. The generation must be ready. */
-  public Instant began() {
+  public Instant snapshotTime() {
     return Instant.ofEpochMilli(Objects.requireNonNull(ready).getTimeMs());
   }
 }

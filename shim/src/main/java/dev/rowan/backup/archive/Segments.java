@@ -1,6 +1,5 @@
 package dev.rowan.backup.archive;
 
-import dev.rowan.store.BackupAccess;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.ExtensionRegistryLite;
@@ -11,13 +10,13 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.proto.rowanpb.ArchivedHead;
 import dev.rowan.proto.rowanpb.Meta;
 import dev.rowan.proto.rowanpb.Row;
 import dev.rowan.proto.rowanpb.Segment;
 import dev.rowan.quorum.RowCodec;
+import dev.rowan.store.BackupAccess;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -93,14 +92,14 @@ public final class Segments {
   public record Read(Head before, List<MetaRow> meta, Head after) {}
 
   /** Downloads and reads one segment. */
-  public static Read read(Archive archive, Point segment, Rows rows) throws IOException {
+  public static Read read(Archive archive, RestorePoint segment, Rows rows) throws IOException {
     archive.checkKey(segment.generation());
     return archive.read(segment, content -> read(content, segment, rows));
   }
 
   /** Reads a downloaded segment, and checks that it starts at the given head. */
   static Read readAfter(
-      Head head, Archive archive, Point segment, @Nullable InputStream stored, Rows rows)
+      Head head, Archive archive, RestorePoint segment, @Nullable InputStream stored, Rows rows)
       throws IOException {
     Read read = archive.read(segment, stored, content -> read(content, segment, rows));
     if (!read.before().equals(head)) {
@@ -110,7 +109,8 @@ public final class Segments {
   }
 
   /** Reads a segment, and checks that it contains every revision up to the revision in its name. */
-  private static Read read(InputStream content, Point segment, Rows rows) throws IOException {
+  private static Read read(InputStream content, RestorePoint segment, Rows rows)
+      throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(content, BUFFER_BYTES);
     int field = next(in);
     check(field == Segment.BEFORE_FIELD_NUMBER, "its header is missing");

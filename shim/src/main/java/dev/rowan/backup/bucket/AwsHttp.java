@@ -24,7 +24,7 @@ import software.amazon.awssdk.utils.AttributeMap;
 public final class AwsHttp implements SdkHttpService {
 
   private static final Duration CONNECT_MAX = Duration.ofSeconds(5);
-  private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
+  private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(30);
 
   @Override
   public SdkHttpClient.Builder<?> createHttpClientBuilder() {
@@ -81,7 +81,7 @@ public final class AwsHttp implements SdkHttpService {
       UrlConnectionHttpClient.Builder http =
           UrlConnectionHttpClient.builder()
               .connectionTimeout(CONNECT_MAX)
-              .socketTimeout(SILENCE_MAX)
+              .socketTimeout(SOCKET_TIMEOUT)
               .proxyConfiguration(through.build());
       TrustManager own = trust;
       return (own == null ? http : http.tlsTrustManagersProvider(() -> new TrustManager[] {own}))

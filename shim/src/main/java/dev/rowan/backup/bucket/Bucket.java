@@ -17,7 +17,7 @@ public interface Bucket extends AutoCloseable {
    * Makes subsequent calls wait and retry when the server throttles them. Command-line tools need
    * this because they don't retry the whole operation.
    */
-  default void outlastThrottling() {}
+  default void retryWhenThrottled() {}
 
   /**
    * Returns the mount point of the disk that stores the objects, or an empty string if they are not
@@ -51,9 +51,9 @@ public interface Bucket extends AutoCloseable {
    * Lists the objects and subdirectories of a directory, non-recursively and in no particular
    * order.
    *
-   * @param folder an empty string for the root, otherwise a path with a trailing slash
+   * @param directory an empty string for the root, otherwise a path with a trailing slash
    */
-  List<Entry> list(String folder) throws BucketException;
+  List<Entry> list(String directory) throws BucketException;
 
   /**
    * An object or a directory.
@@ -77,7 +77,7 @@ public interface Bucket extends AutoCloseable {
   }
 
   /** Aborts the incomplete uploads that a crash left in a directory, freeing their space. */
-  void abortUploads(String folder) throws BucketException;
+  void abortUploads(String directory) throws BucketException;
 
   @Override
   void close();

@@ -10,10 +10,10 @@ public sealed interface BucketConfig {
   Bucket open();
 
   /** A directory on a mounted file system. */
-  record Folder(Path path) implements BucketConfig {
+  record Directory(Path path) implements BucketConfig {
     @Override
     public Bucket open() {
-      return new FolderBucket(path);
+      return new DirectoryBucket(path);
     }
 
     @Override

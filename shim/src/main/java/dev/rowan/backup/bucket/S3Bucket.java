@@ -44,7 +44,7 @@ import software.amazon.awssdk.services.s3.model.ServerSideEncryption;
 import software.amazon.awssdk.services.s3.model.UploadPartRequest;
 
 /**
- * A bucket in S3 or on an S3-compatible server. Only this class, {@code S3Answer} and the HTTP
+ * A bucket in S3 or on an S3-compatible server. Only this class, {@code S3Error} and the HTTP
  * client load the AWS SDK.
  */
 final class S3Bucket implements Bucket {
@@ -76,7 +76,7 @@ final class S3Bucket implements Bucket {
   private static final Duration THROTTLED_PAUSE = Duration.ofSeconds(2);
 
   private final AtomicInteger throttled = new AtomicInteger();
-  private volatile boolean patient;
+  private volatile boolean retryThrottled;
   private final BucketConfig.S3 config;
   private final String bucket;
   private final @Nullable ServerSideEncryption encryption;
@@ -134,7 +134,7 @@ final class S3Bucket implements Bucket {
   private SdkHttpClient.Builder<?> http() throws IOException {
     Path authorities = config.caFile();
     try {
-      return new AwsHttp.Builder(authorities == null ? null : PemFiles.issuers(authorities));
+      return new AwsHttp.Builder(authorities == null ? null : PemFiles.trustManager(authorities));
     } catch (GeneralSecurityException e) {
       throw new IOException(e.getMessage(), e);
     }
@@ -153,9 +153,9 @@ final class S3Bucket implements Bucket {
     String key = config.prefix() + name;
     String what = "s3:" + permission + " on s3://" + bucket + "/" + key;
     try {
-      return repeating(call, key);
+      return callWithRetries(call, key);
     } catch (S3Exception e) {
-      S3Answer answer = S3Answer.of(e);
+      S3Error answer = S3Error.of(e);
       throw new BucketException(answer.explain(what, bucket), e, answer.kind());
     } catch (BucketException e) {
       throw e;
@@ -165,15 +165,15 @@ final class S3Bucket implements Bucket {
     }
   }
 
-  private <T> T repeating(Call<T> call, String key) throws IOException {
+  private <T> T callWithRetries(Call<T> call, String key) throws IOException {
     while (true) {
       try {
         T result = call.with(client(), key);
         throttled.set(0);
         return result;
       } catch (S3Exception e) {
-        if (!patient
-            || S3Answer.of(e).kind() != BucketException.Kind.TEMPORARY
+        if (!retryThrottled
+            || S3Error.of(e).kind() != BucketException.Kind.TEMPORARY
             || throttled.incrementAndGet() > THROTTLED_MAX) {
           throw e;
         }
@@ -188,8 +188,8 @@ final class S3Bucket implements Bucket {
   }
 
   @Override
-  public void outlastThrottling() {
-    patient = true;
+  public void retryWhenThrottled() {
+    retryThrottled = true;
   }
 
   private String explain(String error, String what) {
@@ -232,11 +232,11 @@ final class S3Bucket implements Bucket {
               try {
                 return s3.putObject(request(key, content).ifNoneMatch("*").build(), body(content));
               } catch (S3Exception e) {
-                S3Answer answer = S3Answer.of(e);
+                S3Error answer = S3Error.of(e);
                 if (answer.isUnsupported()) {
                   return s3.putObject(request(key, content).build(), body(content));
                 }
-                if (answer.isTaken()) {
+                if (answer.isConflict()) {
                   return e;
                 }
                 throw e;
@@ -359,10 +359,10 @@ final class S3Bucket implements Bucket {
   }
 
   @Override
-  public List<Entry> list(String folder) throws BucketException {
+  public List<Entry> list(String directory) throws BucketException {
     return call(
         "ListBucket",
-        folder,
+        directory,
         (s3, prefix) -> {
           List<Entry> entries = new ArrayList<>();
           int skipped = prefix.length();
@@ -394,18 +394,18 @@ final class S3Bucket implements Bucket {
     try {
       var _ = call(permission, name, removal);
     } catch (BucketException e) {
-      if (!(e.getCause() instanceof S3Exception answer && S3Answer.of(answer).isAbsent())) {
+      if (!(e.getCause() instanceof S3Exception answer && S3Error.of(answer).isAbsent())) {
         throw e;
       }
     }
   }
 
   @Override
-  public void abortUploads(String folder) throws BucketException {
+  public void abortUploads(String directory) throws BucketException {
     List<MultipartUpload> uploads =
         call(
             "ListBucketMultipartUploads",
-            folder,
+            directory,
             (s3, prefix) ->
                 s3
                     .listMultipartUploads(
@@ -417,7 +417,7 @@ final class S3Bucket implements Bucket {
     for (MultipartUpload upload : uploads) {
       remove(
           "AbortMultipartUpload",
-          folder,
+          directory,
           (s3, _) -> {
             abort(s3, upload.key(), upload.uploadId());
             return upload;

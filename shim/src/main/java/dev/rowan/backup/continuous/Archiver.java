@@ -5,7 +5,7 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchivedSnapshot;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.dialects.LogException;
@@ -74,12 +74,12 @@ final class Archiver {
   private final Heartbeat heartbeat;
   private final Fence fence;
   private final DrillRunner drillRunner;
-  private final Checks checks;
+  private final BackupChecks checks;
 
-  private final Due snapshot;
-  private final Due retention;
-  private final Due drill;
-  private final Due fenceCheck;
+  private final TaskSchedule snapshot;
+  private final TaskSchedule retention;
+  private final TaskSchedule drill;
+  private final TaskSchedule fenceCheck;
 
   /** The latest generation that is ready. Set by {@link #maintainGenerations}. */
   private volatile @Nullable GenerationWriter newest;
@@ -99,7 +99,7 @@ final class Archiver {
    * Whether the message about waiting for another writer has been logged. Only accessed by
    * maintainGenerations.
    */
-  private boolean waited;
+  private boolean waitLogged;
 
   /**
    * Whether the next retention pass is a recheck after a deletion. Only accessed by
@@ -108,7 +108,7 @@ final class Archiver {
   private boolean rechecking;
 
   /** Whether this process was the leader at the last heartbeat. Only accessed by beat. */
-  private boolean led;
+  private boolean wasLeader;
 
   private volatile boolean stopping;
   private final CompletableFuture<Void> examined = new CompletableFuture<>();
@@ -135,11 +135,11 @@ final class Archiver {
         new GenerationWriter.Shared(store, archive, config, clocks, status, heartbeat, writeSoon);
     fence = new Fence(shared, role);
     drillRunner = new DrillRunner(shared, (_, _) -> checkRunning());
-    checks = new Checks(shared, retryPause(config));
-    snapshot = new Due(clocks);
-    retention = new Due(clocks);
-    drill = new Due(clocks);
-    fenceCheck = new Due(clocks);
+    checks = new BackupChecks(shared, retryPause(config));
+    snapshot = new TaskSchedule(clocks);
+    retention = new TaskSchedule(clocks);
+    drill = new TaskSchedule(clocks);
+    fenceCheck = new TaskSchedule(clocks);
   }
 
   BackupStatus status() {
@@ -180,7 +180,7 @@ final class Archiver {
   }
 
   /** Runs a task and reports only a failure to the status. Returns whether the task succeeded. */
-  private boolean tried(BackupTask task, Work work) {
+  private boolean runReportingFailure(BackupTask task, Work work) {
     return failure(task, work) == null;
   }
 
@@ -229,9 +229,9 @@ final class Archiver {
           attempt(
               BackupTask.SEGMENT,
               () -> {
-                BucketException unchecked = check(writer);
-                if (unchecked != null) {
-                  throw unchecked;
+                BucketException checkFailure = check(writer);
+                if (checkFailure != null) {
+                  throw checkFailure;
                 }
               });
     }
@@ -248,15 +248,16 @@ final class Archiver {
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
       // If this instance has yielded the archive, another instance may have claimed it since.
-      boolean doubted = role.isLeading() && !heartbeat.isHolding();
-      BucketException unchecked = doubted || fenceCheck.isDue() ? check(writer) : null;
+      boolean mayHaveLostArchive = role.isLeading() && !heartbeat.isHolding();
+      BucketException checkFailure =
+          mayHaveLostArchive || fenceCheck.isDue() ? check(writer) : null;
       writer.write();
-      if (unchecked != null) {
+      if (checkFailure != null) {
         if (++failedChecks >= FAILED_CHECKS_MAX) {
           failedChecks = 0;
           writer.requestReplacement();
         }
-        throw unchecked;
+        throw checkFailure;
       }
     } catch (LogException.Corrupt e) {
       writer.end();
@@ -285,7 +286,7 @@ final class Archiver {
     } catch (BucketException e) {
       return e;
     } catch (ArchiveException e) {
-      writer.lose();
+      writer.abandon();
       throw e;
     }
   }
@@ -297,15 +298,16 @@ final class Archiver {
     }
     // A former leader gets one more heartbeat period to upload its last segment. The wait is
     // limited because its disk may be stalled.
-    boolean ledBefore = led;
+    boolean ledBefore = wasLeader;
     boolean leads = role.isLeading();
     // An instance that can't reach its database also yields, because it would not notice a change
     // of leader. It keeps sending heartbeats, because otherwise a standby would restore from the
     // archive during a database outage.
-    led = leads && !(role.shared() && store.isStalled());
-    Pulse.State state = led || (ledBefore && isWriting()) ? Pulse.State.RUNS : Pulse.State.YIELDED;
+    wasLeader = leads && !(role.shared() && store.isStalled());
+    Pulse.State state =
+        wasLeader || (ledBefore && isWriting()) ? Pulse.State.RUNS : Pulse.State.YIELDED;
     if (!leads && state == Pulse.State.YIELDED) {
-      var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(state));
+      var _ = runReportingFailure(BackupTask.WRITER, () -> heartbeat.beat(state));
     } else if (heartbeat.isHolding() || heartbeat.hasYielded()) {
       var _ =
           attempt(
@@ -327,19 +329,19 @@ final class Archiver {
 
   /** Runs any long-running tasks that are due. */
   void maintainGenerations() {
-    if (!tried(BackupTask.SNAPSHOT, fence::begin)) {
+    if (!runReportingFailure(BackupTask.SNAPSHOT, fence::begin)) {
       return;
     }
     if (checks.isPermissionsDue()) {
       var _ = attempt(BackupTask.PERMISSIONS, checks::permissions);
     }
     if (!role.isLeading()) {
-      follow();
+      runAsStandby();
       return;
     }
     GenerationWriter writer = newest;
     if ((writer == null || writer.isEnded() || writer.isFull()) && snapshot.isDue()) {
-      var _ = tried(BackupTask.SNAPSHOT, this::beginGeneration);
+      var _ = runReportingFailure(BackupTask.SNAPSHOT, this::beginGeneration);
     }
     GenerationWriter current = newest;
     if (current == null || current.isEnded() || stopping) {
@@ -351,17 +353,17 @@ final class Archiver {
     if (drill.isDue()) {
       drill.after(FENCE_PERIOD);
       var _ =
-          tried(
+          runReportingFailure(
               BackupTask.DRILL, () -> drill.after(drillRunner.run(current, this::archiveChanges)));
     }
   }
 
-  private void follow() {
+  private void runAsStandby() {
     examined.complete(null);
     if (isWriting()) {
       shared.writeSoon().run();
     }
-    status.follow();
+    status.resetAsNonWriter();
     if (checks.isWriterDue()) {
       var _ = attempt(BackupTask.WRITER, checks::writer);
     }
@@ -378,24 +380,24 @@ final class Archiver {
     } finally {
       examined.complete(null);
     }
-    Point before = offer.end().newest();
+    RestorePoint before = offer.end().newest();
     if (newest == null && before != null) {
       // Measure the lag from the latest archived point, so that a crash loop doesn't reset the lag
       // to 0 at every startup.
       status.lagAtLeast(Duration.between(before.time(), clocks.now()));
     }
-    if (offer.writer() == Liveness.Verdict.UNKNOWN) {
-      if (!waited) {
+    if (offer.writer() == WriterLiveness.Verdict.UNKNOWN) {
+      if (!waitLogged) {
         log.atInfo()
             .addKeyValue("archive", archive)
             .log("waiting to see whether the archive's last writer is still running");
       }
-      waited = true;
-      snapshot.after(shared.config().pulse());
+      waitLogged = true;
+      snapshot.after(shared.config().heartbeat());
       return;
     }
     try {
-      if (offer.writer() == Liveness.Verdict.SILENT) {
+      if (offer.writer() == WriterLiveness.Verdict.SILENT) {
         throw new IOException(
             archive
                 + " does not accept writes, so it is impossible to tell whether its last writer"
@@ -415,16 +417,18 @@ final class Archiver {
   private void begin(Fence.Offer offer) throws IOException, LogException {
     String name = fence.claim(offer);
     claimed = Generation.number(name);
-    var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
+    var _ = runReportingFailure(BackupTask.WRITER, () -> heartbeat.beat(Pulse.State.RUNS));
     // The files of an interrupted snapshot are deleted first, so that a crash loop leaves at most
     // one unfinished snapshot behind.
-    var _ = tried(BackupTask.RETENTION, () -> new Expiry(archive, claimed).deleteUnfinished());
+    var _ =
+        runReportingFailure(
+            BackupTask.RETENTION, () -> new GenerationExpiry(archive, claimed).deleteUnfinished());
     PruningHold hold = store.backup().holdPruning("backup", shared.holdMax());
     long began = clocks.millis();
     Duration pause = retryPause(shared.config());
     try (var taken =
         ArchivedSnapshot.take(
-            store, archive, name, inherited(offer), shared.config().folder(), clocks.wall())) {
+            store, archive, name, inherited(offer), shared.config().directory(), clocks.wall())) {
       pause = pause.plus(clocks.since(began).multipliedBy(SNAPSHOT_PAUSE_FACTOR));
       hold.advance(taken.ready().getHead().getRevision());
       hold.yieldTo(shared.writeSoon());
@@ -442,7 +446,7 @@ final class Archiver {
       // The old generation is extended past the snapshot, so that no revision falls between the two
       // generations.
       var _ = archiveChanges();
-      takeOver(
+      activateGeneration(
           new GenerationWriter(shared, new Generation(name, true, ready, null), hold, began, bytes),
           began);
     } catch (IOException | LogException | RuntimeException e) {
@@ -462,7 +466,7 @@ final class Archiver {
             .build();
   }
 
-  private void takeOver(GenerationWriter writer, long began) {
+  private void activateGeneration(GenerationWriter writer, long began) {
     GenerationWriter before = newest;
     if (before == null || before.isEnded()) {
       status.setArchivedAt(began);
@@ -490,7 +494,7 @@ final class Archiver {
   /**
    * Deletes the expired generations and audits the remaining ones.
    *
-   * @param own a generation number, as for {@link Expiry}
+   * @param own a generation number, as for {@link GenerationExpiry}
    */
   private void expire(long own) {
     retention.after(FENCE_PERIOD);
@@ -498,18 +502,18 @@ final class Archiver {
         attempt(
             BackupTask.RETENTION,
             () -> {
-              Expiry expiry = new Expiry(archive, own);
+              GenerationExpiry expiry = new GenerationExpiry(archive, own);
               var _ =
                   attempt(
                       BackupTask.KEY,
-                      () -> Audit.checkKeys(archive.withKeysOnDisk(), expiry.kept()));
+                      () -> ArchiveAudit.checkKeys(archive.withKeysOnDisk(), expiry.kept()));
               Drills drills = Drills.read(archive.bucket(), clocks.now());
               Exception audit =
                   outcome(
                       BackupTask.AUDIT,
-                      () -> Audit.checkObjects(archive, expiry.kept(), drills, status));
+                      () -> ArchiveAudit.checkObjects(archive, expiry.kept(), drills, status));
               Drills.Mark passed = drills.lastPassed();
-              status.setGoodDrill(passed == null ? Instant.EPOCH : passed.time());
+              status.setLastPassedDrill(passed == null ? Instant.EPOCH : passed.time());
               int before = expiry.kept().size();
               expiry.deleteExpired(
                   spared(passed),
@@ -562,7 +566,7 @@ final class Archiver {
     stopping = true;
     boolean whole = archiveChanges() && (isWriting() || !role.isLeading());
     Pulse.State state = role.shared() ? Pulse.State.YIELDED : Pulse.State.STOPPED;
-    var _ = tried(BackupTask.WRITER, () -> heartbeat.beat(state));
+    var _ = runReportingFailure(BackupTask.WRITER, () -> heartbeat.beat(state));
     return whole;
   }
 

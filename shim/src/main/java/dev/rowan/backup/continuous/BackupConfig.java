@@ -9,20 +9,21 @@ import java.time.Duration;
  *
  * @param interval the time between two segments
  * @param retention how far back in time the store can be restored
- * @param folder the directory for temporary files, which can be as large as the store
+ * @param directory the directory for temporary files, which can be as large as the store
  */
 public record BackupConfig(
     ArchiveConfig archive,
     Duration interval,
     Duration retention,
-    Path folder,
+    Path directory,
     boolean restoreIfEmpty) {
 
-  private static final long PULSE_MILLIS_MIN = 1_000;
-  private static final long PULSE_MILLIS_MAX = 10_000;
+  private static final long HEARTBEAT_MILLIS_MIN = 1_000;
+  private static final long HEARTBEAT_MILLIS_MAX = 10_000;
 
   /** Returns the interval between the writer's heartbeats. */
-  Duration pulse() {
-    return Duration.ofMillis(Math.clamp(interval.toMillis(), PULSE_MILLIS_MIN, PULSE_MILLIS_MAX));
+  Duration heartbeat() {
+    return Duration.ofMillis(
+        Math.clamp(interval.toMillis(), HEARTBEAT_MILLIS_MIN, HEARTBEAT_MILLIS_MAX));
   }
 }

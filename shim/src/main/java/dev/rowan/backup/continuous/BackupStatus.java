@@ -36,7 +36,7 @@ public final class BackupStatus {
   private long archivedAt;
 
   private Instant oldest = Instant.EPOCH;
-  private Instant goodDrill = Instant.EPOCH;
+  private Instant lastPassedDrill = Instant.EPOCH;
   private long uploadedBytes;
 
   private record Failure(String error, long logged) {}
@@ -72,12 +72,12 @@ public final class BackupStatus {
   }
 
   void succeeded(BackupTask task) {
-    if (forget(task)) {
+    if (clearFailure(task)) {
       log.atInfo().addKeyValue("task", task).log("a backup task has recovered");
     }
   }
 
-  private synchronized boolean forget(BackupTask task) {
+  private synchronized boolean clearFailure(BackupTask task) {
     return failing.remove(task) != null;
   }
 
@@ -85,7 +85,7 @@ public final class BackupStatus {
    * Clears the lag and the failures of the writer's tasks. Called when another instance is the
    * archive's writer and reports that status instead.
    */
-  synchronized void follow() {
+  synchronized void resetAsNonWriter() {
     archivedAt = clocks.millis();
     failing.keySet().retainAll(Set.of(BackupTask.PERMISSIONS, BackupTask.WRITER));
   }
@@ -108,8 +108,8 @@ public final class BackupStatus {
     oldest = time;
   }
 
-  synchronized void setGoodDrill(Instant time) {
-    goodDrill = time;
+  synchronized void setLastPassedDrill(Instant time) {
+    lastPassedDrill = time;
   }
 
   synchronized void addUploaded(long bytes) {
@@ -136,7 +136,7 @@ public final class BackupStatus {
           .setWriter(true)
           .setLagMs(Math.max(0, clocks.millis() - archivedAt))
           .setOldestMs(oldest.toEpochMilli())
-          .setGoodDrillMs(goodDrill.toEpochMilli());
+          .setGoodDrillMs(lastPassedDrill.toEpochMilli());
     }
     return state.build();
   }

@@ -24,7 +24,7 @@ public final class Backups implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backups.class);
 
   /** The maximum interval between checks of the leadership and of the long-running tasks. */
-  private static final Duration UPKEEP_PERIOD = Duration.ofSeconds(1);
+  private static final Duration MAINTENANCE_PERIOD = Duration.ofSeconds(1);
 
   private static final Duration QUOTA_PERIOD = Duration.ofSeconds(5);
 
@@ -41,12 +41,12 @@ public final class Backups implements AutoCloseable {
   private final Archiver archiver;
   private final BackupConfig config;
   private final Semaphore segmentWanted = new Semaphore(0);
-  private final Semaphore upkeepWanted = new Semaphore(0);
+  private final Semaphore maintenanceWanted = new Semaphore(0);
   private final Thread segments;
-  private final Thread upkeep;
-  private final Thread pulses;
-  private volatile boolean upkeepEnds;
-  private volatile boolean segmentsEnd;
+  private final Thread maintenance;
+  private final Thread heartbeats;
+  private volatile boolean maintenanceEnds;
+  private volatile boolean segmentsStopping;
 
   /** Whether the final changes were uploaded to the archive. */
   private volatile boolean saved;
@@ -56,13 +56,13 @@ public final class Backups implements AutoCloseable {
     archiver =
         new Archiver(store, archive, config, Clocks.of(host.clock()), role, segmentWanted::release);
     this.config = config;
-    pulses = host.named("rowan-pulses", () -> run(this::beat, host));
+    heartbeats = host.named("rowan-pulses", () -> run(this::beat, host));
     segments = host.named("rowan-backup", () -> run(this::writeSegments, host));
-    upkeep = host.named("rowan-generations", () -> run(this::maintainGenerations, host));
+    maintenance = host.named("rowan-generations", () -> run(this::maintainGenerations, host));
     // These are daemon threads because a request to the bucket may ignore an interrupt.
     segments.setDaemon(true);
-    upkeep.setDaemon(true);
-    pulses.setDaemon(true);
+    maintenance.setDaemon(true);
+    heartbeats.setDaemon(true);
   }
 
   /**
@@ -83,8 +83,8 @@ public final class Backups implements AutoCloseable {
     backups.status().register(host.metrics().register(), config);
     store.scheduler().every(QUOTA_PERIOD, backups.archiver::yieldToQuota);
     backups.segments.start();
-    backups.upkeep.start();
-    backups.pulses.start();
+    backups.maintenance.start();
+    backups.heartbeats.start();
     if (store.lostWrites() != null && !store.backup().notes().isEmpty()) {
       backups
           .archiver
@@ -115,7 +115,7 @@ public final class Backups implements AutoCloseable {
 
   private void writeSegments() throws InterruptedException {
     try {
-      while (!segmentsEnd) {
+      while (!segmentsStopping) {
         Deadline next = Clock.SYSTEM.after(config.interval());
         if (archiver.archiveChanges()) {
           checkUntil(next);
@@ -142,17 +142,17 @@ public final class Backups implements AutoCloseable {
 
   private void beat() throws InterruptedException {
     while (true) {
-      Thread.sleep(config.pulse());
+      Thread.sleep(config.heartbeat());
       archiver.beat();
     }
   }
 
   private void maintainGenerations() throws InterruptedException {
-    Duration period = Comparators.min(config.interval(), UPKEEP_PERIOD);
+    Duration period = Comparators.min(config.interval(), MAINTENANCE_PERIOD);
     do {
       archiver.maintainGenerations();
-      var _ = await(upkeepWanted, period);
-    } while (!upkeepEnds);
+      var _ = await(maintenanceWanted, period);
+    } while (!maintenanceEnds);
   }
 
   private static boolean await(Semaphore wanted, Duration atMost) throws InterruptedException {
@@ -168,19 +168,19 @@ public final class Backups implements AutoCloseable {
   public void close() {
     Stopwatch stopwatch = Stopwatch.createStarted();
     archiver.beginStop();
-    upkeepEnds = true;
-    upkeepWanted.release();
+    maintenanceEnds = true;
+    maintenanceWanted.release();
     if (!archiver.isWriting()) {
       // Wait for the first snapshot, because it may be almost complete.
-      Uninterruptibles.joinUninterruptibly(upkeep, STOP_MAX.dividedBy(2));
+      Uninterruptibles.joinUninterruptibly(maintenance, STOP_MAX.dividedBy(2));
     }
-    segmentsEnd = true;
+    segmentsStopping = true;
     segmentWanted.release();
     Uninterruptibles.joinUninterruptibly(segments, STOP_MAX.minus(stopwatch.elapsed()));
     if (!saved) {
       log.warn("stopped without waiting for the backup, which lacks the last changes");
     }
-    for (Thread thread : List.of(segments, upkeep, pulses)) {
+    for (Thread thread : List.of(segments, maintenance, heartbeats)) {
       thread.interrupt();
       Uninterruptibles.joinUninterruptibly(thread, INTERRUPT_MAX);
     }

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveImage;
-import dev.rowan.backup.archive.Chain;
-import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.RestoreChain;
+import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.archive.Segments;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
@@ -54,7 +54,7 @@ final class Drill {
 
   private final Store store;
   private final Archive archive;
-  private final Point point;
+  private final RestorePoint point;
   private final Head head;
   private final StoreView view;
   private final Digest live;
@@ -117,13 +117,14 @@ final class Drill {
   /**
    * Restores the archive and compares the result with the store.
    *
-   * @param folder the directory in which to create the scratch file
+   * @param directory the directory in which to create the scratch file
    * @throws ArchiveException if the archive is damaged, or differs from the store
    */
-  void run(Path folder, Progress progress) throws IOException, LogException, CommandException {
+  void run(Path directory, Progress progress) throws IOException, LogException, CommandException {
     // The name stays the same across restarts, so that files left by a killed process are cleaned
     // up.
-    Path scratch = folder.resolve("rowan-drill-" + Long.toHexString(store.identity().memberId()));
+    Path scratch =
+        directory.resolve("rowan-drill-" + Long.toHexString(store.identity().memberId()));
     delete(scratch);
     Files.createDirectory(
         scratch,
@@ -141,11 +142,12 @@ final class Drill {
 
   private void restore(Endpoint file, Progress progress)
       throws IOException, LogException, CommandException {
-    Chain chain = Chain.through(archive, point);
-    try (ArchiveImage image = ArchiveImage.download(archive, chain, file.spoolFolder(), progress)) {
-      TempFile.checkSpace(file.spoolFolder(), SPACE_FACTOR * image.bytes());
+    RestoreChain chain = RestoreChain.through(archive, point);
+    try (ArchiveImage image =
+        ArchiveImage.download(archive, chain, file.spoolDirectory(), progress)) {
+      TempFile.checkSpace(file.spoolDirectory(), SPACE_FACTOR * image.bytes());
       try (RestoreTarget target = RestoreTarget.open(file)) {
-        var _ = image.fill(target, 0, progress);
+        var _ = image.restoreInto(target, 0, progress);
       }
     }
   }

@@ -2,9 +2,9 @@ package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveException;
-import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.RestoreChain;
+import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.Progress;
@@ -31,7 +31,7 @@ final class DrillRunner {
   private static final Logger log = LoggerFactory.getLogger(DrillRunner.class);
 
   /** The maximum interval between reads of the drill records. */
-  private static final Duration LOOK_MAX = Duration.ofHours(1);
+  private static final Duration CHECK_INTERVAL_MAX = Duration.ofHours(1);
 
   private final GenerationWriter.Shared shared;
   private final Archive archive;
@@ -106,7 +106,7 @@ final class DrillRunner {
     } else {
       shared.status().failed(BackupTask.DRILL, unread);
     }
-    return left.isPositive() && left.compareTo(LOOK_MAX) < 0 ? left : LOOK_MAX;
+    return left.isPositive() && left.compareTo(CHECK_INTERVAL_MAX) < 0 ? left : CHECK_INTERVAL_MAX;
   }
 
   /**
@@ -156,21 +156,21 @@ final class DrillRunner {
     if (own != null && drill != null) {
       compare(drill, own, began);
     } else {
-      recorded(generation, began, () -> chain(generation, own).verify(archive, progress));
+      runAndRecord(generation, began, () -> chain(generation, own).verify(archive, progress));
     }
     new Drills.Mark(began, generation, Drills.Kind.READ).put(archive.bucket());
     return drill != null;
   }
 
-  private Chain chain(String name, @Nullable GenerationWriter own) throws IOException {
+  private RestoreChain chain(String name, @Nullable GenerationWriter own) throws IOException {
     if (own != null) {
-      return Chain.through(archive, own.archived().point());
+      return RestoreChain.through(archive, own.archived().point());
     }
-    List<Point> points = archive.points(archive.generation(name));
+    List<RestorePoint> points = archive.points(archive.generation(name));
     if (points.isEmpty()) {
       throw new IOException("generation " + name + " cannot be read");
     }
-    return new Chain(points, points.getLast().revision());
+    return new RestoreChain(points, points.getLast().revision());
   }
 
   /**
@@ -188,7 +188,7 @@ final class DrillRunner {
       return true;
     } catch (ArchiveException e) {
       // Abandon the generation, because further segments in it would be useless.
-      current.lose();
+      current.abandon();
       throw e;
     }
   }
@@ -197,9 +197,9 @@ final class DrillRunner {
       throws IOException, LogException, CommandException {
     String generation = writer.generation().name();
     long millis = shared.clocks().millis();
-    recorded(generation, began, () -> drill.run(shared.config().folder(), progress));
+    runAndRecord(generation, began, () -> drill.run(shared.config().directory(), progress));
     new Drills.Mark(began, generation, Drills.Kind.PASSED).put(archive.bucket());
-    shared.status().setGoodDrill(began);
+    shared.status().setLastPassedDrill(began);
     log.atInfo()
         .addKeyValue("generation", generation)
         .addKeyValue("revision", drill.revision())
@@ -207,7 +207,7 @@ final class DrillRunner {
         .log("a drill restored the archive, and the result matches the store");
   }
 
-  private void recorded(String generation, Instant began, Archiver.Work work)
+  private void runAndRecord(String generation, Instant began, Archiver.Work work)
       throws IOException, LogException, CommandException {
     new Drills.Mark(began, generation, Drills.Kind.BEGUN).put(archive.bucket());
     try {

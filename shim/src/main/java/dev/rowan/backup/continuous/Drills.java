@@ -2,7 +2,7 @@ package dev.rowan.backup.continuous;
 
 import com.google.common.io.ByteSource;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.bucket.Bucket;
 import dev.rowan.backup.bucket.BucketException;
 import java.time.Duration;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Drills(List<Mark> marks, Instant now) {
 
-  private static final String FOLDER = "drills/";
+  private static final String DIRECTORY = "drills/";
   private static final Pattern NAME =
       Pattern.compile(
           "([0-9T.]+Z)-([0-9]{1,18}-[0-9a-f]{16})-(begun|read|passed|damaged|unreadable)");
@@ -56,8 +56,8 @@ record Drills(List<Mark> marks, Instant now) {
    */
   record Mark(Instant time, String generation, Kind kind) {
     private String name() {
-      return FOLDER
-          + Point.formatTime(time)
+      return DIRECTORY
+          + RestorePoint.formatTime(time)
           + "-"
           + generation
           + "-"
@@ -75,9 +75,9 @@ record Drills(List<Mark> marks, Instant now) {
 
   static Drills read(Bucket bucket, Instant now) throws BucketException {
     List<Mark> marks = new ArrayList<>();
-    for (Bucket.Entry entry : bucket.list(FOLDER)) {
+    for (Bucket.Entry entry : bucket.list(DIRECTORY)) {
       Matcher parts = NAME.matcher(entry.name());
-      Instant time = parts.matches() ? Point.parseTime(parts.group(1)) : null;
+      Instant time = parts.matches() ? RestorePoint.parseTime(parts.group(1)) : null;
       if (time != null) {
         marks.add(
             new Mark(time, parts.group(2), Kind.valueOf(parts.group(3).toUpperCase(Locale.ROOT))));
@@ -94,7 +94,7 @@ record Drills(List<Mark> marks, Instant now) {
    */
   private @Nullable Mark last(Predicate<Mark> wanted) {
     return marks.reversed().stream()
-        .filter(mark -> !mark.time.isAfter(now.plus(Point.SKEW_MAX)) && wanted.test(mark))
+        .filter(mark -> !mark.time.isAfter(now.plus(RestorePoint.SKEW_MAX)) && wanted.test(mark))
         .findFirst()
         .orElse(null);
   }

@@ -4,7 +4,7 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveRestore;
-import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.RestoreTarget;
@@ -34,27 +34,30 @@ public final class EmptyStoreRestore {
 
   private final BackupConfig config;
   private final ArchiveConfig from;
-  private final Supplier<Archive> opening;
+  private final Supplier<Archive> archiveOpener;
   private final Clocks clocks;
-  private final Liveness liveness;
-  private final Due look;
-  private final BooleanSupplier stopAsked;
+  private final WriterLiveness liveness;
+  private final TaskSchedule nextWriterCheck;
+  private final BooleanSupplier stopRequested;
   private long loggedMillis;
 
-  public EmptyStoreRestore(BackupConfig config, BooleanSupplier stopAsked) {
-    this(config, config.archive()::open, Clocks.of(Clock.SYSTEM), stopAsked);
+  public EmptyStoreRestore(BackupConfig config, BooleanSupplier stopRequested) {
+    this(config, config.archive()::open, Clocks.of(Clock.SYSTEM), stopRequested);
   }
 
   EmptyStoreRestore(
-      BackupConfig config, Supplier<Archive> opening, Clocks clocks, BooleanSupplier stopAsked) {
+      BackupConfig config,
+      Supplier<Archive> archiveOpener,
+      Clocks clocks,
+      BooleanSupplier stopRequested) {
     this.config = config;
     this.from = config.archive();
-    this.opening = opening;
+    this.archiveOpener = archiveOpener;
     this.clocks = clocks;
     this.loggedMillis = clocks.millis() - LOG_INTERVAL.toMillis();
-    this.liveness = new Liveness(config, clocks);
-    this.look = new Due(clocks);
-    this.stopAsked = stopAsked;
+    this.liveness = new WriterLiveness(config, clocks);
+    this.nextWriterCheck = new TaskSchedule(clocks);
+    this.stopRequested = stopRequested;
   }
 
   /**
@@ -65,14 +68,14 @@ public final class EmptyStoreRestore {
    * @throws StartException if the archive is damaged, or the server was asked to stop
    */
   public boolean attempt(Endpoint store) throws StartException, LogException {
-    if (!look.isDue()) {
+    if (!nextWriterCheck.isDue()) {
       return false;
     }
-    try (Archive archive = opening.get()) {
+    try (Archive archive = archiveOpener.get()) {
       RestoreTarget.checkEmpty(store);
-      Liveness.Verdict writer = liveness.look(archive, Liveness.Asker.EMPTY);
-      boolean unproved = writer == Liveness.Verdict.SILENT;
-      if (writer != Liveness.Verdict.GONE && (!unproved || liveness.hasSeenAlive())) {
+      WriterLiveness.Verdict writer = liveness.checkWriter(archive, WriterLiveness.Requester.EMPTY);
+      boolean unproved = writer == WriterLiveness.Verdict.SILENT;
+      if (writer != WriterLiveness.Verdict.GONE && (!unproved || liveness.hasSeenAlive())) {
         awaitWriter(writer);
         return false;
       }
@@ -85,12 +88,14 @@ public final class EmptyStoreRestore {
       }
       var plan =
           new ArchiveRestore.Plan(
-              this::begin, true, writer == Liveness.Verdict.GONE ? liveness.sign() : "");
+              this::begin,
+              true,
+              writer == WriterLiveness.Verdict.GONE ? liveness.activityMarker() : "");
       ArchiveRestore.Restored restored =
           ArchiveRestore.restore(
               archive, null, plan, new ArchiveRestore.Target(store, null), this::progress);
       if (restored == null) {
-        proveNoBackup(archive);
+        checkNeverBackedUp(archive);
         log.atWarn()
             .addKeyValue("archive", from)
             .log("the archive contains no backup; initializing a new store");
@@ -135,17 +140,17 @@ public final class EmptyStoreRestore {
    * Schedules the next check of the archive's writer, and logs why startup is delayed. A store that
    * was restored too early would miss the writes that the original store is still accepting.
    */
-  private void awaitWriter(Liveness.Verdict writer) {
-    look.after(config.pulse());
+  private void awaitWriter(WriterLiveness.Verdict writer) {
+    nextWriterCheck.after(config.heartbeat());
     if (!isLogDue()) {
       return;
     }
-    if (writer == Liveness.Verdict.ALIVE) {
+    if (writer == WriterLiveness.Verdict.ALIVE) {
       log.atError()
           .addKeyValue("archive", from)
           .log(
               "another store that runs writes to the archive; the start waits. Stop that store, or restore a copy with rowan restore");
-    } else if (writer == Liveness.Verdict.SILENT) {
+    } else if (writer == WriterLiveness.Verdict.SILENT) {
       log.atError()
           .addKeyValue("archive", from)
           .log(
@@ -162,13 +167,13 @@ public final class EmptyStoreRestore {
    * Fails if the archive has ever contained a backup. If the first writer exited before completing
    * its first snapshot, its heartbeat shows that nothing was archived.
    */
-  private static void proveNoBackup(Archive archive) throws IOException {
-    Permissions.proveListing(archive);
-    Pulse pulse = archive.pulse();
+  private static void checkNeverBackedUp(Archive archive) throws IOException {
+    PermissionCheck.verifyListing(archive);
+    Pulse heartbeat = archive.heartbeat();
     boolean never =
-        pulse == null
+        heartbeat == null
             ? archive.claims().isEmpty() && archive.generations().isEmpty()
-            : pulse.getNewest().isEmpty();
+            : heartbeat.getNewest().isEmpty();
     if (!never || !archive.bucket().list("drills/").isEmpty()) {
       throw new ArchiveException(
           archive
@@ -177,7 +182,7 @@ public final class EmptyStoreRestore {
     }
   }
 
-  private long begin(Chain chain) {
+  private long begin(RestoreChain chain) {
     log.atInfo()
         .addKeyValue("archive", from)
         .addKeyValue("state", chain)
@@ -187,7 +192,7 @@ public final class EmptyStoreRestore {
   }
 
   private void progress(long done, long all) {
-    if (stopAsked.getAsBoolean()) {
+    if (stopRequested.getAsBoolean()) {
       throw new CancellationException();
     }
     if (isLogDue()) {

@@ -1,11 +1,11 @@
 package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
-import dev.rowan.backup.archive.ArchiveEnd;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveNotes;
+import dev.rowan.backup.archive.ArchiveTail;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.bucket.BucketException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.proto.rowanpb.ArchiveNote;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * and retries later. The methods of this class block.
  *
  * <p>A store may claim the archive if the store contains the last archived write ({@link
- * Succession}) and the previous writer has stopped ({@link Liveness}). A store that was wrongly
- * presumed dead reclaims its archive, provided that clients are writing to this store and no client
- * has written to its replacement.
+ * ArchiveLineage}) and the previous writer has stopped ({@link WriterLiveness}). A store that was
+ * wrongly presumed dead reclaims its archive, provided that clients are writing to this store and
+ * no client has written to its replacement.
  */
 final class Fence {
 
@@ -34,9 +34,9 @@ final class Fence {
   private final Archive archive;
   private final BackupConfig config;
   private final Heartbeat heartbeat;
-  private final Succession succession;
-  private final Liveness liveness;
-  private final long place;
+  private final ArchiveLineage succession;
+  private final WriterLiveness liveness;
+  private final long fileId;
   private final boolean shared;
 
   /** The generation number that this process last tried to claim. */
@@ -47,9 +47,9 @@ final class Fence {
     this.archive = shared.archive();
     this.config = shared.config();
     this.heartbeat = shared.heartbeat();
-    this.succession = new Succession(store, archive, heartbeat.writer, role);
-    this.liveness = new Liveness(config, shared.clocks());
-    this.place = role.place();
+    this.succession = new ArchiveLineage(store, archive, heartbeat.writer, role);
+    this.liveness = new WriterLiveness(config, shared.clocks());
+    this.fileId = role.fileId();
     this.shared = role.shared();
   }
 
@@ -60,7 +60,7 @@ final class Fence {
    *     write
    */
   record Offer(
-      ArchiveEnd end, ArchiveNotes notes, long inheritedRevision, Liveness.Verdict writer) {}
+      ArchiveTail end, ArchiveNotes notes, long inheritedRevision, WriterLiveness.Verdict writer) {}
 
   /** Performs the initialization that must not be delayed by the bucket. */
   void begin() throws IOException, LogException {
@@ -73,7 +73,7 @@ final class Fence {
    * @throws ArchiveException if this store must not write to the archive
    */
   Offer examine() throws IOException, LogException {
-    ArchiveEnd end = ArchiveEnd.read(archive);
+    ArchiveTail end = ArchiveTail.read(archive);
     ArchiveNotes notes = ArchiveNotes.read(store.backup());
     Claim claim = archive.claimIfReadable(end.claimed());
     boolean own = claim == null ? heartbeat.isHolding() && end.claimed() <= number : isOwn(claim);
@@ -83,17 +83,17 @@ final class Fence {
     checkReadable(end, notes.note());
     long inherited = succession.check(end, notes);
     if (own) {
-      return new Offer(end, notes, inherited, Liveness.Verdict.GONE);
+      return new Offer(end, notes, inherited, WriterLiveness.Verdict.GONE);
     }
     long clusterId = notes.note().getClusterId();
     boolean replacedByIdle =
         claim != null && claim.getClusterId() != clusterId && succession.isAhead(end, notes);
-    Liveness.Verdict writer =
+    WriterLiveness.Verdict writer =
         replacedByIdle
-            ? Liveness.Verdict.GONE
-            : liveness.look(
-                archive, new Liveness.Asker(clusterId, place, notes.note().getSilent()));
-    if (writer == Liveness.Verdict.ALIVE
+            ? WriterLiveness.Verdict.GONE
+            : liveness.checkWriter(
+                archive, new WriterLiveness.Requester(clusterId, fileId, notes.note().getSilent()));
+    if (writer == WriterLiveness.Verdict.ALIVE
         && shared
         && claim != null
         && claim.getClusterId() == clusterId) {
@@ -102,7 +102,7 @@ final class Fence {
       throw new IOException(
           "another instance of this store, or of a copy of it, is still writing to " + archive);
     }
-    if (writer == Liveness.Verdict.ALIVE) {
+    if (writer == WriterLiveness.Verdict.ALIVE) {
       throw new ArchiveException(
           "another store that runs writes to "
               + archive
@@ -112,7 +112,7 @@ final class Fence {
     return new Offer(end, notes, inherited, writer);
   }
 
-  private void checkReadable(ArchiveEnd end, ArchiveNote note) throws IOException {
+  private void checkReadable(ArchiveTail end, ArchiveNote note) throws IOException {
     Generation last = end.last();
     if (last != null && last.unreadable() instanceof ArchiveException newerFormat) {
       throw newerFormat;
@@ -139,24 +139,24 @@ final class Fence {
     }
   }
 
-  private void inherit(ArchiveEnd end, @Nullable Claim claim) throws BucketException {
+  private void inherit(ArchiveTail end, @Nullable Claim claim) throws BucketException {
     long running = 0;
     for (Generation each : end.generations()) {
       Ready ready = each.ready();
       running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
     }
-    Pulse pulse = archive.pulseIfReadable();
+    Pulse beat = archive.heartbeatIfReadable();
     // Only trust a heartbeat from the claim's owner. The last heartbeat may come from a replaced
     // writer, and include running time that the new writer never inherited.
-    if (pulse != null
+    if (beat != null
         && claim != null
-        && pulse.getWriter() == Generation.writer(claim.getGeneration())) {
-      running = Math.max(running, pulse.getRunningMs());
+        && beat.getWriter() == Generation.writer(claim.getGeneration())) {
+      running = Math.max(running, beat.getRunningMs());
     }
     heartbeat.inherit(Math.max(1, running));
-    Point newest = end.newest();
-    if (pulse != null && !pulse.getNewest().isEmpty()) {
-      heartbeat.setNewest(pulse.getNewest());
+    RestorePoint newest = end.newest();
+    if (beat != null && !beat.getNewest().isEmpty()) {
+      heartbeat.setNewest(beat.getNewest());
     } else if (newest != null) {
       heartbeat.setNewest(newest.name());
     }
@@ -174,8 +174,8 @@ final class Fence {
         Claim.newBuilder()
             .setGeneration(generation)
             .setClusterId(offer.notes.note().getClusterId())
-            .setPulseMs(config.pulse().toMillis())
-            .setPlace(place)
+            .setPulseMs(config.heartbeat().toMillis())
+            .setPlace(fileId)
             .build();
     if (!archive.put(claim)) {
       throw new IOException("another process claimed generation " + number + " at the same time");

@@ -1,11 +1,11 @@
 package dev.rowan.backup.continuous;
 
 import dev.rowan.backup.archive.Archive;
-import dev.rowan.backup.archive.ArchiveEnd;
 import dev.rowan.backup.archive.ArchiveException;
-import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.ArchiveTail;
 import dev.rowan.backup.archive.Generation;
-import dev.rowan.backup.archive.Point;
+import dev.rowan.backup.archive.RestoreChain;
+import dev.rowan.backup.archive.RestorePoint;
 import dev.rowan.backup.archive.Segments;
 import dev.rowan.backup.snapshot.TempFile;
 import dev.rowan.dialects.CommitLog;
@@ -57,7 +57,7 @@ final class GenerationWriter {
   private volatile Archived archived;
   private volatile PruningHold hold;
   private volatile boolean ended;
-  private volatile boolean doubted;
+  private volatile boolean replacementRequested;
   private @Nullable Spooled spooled;
 
   /**
@@ -86,8 +86,8 @@ final class GenerationWriter {
      * revision. Lease expirations don't count as client writes.
      */
     boolean hasOnlyExpired(Ready ready, long revision) {
-      return ArchiveEnd.inheritsFromAnotherStore(ready)
-          && store.backup().expiries().cover(ready.getInheritedRevision(), revision);
+      return ArchiveTail.inheritsFromAnotherStore(ready)
+          && store.backup().expiries().covers(ready.getInheritedRevision(), revision);
     }
 
     Duration holdMax() {
@@ -100,7 +100,7 @@ final class GenerationWriter {
    *
    * @param bytes the total size of all segments before compression
    */
-  record Archived(Point point, Head head, long bytes) {}
+  record Archived(RestorePoint point, Head head, long bytes) {}
 
   /**
    * A segment that is waiting to be uploaded.
@@ -129,7 +129,10 @@ final class GenerationWriter {
     this.generation = generation;
 
     this.archived =
-        new Archived(new Point(generation, 0, head.revision(), generation.began(), 0), head, 0);
+        new Archived(
+            new RestorePoint(generation, 0, head.revision(), generation.snapshotTime(), 0),
+            head,
+            0);
     this.hold = hold;
     this.markedRevision = ready.getInheritedRevision();
   }
@@ -152,7 +155,7 @@ final class GenerationWriter {
     markIfExpiredOnly(archived.point);
   }
 
-  private void markIfExpiredOnly(Point point) throws IOException {
+  private void markIfExpiredOnly(RestorePoint point) throws IOException {
     if (point.revision() > markedRevision
         && shared.hasOnlyExpired(Objects.requireNonNull(generation.ready()), point.revision())) {
       shared.archive.markExpiredOnly(point);
@@ -173,13 +176,13 @@ final class GenerationWriter {
     }
     Instant read = timeAfter(before.point); // The time is read before disk I/O, which may stall.
     int number = before.point.number() + 1;
-    TempFile file = TempFile.openShortLived(shared.config.folder());
+    TempFile file = TempFile.openShortLived(shared.config.directory());
     try {
       OutputStream out = shared.archive.encode(generation.name(), number, file.appending());
       Segments.Written written = Segments.write(log, before.head, first, out);
       Head head = written.head();
       Instant time = head.equals(first.head()) ? read : timeAfter(before.point);
-      Point point = new Point(generation, number, head.revision(), time, 0);
+      RestorePoint point = new RestorePoint(generation, number, head.revision(), time, 0);
       spooled = new Spooled(file, new Archived(point, head, before.bytes + written.bytes()), began);
       holdAt(head);
     } catch (IOException | LogException | RuntimeException e) {
@@ -192,7 +195,7 @@ final class GenerationWriter {
    * Returns the timestamp for the next point. Timestamps within a generation always increase, even
    * if the clock is set back.
    */
-  private Instant timeAfter(Point before) {
+  private Instant timeAfter(RestorePoint before) {
     return Instant.ofEpochMilli(
         Math.max(shared.clocks.now().toEpochMilli(), before.time().toEpochMilli() + 1));
   }
@@ -240,12 +243,12 @@ final class GenerationWriter {
    * @throws ArchiveException if an object is missing or its size has changed
    */
   void checkStored() throws IOException {
-    Chain chain = Chain.through(shared.archive, archived.point);
+    RestoreChain chain = RestoreChain.through(shared.archive, archived.point);
     String gap = chain.gap();
     if (gap != null) {
       throw new ArchiveException(gap);
     }
-    if (chain.points().stream().mapToLong(Point::bytes).sum() != storedBytes) {
+    if (chain.points().stream().mapToLong(RestorePoint::bytes).sum() != storedBytes) {
       throw new ArchiveException(
           "an object of generation " + generation.name() + " has changed in size");
     }
@@ -256,14 +259,14 @@ final class GenerationWriter {
    * accept segments until it is replaced.
    */
   void requestReplacement() {
-    doubted = true;
+    replacementRequested = true;
   }
 
   /**
    * Closes a generation that is unreliable. Every write since the generation started may be missing
    * from the archive.
    */
-  void lose() {
+  void abandon() {
     end();
     shared.status.setArchivedAt(beganMillis);
   }
@@ -276,12 +279,12 @@ final class GenerationWriter {
   boolean isFull() {
     Archived end = archived;
     Instant now = shared.clocks.now();
-    return doubted
+    return replacementRequested
         || end.point.number() >= SEGMENTS_MAX
         || end.bytes >= Math.max(BYTES_MIN, shared.store.bytesInUse())
         || shared.clocks.since(beganMillis).compareTo(AGE_MAX) >= 0
-        || !now.isBefore(generation.began().plus(AGE_MAX))
-        || now.plus(Point.SKEW_MAX).isBefore(end.point.time());
+        || !now.isBefore(generation.snapshotTime().plus(AGE_MAX))
+        || now.plus(RestorePoint.SKEW_MAX).isBefore(end.point.time());
   }
 
   /** Lets pruning resume within seconds, whether or not a segment has been written by then. */

@@ -118,9 +118,9 @@ final class Heartbeat {
    * Uploads a heartbeat. The object {@code alive} is always tried first, because earlier versions
    * of Rowan read only that object.
    */
-  private void put(Pulse pulse) throws IOException {
+  private void put(Pulse heartbeat) throws IOException {
     try {
-      archive.put(pulse);
+      archive.put(heartbeat);
     } catch (BucketException e) {
       numbered |= !e.isTemporary();
       if (!numbered) {
@@ -128,7 +128,7 @@ final class Heartbeat {
       }
     }
     if (numbered) {
-      archive.putNumbered(pulse, claim);
+      archive.putNumbered(heartbeat, claim);
     }
   }
 }

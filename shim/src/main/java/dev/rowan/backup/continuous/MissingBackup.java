@@ -61,8 +61,9 @@ public final class MissingBackup {
    * any other member waits until it becomes the leader.
    */
   private void end() {
-    if (!forget()) {
-      PacedJob.Step retry = () -> store.leadership().leads() && forget() ? null : RETRY_AFTER;
+    if (!clearArchiveUrl()) {
+      PacedJob.Step retry =
+          () -> store.leadership().isLeader() && clearArchiveUrl() ? null : RETRY_AFTER;
       store.scheduler().repeat(retry);
     }
   }
@@ -71,7 +72,7 @@ public final class MissingBackup {
    * Tries to clear the store's record of its archive, and returns whether that succeeded. This
    * method blocks.
    */
-  private boolean forget() {
+  private boolean clearArchiveUrl() {
     try {
       ArchiveNote note = ArchiveNotes.read(store.backup()).note();
       if (!note.getUrl().isEmpty()) {

@@ -14,28 +14,28 @@ import java.util.function.BooleanSupplier;
  * The role of this process in its store.
  *
  * @param shared whether other instances or members also serve the store
- * @param place identifies the file of an unshared store until the host reboots; otherwise 0. Only
+ * @param fileId identifies the file of an unshared store until the host reboots; otherwise 0. Only
  *     one process can serve a file, so an earlier writer with the same value must have exited
  * @param forced whether the operator has chosen to continue without the writes that the store is
  *     missing
  */
-record WriterRole(BooleanSupplier leads, boolean shared, long place, boolean forced) {
-  WriterRole(BooleanSupplier leads, boolean shared, long place) {
-    this(leads, shared, place, false);
+record WriterRole(BooleanSupplier leads, boolean shared, long fileId, boolean forced) {
+  WriterRole(BooleanSupplier leads, boolean shared, long fileId) {
+    this(leads, shared, fileId, false);
   }
 
   static WriterRole of(Store store, Endpoint endpoint, boolean forced) {
     boolean shared = store.isShared();
-    long place = !shared && endpoint instanceof Endpoint.Sqlite(Path file) ? place(file) : 0;
-    return new WriterRole(store.leadership()::leads, shared, place, forced);
+    long fileId = !shared && endpoint instanceof Endpoint.Sqlite(Path file) ? fileId(file) : 0;
+    return new WriterRole(store.leadership()::isLeader, shared, fileId, forced);
   }
 
-  private static long place(Path file) {
+  private static long fileId(Path file) {
     try {
-      String place =
+      String fileId =
           Files.readString(Path.of("/proc/sys/kernel/random/boot_id"))
               + Files.readAttributes(file, BasicFileAttributes.class).fileKey();
-      return Hashing.sha256().hashString(place, StandardCharsets.UTF_8).asLong();
+      return Hashing.sha256().hashString(fileId, StandardCharsets.UTF_8).asLong();
     } catch (IOException e) {
       return 0;
     }

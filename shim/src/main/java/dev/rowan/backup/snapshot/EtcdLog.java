@@ -39,7 +39,7 @@ final class EtcdLog {
    * How many bytes of each record are read. This covers the fields before an entry's data, and the
    * first fields of the data itself.
    */
-  private static final int BEGINNING = 96;
+  private static final int RECORD_PREFIX_BYTES = 96;
 
   private static final int LENGTH_BITS = 56;
   private static final int PADDING_MASK = 7;
@@ -49,19 +49,19 @@ final class EtcdLog {
   private EtcdLog() {}
 
   /** Returns whether a directory contains write-ahead log files. */
-  static boolean isAt(Path folder) throws IOException {
-    if (Files.notExists(folder)) {
+  static boolean isAt(Path directory) throws IOException {
+    if (Files.notExists(directory)) {
       return false;
     }
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, FILES)) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, FILES)) {
       return files.iterator().hasNext();
     }
   }
 
   /** Returns the index of the last entry that may have changed the store, or 0 if there is none. */
-  static long lastChange(Path folder) throws IOException {
+  static long lastChange(Path directory) throws IOException {
     long last = 0;
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, FILES)) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, FILES)) {
       for (Path file : files) {
         try (FileChannel channel = FileChannel.open(file)) {
           last = Math.max(last, lastChange(channel));
@@ -76,9 +76,9 @@ final class EtcdLog {
     var _ =
         forEach(
             file,
-            BEGINNING,
+            RECORD_PREFIX_BYTES,
             record -> {
-              last[0] = Math.max(last[0], change(CodedInputStream.newInstance(record)));
+              last[0] = Math.max(last[0], changeIndex(CodedInputStream.newInstance(record)));
               return true;
             });
     return last[0];
@@ -121,13 +121,14 @@ final class EtcdLog {
    * Returns the index of the record's entry if that entry may have changed the store, and 0
    * otherwise.
    */
-  private static long change(CodedInputStream record) throws IOException {
+  private static long changeIndex(CodedInputStream record) throws IOException {
     long[] numbers = new long[CONTENT];
-    if (!reachesContent(record, numbers, CONTENT) || numbers[1] != ENTRY) {
+    if (!skipToContent(record, numbers, CONTENT) || numbers[1] != ENTRY) {
       return 0;
     }
     long[] entry = new long[DATA];
-    boolean changes = reachesContent(record, entry, DATA) && entry[1] == NORMAL && isOfKeys(record);
+    boolean changes =
+        skipToContent(record, entry, DATA) && entry[1] == NORMAL && isV3Request(record);
     return changes ? entry[3] : 0;
   }
 
@@ -138,7 +139,7 @@ final class EtcdLog {
    * @return whether the message has content; if so, the stream is positioned at the content's first
    *     byte
    */
-  private static boolean reachesContent(CodedInputStream message, long[] numbers, int content)
+  private static boolean skipToContent(CodedInputStream message, long[] numbers, int content)
       throws IOException {
     while (!message.isAtEnd()) {
       int tag = message.readTag();
@@ -159,7 +160,7 @@ final class EtcdLog {
    * excluded, because etcd 3.4 logs such requests at every startup without recording them as
    * applied.
    */
-  private static boolean isOfKeys(CodedInputStream request) throws IOException {
+  private static boolean isV3Request(CodedInputStream request) throws IOException {
     int tag = request.readTag();
     if (tag == (1 << 3 | WireFormat.WIRETYPE_VARINT)) {
       var _ = request.readRawVarint64();

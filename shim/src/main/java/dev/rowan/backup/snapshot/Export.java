@@ -55,9 +55,9 @@ public final class Export {
    */
   public static Report write(Endpoint from, Path file, @Nullable Moment at, Progress progress)
       throws CommandException {
-    Path folder = folderOfNew(file);
+    Path directory = directoryOfNew(file);
     try (StoppedStore store =
-        at == null ? StoppedStore.open(from, folder) : StoppedStore.openPast(from)) {
+        at == null ? StoppedStore.open(from, directory) : StoppedStore.openPast(from)) {
       RevisionLog log = store.log();
       HistoryImage image = at == null ? null : HistoryImage.of(log, at);
       StoreView view = image == null ? HistoryStore.view(log) : image.view();
@@ -70,7 +70,7 @@ public final class Export {
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
-      throw new CommandException(HistoryRejection.textOf(e), e);
+      throw new CommandException(HistoryRejection.messageOf(e), e);
     }
   }
 
@@ -89,12 +89,12 @@ public final class Export {
   public record Content(long clusterId, long bytes, @Nullable StoreView view, Scan scan) {}
 
   /** Checks that a file doesn't exist yet, and returns its parent directory. */
-  public static Path folderOfNew(Path file) throws CommandException {
-    Path folder = file.toAbsolutePath().getParent();
-    if (folder == null || Files.exists(file)) {
-      throw alreadyThere(file, null);
+  public static Path directoryOfNew(Path file) throws CommandException {
+    Path directory = file.toAbsolutePath().getParent();
+    if (directory == null || Files.exists(file)) {
+      throw alreadyExists(file, null);
     }
-    return folder;
+    return directory;
   }
 
   /**
@@ -104,16 +104,16 @@ public final class Export {
    */
   public static long write(Content content, Path file, Consumer<LogRow> written)
       throws CommandException {
-    Path folder = folderOfNew(file);
-    try (TempFile temp = TempFile.open(folder, 2 * content.bytes())) {
+    Path directory = directoryOfNew(file);
+    try (TempFile temp = TempFile.open(directory, 2 * content.bytes())) {
       long cluster = content.clusterId();
       Identity identity = Identity.of(cluster, Identity.memberId(cluster, "default"), TERM);
       SnapshotFile snapshot = new SnapshotFile(temp, content.view(), identity);
       content.scan().run(new ObservedScan(snapshot, _ -> {}, written));
       snapshot.finish();
-      return copyTo(temp.channel(), folder, file);
+      return copyTo(temp.channel(), directory, file);
     } catch (FileAlreadyExistsException e) {
-      throw alreadyThere(file, e);
+      throw alreadyExists(file, e);
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
@@ -123,7 +123,7 @@ public final class Export {
     }
   }
 
-  private static CommandException alreadyThere(Path file, @Nullable Exception why) {
+  private static CommandException alreadyExists(Path file, @Nullable Exception why) {
     return new CommandException(file + " already exists: specify a new file", why);
   }
 
@@ -131,9 +131,9 @@ public final class Export {
    * Copies the temporary file into the target directory, verifies the copy, and then gives the copy
    * its final name.
    */
-  private static long copyTo(FileChannel spooled, Path folder, Path file)
+  private static long copyTo(FileChannel spooled, Path directory, Path file)
       throws IOException, CommandException {
-    Path part = Files.createTempFile(folder, "rowan-export-", ".part");
+    Path part = Files.createTempFile(directory, "rowan-export-", ".part");
     try {
       try (FileChannel out =
           FileChannel.open(part, StandardOpenOption.READ, StandardOpenOption.WRITE)) {

@@ -42,7 +42,7 @@ public final class Restore {
         from,
         progress,
         target.toString(),
-        target.spoolFolder(),
+        target.spoolDirectory(),
         (_, _) -> RestoreTarget.open(target));
   }
 
@@ -58,7 +58,7 @@ public final class Restore {
         from,
         progress,
         target.file().toString(),
-        new Endpoint.Sqlite(target.file()).spoolFolder(),
+        new Endpoint.Sqlite(target.file()).spoolDirectory(),
         (content, bytes) -> {
           RestoreTarget.checkNew(target);
           return RestoreTarget.open(target, Checksum.token(content, bytes) + from.bumpRevision());
@@ -69,10 +69,10 @@ public final class Restore {
   public static RestoreReport restore(RestoredEtcd from, SeededMember target)
       throws CommandException {
     return restore(
-        new RestoreSource(from.folder(), false, 0),
+        new RestoreSource(from.directory(), false, 0),
         Progress.IGNORED,
         target.file().toString(),
-        from.folder(),
+        from.directory(),
         (_, _) -> {
           RestoreTarget.checkNew(target);
           return RestoreTarget.open(target, from.token());
@@ -83,27 +83,27 @@ public final class Restore {
    * Opens the target store. Called once the file has been recognized as a snapshot of the given
    * size.
    */
-  private interface Opening {
+  private interface TargetOpener {
     RestoreTarget open(FileChannel content, long bytes)
         throws IOException, LogException, CommandException;
   }
 
   private static RestoreReport restore(
-      RestoreSource from, Progress progress, String target, Path spool, Opening opening)
+      RestoreSource from, Progress progress, String target, Path spool, TargetOpener opening)
       throws CommandException {
     try {
-      boolean folder = Files.isDirectory(from.path());
-      Path file = folder ? EtcdFolder.store(from.path(), from.walDir()) : from.path();
+      boolean directory = Files.isDirectory(from.path());
+      Path file = directory ? EtcdDataDirectory.store(from.path(), from.walDir()) : from.path();
       FileTime written = Files.getLastModifiedTime(file);
       try (TempFile unpacked =
               ZippedSnapshot.isAt(file) ? ZippedSnapshot.unpack(file, spool) : null;
           FileChannel plain = unpacked == null ? FileChannel.open(file) : null) {
         FileChannel content = unpacked == null ? requireNonNull(plain) : unpacked.channel();
-        long bytes = Checksum.check(content, file.toString(), folder || from.skipHashCheck());
+        long bytes = Checksum.check(content, file.toString(), directory || from.skipHashCheck());
         Source source = new Source(content, bytes, progress);
-        source.lastCheck = () -> checkSame(file, written);
+        source.lastCheck = () -> checkUnmodified(file, written);
         source.bumpRevision = from.bumpRevision();
-        source.etcd = folder ? from.path().toAbsolutePath() : null;
+        source.etcd = directory ? from.path().toAbsolutePath() : null;
         return restore(source, target, opening);
       }
     } catch (NoSuchFileException e) {
@@ -117,7 +117,8 @@ public final class Restore {
    * Fails if the file was modified during the restore. An etcd server in another container may be
    * using the file, and its lock would not be visible to this process.
    */
-  private static void checkSame(Path file, FileTime written) throws IOException, CommandException {
+  private static void checkUnmodified(Path file, FileTime written)
+      throws IOException, CommandException {
     if (!Files.getLastModifiedTime(file).equals(written)) {
       throw new CommandException(
           file + " was modified while it was being read: stop the etcd server that uses it");
@@ -199,7 +200,7 @@ public final class Restore {
     }
   }
 
-  private static RestoreReport restore(Source source, String name, Opening opening)
+  private static RestoreReport restore(Source source, String name, TargetOpener opening)
       throws IOException, CommandException {
     try (RestoreTarget target = opening.open(source.content, source.bytes)) {
       return fill(target, source);
@@ -226,8 +227,8 @@ public final class Restore {
     long revision = bumped(history.revision(), source.bumpRevision);
     Path etcd = source.etcd;
     if (etcd != null) {
-      String place = etcd.toString();
-      target.add(new Origin(Origin.Program.ETCD, history.revision(), revision, place).row());
+      String sourcePath = etcd.toString();
+      target.add(new Origin(Origin.Program.ETCD, history.revision(), revision, sourcePath).row());
     }
     RestoreReport report =
         target.finish(revision, source.bumpRevision > 0 ? revision : compactRevision);

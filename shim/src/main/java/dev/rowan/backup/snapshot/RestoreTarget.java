@@ -1,7 +1,7 @@
 package dev.rowan.backup.snapshot;
 
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.DatabaseLog;
-import dev.rowan.dialects.Filling;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class RestoreTarget implements AutoCloseable {
   private final String name;
   private final @Nullable RevisionLog log;
-  private final Filling filling;
-  private final Batching batching;
-  private final ContentChecksum given = new ContentChecksum();
+  private final BulkLoad bulkLoad;
+  private final RowBatcher batching;
+  private final ContentChecksum expected = new ContentChecksum();
   private OversizedKeys oversized =
       new OversizedKeys(StoreConfig.DEFAULTS.limits().requestBytesMax());
 
@@ -39,17 +39,17 @@ public final class RestoreTarget implements AutoCloseable {
    * @param name the name of the store, for use in messages
    * @param log used to read the store back; null if only the store's server can read it
    */
-  RestoreTarget(String name, Filling filling, @Nullable RevisionLog log) {
-    this(name, filling, log, null);
+  RestoreTarget(String name, BulkLoad bulkLoad, @Nullable RevisionLog log) {
+    this(name, bulkLoad, log, null);
   }
 
   private RestoreTarget(
-      String name, Filling filling, @Nullable RevisionLog log, @Nullable ImportHash hashing) {
+      String name, BulkLoad bulkLoad, @Nullable RevisionLog log, @Nullable ImportHash hashing) {
     this.name = name;
     this.log = log;
-    this.filling = filling;
+    this.bulkLoad = bulkLoad;
     this.hashing = hashing;
-    batching = new Batching(filling);
+    batching = new RowBatcher(bulkLoad);
   }
 
   /**
@@ -68,15 +68,15 @@ public final class RestoreTarget implements AutoCloseable {
    *     each other
    */
   public static RestoreTarget open(SeededMember member, long state) throws LogException {
-    Filling filling = member.fill(Math.max(1, state & Long.MAX_VALUE));
-    return new RestoreTarget(member.file().toString(), filling, null);
+    BulkLoad bulkLoad = member.fill(Math.max(1, state & Long.MAX_VALUE));
+    return new RestoreTarget(member.file().toString(), bulkLoad, null);
   }
 
   /** Fails if the member's directory already exists. */
   public static void checkNew(SeededMember member) throws CommandException {
-    if (Files.exists(member.folder())) {
+    if (Files.exists(member.directory())) {
       throw new CommandException(
-          member.folder()
+          member.directory()
               + " belongs to a member that has already run or been restored: delete its "
               + "data directory, or specify another. If the directory belongs to another "
               + "program, specify another data directory");
@@ -92,7 +92,7 @@ public final class RestoreTarget implements AutoCloseable {
       throws LogException {
     DatabaseLog log = endpoint.open(false);
     try {
-      return new RestoreTarget(endpoint.toString(), log.fill(), log, hashing);
+      return new RestoreTarget(endpoint.toString(), log.beginBulkLoad(), log, hashing);
     } catch (LogException e) {
       log.close();
       throw e;
@@ -123,7 +123,7 @@ public final class RestoreTarget implements AutoCloseable {
 
   /** Adds a row. Rows must be added in ascending ID order. */
   public void add(LogRow row) throws LogException {
-    given.row(row);
+    expected.row(row);
     oversized.add(row);
     if (hashing != null) {
       hashing.add(row);
@@ -133,7 +133,7 @@ public final class RestoreTarget implements AutoCloseable {
 
   /** Adds a meta row. Each combination of bucket and ID may be added only once. */
   public void add(MetaRow row) throws LogException {
-    given.meta(row);
+    expected.meta(row);
     batching.add(row);
   }
 
@@ -148,13 +148,13 @@ public final class RestoreTarget implements AutoCloseable {
   public RestoreReport finish(long revision, long compactRevision)
       throws LogException, CommandException {
     batching.flush();
-    Head head = filling.finish(revision, compactRevision, Math.max(0, compactRevision));
+    Head head = bulkLoad.finish(revision, compactRevision, Math.max(0, compactRevision));
     if (log != null) {
       // Close the bulk load first, because the comparison may need its connection.
-      filling.close();
+      bulkLoad.close();
     }
     KvHash hash = log == null ? null : compare(log, head);
-    return new RestoreReport(name, head, given.rows(), given.meta(), hash, oversized.names());
+    return new RestoreReport(name, head, expected.rows(), expected.meta(), hash, oversized.names());
   }
 
   /**
@@ -165,12 +165,12 @@ public final class RestoreTarget implements AutoCloseable {
     ContentChecksum found = new ContentChecksum();
     if (hashing == null) {
       scan(written, found);
-      check(found.same(given), found);
+      check(found.same(expected), found);
       return null;
     }
     hashing.finish(head);
-    scan(written, new Both(found, hashing));
-    check(found.same(given) && hashing.hash().isPresent(), found);
+    scan(written, new TeeVisitor(found, hashing));
+    check(found.same(expected) && hashing.hash().isPresent(), found);
     return hashing.hash().orElseThrow();
   }
 
@@ -195,14 +195,14 @@ public final class RestoreTarget implements AutoCloseable {
               + " does not contain what was written into it: "
               + found
               + ", instead of "
-              + given
+              + expected
               + ". Either another process changed it concurrently, or it is damaged: delete"
               + " the store, and start again");
     }
   }
 
   /** Forwards one scan to two visitors. */
-  private record Both(LogScans.ScanVisitor first, LogScans.ScanVisitor second)
+  private record TeeVisitor(LogScans.ScanVisitor first, LogScans.ScanVisitor second)
       implements LogScans.ScanVisitor {
     @Override
     public boolean head(Head head) {
@@ -225,7 +225,7 @@ public final class RestoreTarget implements AutoCloseable {
   /** Rolls back unless {@link #finish} has committed. */
   @Override
   public void close() {
-    filling.close();
+    bulkLoad.close();
     if (log != null) {
       log.close();
     }

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param memberId the member for which the directory was restored
  */
-public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
+public record RestoredEtcd(Path directory, long memberId, List<Member> members) {
 
   private static final Logger LOG = LoggerFactory.getLogger(RestoredEtcd.class);
 
@@ -62,8 +62,8 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
    * Returns whether a directory contains the term 1 snapshot that a restore leaves behind. This
    * check doesn't open any file.
    */
-  public static boolean mayBeAt(Path folder) {
-    String[] names = folder.resolve(EtcdFolder.STORE).resolveSibling("").toFile().list();
+  public static boolean mayBeAt(Path directory) {
+    String[] names = directory.resolve(EtcdDataDirectory.STORE).resolveSibling("").toFile().list();
     return names != null
         && Stream.of(names).anyMatch(name -> name.startsWith("%016x-".formatted(1)));
   }
@@ -72,22 +72,22 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
    * Reads a freshly restored directory. Returns null for any other directory, including an
    * unreadable one.
    */
-  public static @Nullable RestoredEtcd at(Path folder) {
-    Path log = folder.resolve(EtcdFolder.LOG).resolve(FIRST_LOG);
+  public static @Nullable RestoredEtcd at(Path directory) {
+    Path log = directory.resolve(EtcdDataDirectory.LOG).resolve(FIRST_LOG);
     if (!Files.isReadable(log)) {
       return null;
     }
-    Reading reading = new Reading();
+    MemberCollector reading = new MemberCollector();
     try (FileChannel file = FileChannel.open(log)) {
       boolean onlyMembers = EtcdLog.forEach(file, RECORD_BYTES_MAX, reading);
       int count = reading.members.size();
-      Path store = folder.resolve(EtcdFolder.STORE);
+      Path store = directory.resolve(EtcdDataDirectory.STORE);
       boolean restored =
           onlyMembers
               && Files.exists(store.resolveSibling("%016x-%016x.snap".formatted(1, count)))
-              && EtcdFolder.applied(store) == count;
+              && EtcdDataDirectory.appliedIndex(store) == count;
       return restored
-          ? new RestoredEtcd(folder, reading.memberId, List.copyOf(reading.members))
+          ? new RestoredEtcd(directory, reading.memberId, List.copyOf(reading.members))
           : null;
     } catch (IOException | JsonParseException | IllegalStateException e) {
       LOG.debug("the etcd data directory is not a freshly restored one", e);
@@ -96,7 +96,7 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
   }
 
   /** Collects the members from the log, and stops at the first entry of any other kind. */
-  private static final class Reading implements EtcdLog.Visitor {
+  private static final class MemberCollector implements EtcdLog.Visitor {
     private final List<Member> members = new ArrayList<>();
     private long memberId;
 
@@ -150,7 +150,7 @@ public record RestoredEtcd(Path folder, long memberId, List<Member> members) {
           sha256.update(key.asReadOnlyByteBuffer());
           sha256.update(value.asReadOnlyByteBuffer());
         };
-    try (BoltReader reader = EtcdFolder.open(folder)) {
+    try (BoltReader reader = EtcdDataDirectory.open(directory)) {
       reader.forEach(EtcdBuckets.KEY, hashing);
       for (SnapshotBucket kept : SnapshotBucket.values()) {
         reader.forEach(kept.bucket, hashing);

@@ -43,49 +43,49 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
 
   @Override
   public void entry(ByteString key, ByteString value) throws DamagedException, LogException {
-    RevisionKey place = RevisionKey.parse(key);
-    checkRange(place);
-    checkOrder(place.revision());
-    KeyValue kv = keyValue(place, value);
-    if (kv.getKey().isEmpty() && place.revision() <= compactRevision) {
+    RevisionKey revisionKey = RevisionKey.parse(key);
+    checkRange(revisionKey);
+    checkOrder(revisionKey.revision());
+    KeyValue kv = keyValue(revisionKey, value);
+    if (kv.getKey().isEmpty() && revisionKey.revision() <= compactRevision) {
       // etcd's tool adds rows with an empty key to raise the revision (--bump-revision). They
       // aren't real keys.
       rowsLeftOut = true;
       return;
     }
-    check(place, kv);
-    long id = RowId.of(place.revision(), (int) place.sub());
+    check(revisionKey, kv);
+    long id = RowId.of(revisionKey.revision(), (int) revisionKey.sub());
     if (id <= newestId) {
-      throw damaged(place, "appears twice");
+      throw damaged(revisionKey, "appears twice");
     }
     newestId = id;
 
-    target.add(row(id, place, kv));
+    target.add(row(id, revisionKey, kv));
   }
 
-  private static LogRow row(long id, RevisionKey place, KeyValue kv) {
-    if (place.deletion()) {
+  private static LogRow row(long id, RevisionKey revisionKey, KeyValue kv) {
+    if (revisionKey.deletion()) {
       return new LogRow(id, kv.getKey(), ByteString.EMPTY, 0, 0, 0);
     }
     return new LogRow(
         id, kv.getKey(), kv.getValue(), kv.getCreateRevision(), kv.getVersion(), kv.getLease());
   }
 
-  private static void checkRange(RevisionKey place) throws DamagedException {
-    if (place.revision() < 1 || place.sub() < 0) {
-      throw damaged(place, "is negative");
+  private static void checkRange(RevisionKey revisionKey) throws DamagedException {
+    if (revisionKey.revision() < 1 || revisionKey.sub() < 0) {
+      throw damaged(revisionKey, "is negative");
     }
-    if (place.revision() > RowId.REVISION_MAX) {
+    if (revisionKey.revision() > RowId.REVISION_MAX) {
       throw new DamagedException(
           "it has revision "
-              + place.revision()
+              + revisionKey.revision()
               + "; the highest revision that Rowan supports is "
               + RowId.REVISION_MAX);
     }
-    if (place.sub() > RowId.SUB_MAX) {
+    if (revisionKey.sub() > RowId.SUB_MAX) {
       throw new DamagedException(
           "its revision "
-              + place.revision()
+              + revisionKey.revision()
               + " changes more than "
               + (RowId.SUB_MAX + 1)
               + " keys, which is more than Rowan supports");
@@ -103,27 +103,34 @@ final class RestoredHistory implements BoltReader.Visitor<LogException> {
     newestRevision = Math.max(newestRevision, revision);
   }
 
-  private static KeyValue keyValue(RevisionKey place, ByteString value) throws DamagedException {
+  private static KeyValue keyValue(RevisionKey revisionKey, ByteString value)
+      throws DamagedException {
     try {
       return KeyValue.parseFrom(value);
     } catch (InvalidProtocolBufferException e) {
-      throw damaged(place, "cannot be read");
+      throw damaged(revisionKey, "cannot be read");
     }
   }
 
-  private static void check(RevisionKey place, KeyValue kv) throws DamagedException {
+  private static void check(RevisionKey revisionKey, KeyValue kv) throws DamagedException {
     if (kv.getKey().isEmpty()) {
-      throw damaged(place, "has no key");
+      throw damaged(revisionKey, "has no key");
     }
-    boolean created = kv.getCreateRevision() >= 1 && kv.getCreateRevision() <= place.revision();
-    boolean put = kv.getModRevision() == place.revision() && created && kv.getVersion() >= 1;
-    if (!place.deletion() && !put) {
-      throw damaged(place, "belongs to another revision");
+    boolean created =
+        kv.getCreateRevision() >= 1 && kv.getCreateRevision() <= revisionKey.revision();
+    boolean put = kv.getModRevision() == revisionKey.revision() && created && kv.getVersion() >= 1;
+    if (!revisionKey.deletion() && !put) {
+      throw damaged(revisionKey, "belongs to another revision");
     }
   }
 
-  private static DamagedException damaged(RevisionKey place, String what) {
+  private static DamagedException damaged(RevisionKey revisionKey, String what) {
     return new DamagedException(
-        "it is damaged: the change at " + place.revision() + "/" + place.sub() + " " + what);
+        "it is damaged: the change at "
+            + revisionKey.revision()
+            + "/"
+            + revisionKey.sub()
+            + " "
+            + what);
   }
 }

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  */
 record RevisionKey(long revision, long sub, boolean deletion) {
   private static final int BYTES = 2 * Long.BYTES + 1;
-  private static final byte BETWEEN = '_';
+  private static final byte SEPARATOR = '_';
   private static final byte DELETION = 't';
 
   static RevisionKey of(long id, boolean deletion) {
@@ -27,7 +27,7 @@ record RevisionKey(long revision, long sub, boolean deletion) {
   static RevisionKey parse(ByteString key) throws DamagedException {
     boolean deletion = key.size() == BYTES + 1 && key.byteAt(BYTES) == DELETION;
     boolean whole = key.size() == BYTES || deletion;
-    if (!whole || key.byteAt(Long.BYTES) != BETWEEN) {
+    if (!whole || key.byteAt(Long.BYTES) != SEPARATOR) {
       throw new DamagedException(
           "it is damaged: the key bucket contains a key that is not a revision");
     }
@@ -38,7 +38,7 @@ record RevisionKey(long revision, long sub, boolean deletion) {
 
   ByteString encode() {
     ByteBuffer bytes = ByteBuffer.allocate(deletion ? BYTES + 1 : BYTES);
-    bytes.putLong(revision).put(BETWEEN).putLong(sub);
+    bytes.putLong(revision).put(SEPARATOR).putLong(sub);
     if (deletion) {
       bytes.put(DELETION);
     }

@@ -68,11 +68,11 @@ public enum SnapshotBucket {
   };
 
   /** Parses a protobuf message. */
-  private interface Reading {
+  private interface MessageParser {
     Object read() throws InvalidProtocolBufferException;
   }
 
-  private static void check(String what, Reading reading) throws DamagedException {
+  private static void check(String what, MessageParser reading) throws DamagedException {
     try {
       var _ = reading.read();
     } catch (InvalidProtocolBufferException e) {

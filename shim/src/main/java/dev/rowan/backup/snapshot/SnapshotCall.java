@@ -62,7 +62,7 @@ final class SnapshotCall {
   }
 
   /** Sets the deadline by which the client must have received the given number of bytes. */
-  void startTimeFor(long bytes) {
+  void setDeadlineFor(long bytes) {
     Duration time = STALL_MAX.plusSeconds(bytes / BYTES_PER_SECOND_MIN);
     deadlineNanos = nanoTime.getAsLong() + time.toNanos();
   }
@@ -71,7 +71,7 @@ final class SnapshotCall {
    * Waits until the client is ready for more data. Returns false if the client has cancelled the
    * call or is too slow.
    */
-  boolean awaitRoom() throws InterruptedException {
+  boolean awaitReady() throws InterruptedException {
     long left = deadlineNanos - nanoTime.getAsLong();
     if (left <= 0) {
       return false;

@@ -2,7 +2,7 @@ package dev.rowan.backup.snapshot;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
@@ -169,8 +169,8 @@ public final class SnapshotDelta {
    *
    * @param more additional meta rows to store with them
    */
-  public void write(Filling filling, List<MetaRow> more) throws LogException {
-    var target = new Writer(new Batching(filling));
+  public void write(BulkLoad bulkLoad, List<MetaRow> more) throws LogException {
+    var target = new Writer(new RowBatcher(bulkLoad));
     try {
       BoltReader file = BoltReader.of(content, bytes);
       file.forEach(EtcdBuckets.KEY, new RestoredHistory(compactRevision, target::add));
@@ -187,18 +187,18 @@ public final class SnapshotDelta {
       target.batching.add(row);
     }
     target.batching.flush();
-    var _ = filling.finish(revision, compactRevision, compactRevision);
+    var _ = bulkLoad.finish(revision, compactRevision, compactRevision);
   }
 
   /**
    * Writes the snapshot rows that are newer than the mirror's revision, merged with the deletions.
    */
   private final class Writer {
-    private final Batching batching;
+    private final RowBatcher batching;
     private final Iterator<ByteString> deletions = deleted.iterator();
     private long nextId = RowId.first(afterRevision + 1);
 
-    Writer(Batching batching) {
+    Writer(RowBatcher batching) {
       this.batching = batching;
     }
 

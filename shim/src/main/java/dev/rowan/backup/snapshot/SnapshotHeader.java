@@ -27,12 +27,12 @@ record SnapshotHeader(long compactRevision) {
       throw new CommandException(
           "it is not an etcd store: the key bucket or the meta bucket is missing");
     }
-    Reading reading = new Reading();
+    HeaderVisitor reading = new HeaderVisitor();
     file.forEach(EtcdBuckets.META, reading);
     return new SnapshotHeader(reading.compactRevision);
   }
 
-  private static final class Reading implements BoltReader.Visitor<CommandException> {
+  private static final class HeaderVisitor implements BoltReader.Visitor<CommandException> {
     private long compactRevision = -1;
 
     /**

@@ -42,16 +42,16 @@ public final class Snapshots {
   private static final Duration HOLD_MAX = Duration.ofHours(1);
 
   private final Store store;
-  private final Path folder;
+  private final Path directory;
 
   /**
    * Creates the sender.
    *
-   * @param folder the directory for the temporary files, each of which is as large as the store
+   * @param directory the directory for the temporary files, each of which is as large as the store
    */
-  public Snapshots(Store store, Path folder) {
+  public Snapshots(Store store, Path directory) {
     this.store = store;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /** Streams a snapshot of the store to a client (M-6). */
@@ -66,7 +66,7 @@ public final class Snapshots {
   }
 
   private void serve(SnapshotCall call) {
-    try (TempFile temp = TempFile.open(folder, store.bytesInUse())) {
+    try (TempFile temp = TempFile.open(directory, store.bytesInUse())) {
       write(store, temp, _ -> {});
       stream(call, temp.channel());
     } catch (InterruptedException e) {
@@ -85,8 +85,8 @@ public final class Snapshots {
       return;
     }
     log.atError().setCause(e).log("a snapshot failed");
-    boolean later = e instanceof LogException && !(e instanceof LogException.Corrupt);
-    call.fail((later ? EtcdError.TIMED_OUT : EtcdError.INTERNAL).exception());
+    boolean retryable = e instanceof LogException && !(e instanceof LogException.Corrupt);
+    call.fail((retryable ? EtcdError.TIMED_OUT : EtcdError.INTERNAL).exception());
   }
 
   /**
@@ -115,15 +115,15 @@ public final class Snapshots {
     MessageDigest sha256 = Digests.sha256();
     long total = file.size();
     long sent = 0;
-    call.startTimeFor(total);
-    while (sent < total && call.awaitRoom()) {
+    call.setDeadlineFor(total);
+    while (sent < total && call.awaitReady()) {
       byte[] blob = new byte[(int) Math.min(BLOB_BYTES, total - sent)];
       read(file, blob, sent);
       sha256.update(blob);
       sent += blob.length;
       call.send(response(total - sent, UnsafeByteOperations.unsafeWrap(blob)));
     }
-    if (sent < total || !call.awaitRoom()) {
+    if (sent < total || !call.awaitReady()) {
       log.atWarn()
           .addKeyValue("bytes", sent)
           .addKeyValue("of", total)

@@ -37,29 +37,29 @@ public final class TempFile implements AutoCloseable {
   private static final long SHORT_LIVED_BYTES = 256L << 20;
 
   /** The number of bytes that are freed in each step when the file is closed. */
-  private static final long FREED_BYTES = 32L << 20;
+  private static final long TRUNCATE_STEP_BYTES = 32L << 20;
 
   private final FileChannel channel;
   private final FileStore disk;
-  private final Path folder;
+  private final Path directory;
   private long written;
 
   /** The size up to which the file is not synced. */
   private long syncedFrom;
 
-  private TempFile(FileChannel channel, FileStore disk, Path folder) {
+  private TempFile(FileChannel channel, FileStore disk, Path directory) {
     this.channel = channel;
     this.disk = disk;
-    this.folder = folder;
+    this.directory = directory;
   }
 
   /** Thrown if the disk doesn't have enough space for the file. */
   static final class FullException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private FullException(Path folder, long free, long needed) {
+    private FullException(Path directory, long free, long needed) {
       super(
-          folder
+          directory
               + " has "
               + free
               + " bytes free; "
@@ -76,22 +76,22 @@ public final class TempFile implements AutoCloseable {
    * @param bytes the expected size
    * @throws FullException if the disk doesn't have enough space for a file of that size
    */
-  public static TempFile open(Path folder, long bytes) throws IOException {
-    FileStore disk = Files.getFileStore(folder);
-    check(disk, folder, bytes);
-    Path file = Files.createTempFile(folder, "rowan-snapshot-", ".tmp");
+  public static TempFile open(Path directory, long bytes) throws IOException {
+    FileStore disk = Files.getFileStore(directory);
+    check(disk, directory, bytes);
+    Path file = Files.createTempFile(directory, "rowan-snapshot-", ".tmp");
     try {
       FileChannel channel =
           FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
-      return new TempFile(channel, disk, folder);
+      return new TempFile(channel, disk, directory);
     } finally {
       Files.delete(file);
     }
   }
 
   /** Returns the directory if it exists, and otherwise its nearest existing ancestor. */
-  public static Path existing(Path folder) {
-    Path found = folder.toAbsolutePath();
+  public static Path nearestExistingDirectory(Path directory) {
+    Path found = directory.toAbsolutePath();
     while (!Files.isDirectory(found) && found.getParent() != null) {
       found = found.getParent();
     }
@@ -99,21 +99,21 @@ public final class TempFile implements AutoCloseable {
   }
 
   /** Opens a file that is usually closed within seconds. */
-  public static TempFile openShortLived(Path folder) throws IOException {
-    TempFile file = open(folder, 0);
+  public static TempFile openShortLived(Path directory) throws IOException {
+    TempFile file = open(directory, 0);
     file.syncedFrom = SHORT_LIVED_BYTES;
     return file;
   }
 
   /** Fails if the directory's disk doesn't have enough space for the given number of bytes. */
-  public static void checkSpace(Path folder, long bytes) throws IOException {
-    check(Files.getFileStore(folder), folder, bytes);
+  public static void checkSpace(Path directory, long bytes) throws IOException {
+    check(Files.getFileStore(directory), directory, bytes);
   }
 
-  private static void check(FileStore disk, Path folder, long bytes) throws IOException {
+  private static void check(FileStore disk, Path directory, long bytes) throws IOException {
     long free = disk.getUsableSpace();
     if (free - bytes < FREE_BYTES_MIN) {
-      throw new FullException(folder, free, bytes + FREE_BYTES_MIN);
+      throw new FullException(directory, free, bytes + FREE_BYTES_MIN);
     }
   }
 
@@ -163,7 +163,7 @@ public final class TempFile implements AutoCloseable {
     boolean due = written / UNSYNCED_BYTES != (written + bytes) / UNSYNCED_BYTES;
     written += bytes;
     if (due) {
-      check(disk, folder, 0);
+      check(disk, directory, 0);
       if (written > syncedFrom) {
         channel.force(false);
       }
@@ -177,7 +177,9 @@ public final class TempFile implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (channel) {
-      for (long size = channel.size() - FREED_BYTES; size > syncedFrom; size -= FREED_BYTES) {
+      for (long size = channel.size() - TRUNCATE_STEP_BYTES;
+          size > syncedFrom;
+          size -= TRUNCATE_STEP_BYTES) {
         channel.truncate(size);
         channel.force(false);
       }

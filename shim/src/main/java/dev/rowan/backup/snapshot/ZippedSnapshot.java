@@ -44,7 +44,7 @@ final class ZippedSnapshot {
             "%s is a ZIP archive with %d files: unpack it, and specify the snapshot file"
                 .formatted(file, files.size()));
       }
-      return unpack(zip, files.getFirst(), TempFile.existing(directory));
+      return unpack(zip, files.getFirst(), TempFile.nearestExistingDirectory(directory));
     } catch (ZipException | EOFException e) {
       throw new CommandException(
           file + " is a ZIP archive that is truncated or damaged: " + e.getMessage(), e);

@@ -38,10 +38,12 @@ public final class Copy {
   public static RestoreReport copy(
       Endpoint from, Endpoint to, @Nullable Moment at, Progress progress) throws CommandException {
     try (StoppedStore store =
-            at == null ? StoppedStore.open(from, from.spoolFolder()) : StoppedStore.openPast(from);
+            at == null
+                ? StoppedStore.open(from, from.spoolDirectory())
+                : StoppedStore.openPast(from);
         RestoreTarget target = RestoreTarget.open(to)) {
       RevisionLog source = store.log();
-      Reading reading = new Reading(target, progress);
+      CopyVisitor reading = new CopyVisitor(target, progress);
       if (at == null) {
         source.scan(Long.MAX_VALUE, reading);
       } else {
@@ -52,12 +54,12 @@ public final class Copy {
         throw new IllegalStateException("the scan did not report a head");
       }
       return target.finish(head.revision(), head.compactRevision());
-    } catch (Unwritten e) {
+    } catch (TargetWriteFailed e) {
       throw new CommandException(Restore.explain(e.why, to.toString()), e.why);
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     } catch (StatusRuntimeException e) {
-      throw new CommandException(HistoryRejection.textOf(e), e);
+      throw new CommandException(HistoryRejection.messageOf(e), e);
     }
   }
 
@@ -65,24 +67,24 @@ public final class Copy {
    * Thrown to abort the scan of the source when writing to the target fails. It is unchecked
    * because a scan visitor can't throw checked exceptions.
    */
-  private static final class Unwritten extends RuntimeException {
+  private static final class TargetWriteFailed extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     private final LogException why;
 
-    private Unwritten(LogException why) {
+    private TargetWriteFailed(LogException why) {
       super(why);
       this.why = why;
     }
   }
 
-  private static final class Reading implements LogScans.ScanVisitor {
+  private static final class CopyVisitor implements LogScans.ScanVisitor {
     private final RestoreTarget target;
     private final Progress progress;
     private @Nullable Head head;
     private long revision;
 
-    private Reading(RestoreTarget target, Progress progress) {
+    private CopyVisitor(RestoreTarget target, Progress progress) {
       this.target = target;
       this.progress = progress;
     }
@@ -117,7 +119,7 @@ public final class Copy {
     try {
       write.run();
     } catch (LogException e) {
-      throw new Unwritten(e);
+      throw new TargetWriteFailed(e);
     }
   }
 }

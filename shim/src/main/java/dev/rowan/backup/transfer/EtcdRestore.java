@@ -42,16 +42,17 @@ public final class EtcdRestore {
       throws StartException {
     Path file = store.file();
     LOG.atInfo()
-        .addKeyValue("etcd", restored.folder())
+        .addKeyValue("etcd", restored.directory())
         .log("importing a restored etcd data directory");
     try {
       RestoreReport report =
           member == null
               ? Restore.restore(
-                  new RestoreSource(restored.folder(), false, 0), store, Progress.IGNORED)
+                  new RestoreSource(restored.directory(), false, 0), store, Progress.IGNORED)
               : Restore.restore(
                   restored,
-                  new SeededMember(file, member.folder(), restored.memberId(), members(restored)));
+                  new SeededMember(
+                      file, member.directory(), restored.memberId(), members(restored)));
       mark(restored, file);
       LOG.atInfo()
           .addKeyValue("revision", report.head().revision())
@@ -59,7 +60,7 @@ public final class EtcdRestore {
               "imported a restored etcd data directory; its files are no longer used, and"
                   + " are left unchanged");
     } catch (CommandException | IllegalArgumentException e) {
-      throw new StartException("importing " + restored.folder() + ": " + e.getMessage(), e);
+      throw new StartException("importing " + restored.directory() + ": " + e.getMessage(), e);
     }
   }
 
@@ -80,7 +81,7 @@ public final class EtcdRestore {
   }
 
   private static Path markOf(RestoredEtcd restored) {
-    return restored.folder().resolve("member").resolve("imported-by-rowan");
+    return restored.directory().resolve("member").resolve("imported-by-rowan");
   }
 
   private static Path markOf(Path store) {

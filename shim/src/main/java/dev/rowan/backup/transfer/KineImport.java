@@ -39,33 +39,33 @@ public final class KineImport {
    * How long kine's table must stay unchanged to be considered idle. kube-apiserver's controllers
    * write every two seconds.
    */
-  private static final Duration QUIET = Duration.ofSeconds(3);
+  private static final Duration IDLE_PERIOD = Duration.ofSeconds(3);
 
   /**
    * The longer idle period that applies if kine uses a database server and has leases. Another kine
    * server may share the database, and its only writes may be kube-apiserver's lease renewals.
    */
-  private static final Duration QUIET_WITH_LEASES = Duration.ofSeconds(11);
+  private static final Duration IDLE_PERIOD_WITH_LEASES = Duration.ofSeconds(11);
 
   /** The warning that is shown after an import that leaves kine's table in the database. */
-  public static final String BACKUPS =
+  public static final String BACKUP_WARNING =
       "kine's table is no longer updated: a job that backs up only that table must now back up"
           + " Rowan's store";
 
   private KineImport() {}
 
-  /** The outcome of {@link #takeOver}. */
-  public sealed interface Takeover {
-    record Imported() implements Takeover {}
+  /** The outcome of {@link #importAtStartup}. */
+  public sealed interface ImportResult {
+    record Imported() implements ImportResult {}
 
     /** A database failed, or the target store wasn't empty. */
-    record DatabaseFailed(String message, LogException cause) implements Takeover {}
+    record DatabaseFailed(String message, LogException cause) implements ImportResult {}
 
     /**
      * The import was rejected because a kine server is still writing, or because the store doesn't
      * match the imported data.
      */
-    record Rejected(String message) implements Takeover {}
+    record Rejected(String message) implements ImportResult {}
   }
 
   /**
@@ -74,15 +74,15 @@ public final class KineImport {
    *
    * @param requestBytesMax the server's request size limit; the import reports the keys that exceed
    *     it
-   * @param stopAsked when completed, aborts the wait for kine to become idle, and the import is
+   * @param stopRequested when completed, aborts the wait for kine to become idle, and the import is
    *     rejected
    */
-  public static Takeover takeOver(
-      Endpoint kine, Endpoint to, long requestBytesMax, Future<?> stopAsked) {
+  public static ImportResult importAtStartup(
+      Endpoint kine, Endpoint to, long requestBytesMax, Future<?> stopRequested) {
     LOG.atInfo().addKeyValue("kine", kine).log("importing kine's data");
     String doing = "importing kine's data: ";
     try {
-      RestoreReport report = readIdle(kine, to, requestBytesMax, stopAsked);
+      RestoreReport report = readIdle(kine, to, requestBytesMax, stopRequested);
       LOG.atInfo()
           .addKeyValue("kine", kine)
           .addKeyValue("revision", report.head().revision())
@@ -93,13 +93,13 @@ public final class KineImport {
             .addKeyValue("keys", report.oversized())
             .log("these keys exceed --max-request-bytes, so clients cannot update them");
       }
-      return new Takeover.Imported();
+      return new ImportResult.Imported();
     } catch (LogException e) {
-      return new Takeover.DatabaseFailed(doing + Restore.explain(e, to.toString()), e);
+      return new ImportResult.DatabaseFailed(doing + Restore.explain(e, to.toString()), e);
     } catch (CommandException.Unverified e) {
-      return new Takeover.DatabaseFailed(doing + e.getMessage(), e.failure);
+      return new ImportResult.DatabaseFailed(doing + e.getMessage(), e.failure);
     } catch (CommandException e) {
-      return new Takeover.Rejected(doing + e.getMessage());
+      return new ImportResult.Rejected(doing + e.getMessage());
     }
   }
 
@@ -124,14 +124,14 @@ public final class KineImport {
    * import would be lost.
    */
   private static RestoreReport readIdle(
-      Endpoint from, Endpoint to, long requestBytesMax, Future<?> stopAsked)
+      Endpoint from, Endpoint to, long requestBytesMax, Future<?> stopRequested)
       throws LogException, CommandException {
     long began = System.nanoTime();
     long first = revisionOf(from);
     // The long wait happens before the transaction starts, because the database may limit how long
     // a transaction can be idle.
     if (from instanceof Endpoint.Server && hasLeases(from)) {
-      pause(QUIET_WITH_LEASES.minusNanos(System.nanoTime() - began), stopAsked);
+      pause(IDLE_PERIOD_WITH_LEASES.minusNanos(System.nanoTime() - began), stopRequested);
       checkUnchanged(from, first);
     }
     return read(
@@ -140,7 +140,7 @@ public final class KineImport {
         requestBytesMax,
         Progress.IGNORED,
         () -> {
-          pause(QUIET.minusNanos(System.nanoTime() - began), stopAsked);
+          pause(IDLE_PERIOD.minusNanos(System.nanoTime() - began), stopRequested);
           checkUnchanged(from, first);
         });
   }
@@ -175,7 +175,7 @@ public final class KineImport {
   public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
     try {
       if (kine instanceof Endpoint.Server) {
-        pause(hasLeases(kine) ? QUIET_WITH_LEASES : QUIET, new CompletableFuture<>());
+        pause(hasLeases(kine) ? IDLE_PERIOD_WITH_LEASES : IDLE_PERIOD, new CompletableFuture<>());
       }
       return revisionOf(kine) != imported.head().revision();
     } catch (LogException e) {
@@ -183,9 +183,9 @@ public final class KineImport {
     }
   }
 
-  private static void pause(Duration time, Future<?> stopAsked) throws CommandException {
+  private static void pause(Duration time, Future<?> stopRequested) throws CommandException {
     try {
-      var _ = stopAsked.get(time.toNanos(), TimeUnit.NANOSECONDS);
+      var _ = stopRequested.get(time.toNanos(), TimeUnit.NANOSECONDS);
       throw new CommandException("shutdown was requested");
     } catch (TimeoutException e) {
       LOG.trace("the wait has finished");
@@ -250,8 +250,8 @@ public final class KineImport {
    * the table and the store at that time.
    */
   public static Origin origin(Endpoint from, long revision, long storeRevision) {
-    String place =
+    String sourcePath =
         from instanceof Endpoint.Sqlite(Path file) ? file.toAbsolutePath().toString() : "";
-    return new Origin(Origin.Program.KINE, revision, storeRevision, place);
+    return new Origin(Origin.Program.KINE, revision, storeRevision, sourcePath);
   }
 }

@@ -49,7 +49,7 @@ public final class LiveEtcd implements AutoCloseable {
   private static final int CALL_SECONDS = 60;
 
   /** The timeout for checking whether a server is reachable. */
-  private static final int ANSWER_SECONDS = 5;
+  private static final int RESPONSE_SECONDS = 5;
 
   private static final int HASH_MINUTES = 30;
 
@@ -92,7 +92,7 @@ public final class LiveEtcd implements AutoCloseable {
     for (LiveSource server : servers) {
       try {
         LiveEtcd connected = connect(server);
-        if (servers.size() == 1 || connected.answers()) {
+        if (servers.size() == 1 || connected.isResponsive()) {
           return connected;
         }
         connected.close();
@@ -158,11 +158,11 @@ public final class LiveEtcd implements AutoCloseable {
   }
 
   /** Returns whether the server responds within a short timeout. */
-  public boolean answers() {
+  public boolean isResponsive() {
     try {
       var _ =
           MaintenanceGrpc.newBlockingStub(connection)
-              .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+              .withDeadlineAfter(RESPONSE_SECONDS, TimeUnit.SECONDS)
               .status(StatusRequest.getDefaultInstance());
       return true;
     } catch (StatusRuntimeException e) {
@@ -218,7 +218,7 @@ public final class LiveEtcd implements AutoCloseable {
     try {
       return call.apply(channel);
     } catch (StatusRuntimeException e) {
-      if (source.user() == null || !asksForLogin(e.getStatus())) {
+      if (source.user() == null || !isTokenInvalid(e.getStatus())) {
         throw e;
       }
       channel = loggedIn(source, connection);
@@ -230,7 +230,7 @@ public final class LiveEtcd implements AutoCloseable {
    * Returns whether the status means that the token is invalid, because it has expired or the users
    * have changed. etcd's client uses the same test.
    */
-  private static boolean asksForLogin(Status status) {
+  private static boolean isTokenInvalid(Status status) {
     String text = String.valueOf(status.getDescription());
     return status.getCode() == Status.Code.UNAUTHENTICATED
         || text.equals(EtcdError.AUTH_OLD_REVISION.text())
@@ -241,7 +241,7 @@ public final class LiveEtcd implements AutoCloseable {
    * Returns whether the status means that the server doesn't support the call. kine has no
    * dedicated status code for this, so the message is checked too.
    */
-  public static boolean notServed(Status status) {
+  public static boolean isUnsupported(Status status) {
     String text = String.valueOf(status.getDescription());
     return status.getCode() == Status.Code.UNIMPLEMENTED
         || (status.getCode() == Status.Code.UNKNOWN && text.contains("not supported"));

@@ -72,8 +72,8 @@ public final class LiveImport {
    * @param ownership the ownership row, which is stored in the same transaction
    * @throws CommandException in the same cases as an import
    */
-  public static Imported follow(LiveEtcd etcd, Endpoint to, MetaRow ownership, Progress progress)
-      throws CommandException {
+  public static Imported initializeMirror(
+      LiveEtcd etcd, Endpoint to, MetaRow ownership, Progress progress) throws CommandException {
     return bySnapshot(etcd, to, ownership, progress)
         .orElseThrow(() -> new CommandException(etcd + " denied the request for a snapshot"));
   }
@@ -84,7 +84,7 @@ public final class LiveImport {
   private static Optional<Imported> bySnapshot(
       LiveEtcd etcd, Endpoint to, @Nullable MetaRow ownership, Progress progress)
       throws CommandException {
-    try (TempFile temp = TempFile.open(TempFile.existing(to.spoolFolder()), 0)) {
+    try (TempFile temp = TempFile.open(TempFile.nearestExistingDirectory(to.spoolDirectory()), 0)) {
       if (!download(etcd, temp, progress.firstHalf(), () -> false)) {
         return Optional.empty();
       }
@@ -154,7 +154,7 @@ public final class LiveImport {
    * still be allowed to read keys. Throws for any other failure.
    */
   private static boolean rejected(LiveEtcd etcd, StatusException e) throws CommandException {
-    if (LiveEtcd.notServed(e.getStatus())) {
+    if (LiveEtcd.isUnsupported(e.getStatus())) {
       throw new CommandException(
           etcd
               + " does not support snapshots. If it is a kine server, specify its database:"

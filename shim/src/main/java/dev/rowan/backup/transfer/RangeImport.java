@@ -41,12 +41,12 @@ final class RangeImport {
   private static final int PAGE_KEYS = 100;
 
   /** The location of a key in the temporary file. */
-  private record Waiting(long modRevision, long position, int bytes) {}
+  private record BufferedKey(long modRevision, long position, int bytes) {}
 
   private final LiveEtcd etcd;
   private final TempFile temp;
   private final Progress progress;
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final List<BufferedKey> buffered = new ArrayList<>();
   private final Map<Long, Long> leaseSeconds = new TreeMap<>();
   private long revision;
 
@@ -58,7 +58,7 @@ final class RangeImport {
 
   static Imported read(LiveEtcd etcd, ByteString prefix, Endpoint to, Progress progress)
       throws CommandException {
-    try (TempFile temp = TempFile.open(TempFile.existing(to.spoolFolder()), 0)) {
+    try (TempFile temp = TempFile.open(TempFile.nearestExistingDirectory(to.spoolDirectory()), 0)) {
       RangeImport ranges = new RangeImport(etcd, temp, progress);
       ranges.collect(prefix);
       return new Imported(
@@ -95,7 +95,7 @@ final class RangeImport {
         store(kv);
       }
       long left = page.getCount() - page.getKvsCount();
-      progress.at(waiting.size(), waiting.size() + Math.max(0, left));
+      progress.at(buffered.size(), buffered.size() + Math.max(0, left));
       more = page.getMore() && page.getKvsCount() > 0;
       if (more) {
         from = page.getKvs(page.getKvsCount() - 1).getKey().concat(LOWEST_KEY);
@@ -105,7 +105,7 @@ final class RangeImport {
 
   private void store(KeyValue kv) throws IOException {
     byte[] bytes = kv.toByteArray();
-    waiting.add(new Waiting(kv.getModRevision(), temp.channel().position(), bytes.length));
+    buffered.add(new BufferedKey(kv.getModRevision(), temp.channel().position(), bytes.length));
     temp.write(ByteBuffer.wrap(bytes));
     if (kv.getLease() != 0 && !leaseSeconds.containsKey(kv.getLease())) {
       leaseSeconds.put(kv.getLease(), ttlSeconds(kv.getLease()));
@@ -113,12 +113,13 @@ final class RangeImport {
   }
 
   private RestoreReport write(Endpoint to) throws LogException, IOException, CommandException {
-    waiting.sort(
-        Comparator.comparingLong(Waiting::modRevision).thenComparingLong(Waiting::position));
+    buffered.sort(
+        Comparator.comparingLong(BufferedKey::modRevision)
+            .thenComparingLong(BufferedKey::position));
     try (RestoreTarget target = RestoreTarget.open(to)) {
       long last = 0;
       int sub = 0;
-      for (Waiting next : waiting) {
+      for (BufferedKey next : buffered) {
         sub = next.modRevision() == last ? sub + 1 : 0;
         last = next.modRevision();
         if (sub > RowId.SUB_MAX || last > RowId.REVISION_MAX) {
@@ -138,7 +139,7 @@ final class RangeImport {
     }
   }
 
-  private byte[] read(Waiting key) throws IOException {
+  private byte[] read(BufferedKey key) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(key.bytes());
     while (bytes.hasRemaining()) {
       if (temp.channel().read(bytes, key.position() + bytes.position()) < 0) {
@@ -168,7 +169,7 @@ final class RangeImport {
       // etcd returns -1 if the lease has expired since its keys were read.
       return Math.max(1, etcd.lease(lease).getGrantedTTL());
     } catch (StatusRuntimeException e) {
-      if (LiveEtcd.notServed(e.getStatus())) {
+      if (LiveEtcd.isUnsupported(e.getStatus())) {
         return lease;
       }
       throw e;

@@ -11,9 +11,9 @@ public final class DowngradeVersion {
   /** The only valid downgrade target, which is the previous minor version. */
   private static final String TARGET = "3.6";
 
-  private static final Pattern TWO = Pattern.compile("([0-9]{1,18})\\.([0-9]{1,18})");
-  private static final Pattern THREE =
-      Pattern.compile(TWO + "\\.[0-9]{1,18}(?:-[0-9A-Za-z.-]*)?(?:\\+[0-9A-Za-z.-]*)?");
+  private static final Pattern MAJOR_MINOR = Pattern.compile("([0-9]{1,18})\\.([0-9]{1,18})");
+  private static final Pattern FULL_VERSION =
+      Pattern.compile(MAJOR_MINOR + "\\.[0-9]{1,18}(?:-[0-9A-Za-z.-]*)?(?:\\+[0-9A-Za-z.-]*)?");
 
   private DowngradeVersion() {}
 
@@ -23,8 +23,8 @@ public final class DowngradeVersion {
    * @return the target as etcd stores it, X.Y.0
    */
   public static String target(String version) {
-    Matcher three = THREE.matcher(version);
-    Matcher found = three.matches() ? three : TWO.matcher(version);
+    Matcher three = FULL_VERSION.matcher(version);
+    Matcher found = three.matches() ? three : MAJOR_MINOR.matcher(version);
     if (!found.matches()) {
       throw EtcdError.DOWNGRADE_FORMAT.exception();
     }

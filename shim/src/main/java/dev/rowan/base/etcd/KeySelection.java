@@ -21,7 +21,7 @@ public final class KeySelection {
   private final byte[] namespace;
 
   private final boolean ignoreCase;
-  private final byte[][] withoutPrefixes;
+  private final byte[][] excludedPrefixes;
 
   /** Creates a selection from a filter. An empty field of the filter excludes no keys. */
   public KeySelection(KeyFilter filter) {
@@ -31,14 +31,14 @@ public final class KeySelection {
     for (int i = 0; ignoreCase && i < containing.length; i++) {
       containing[i] = lower(containing[i]);
     }
-    this.withoutPrefixes =
+    this.excludedPrefixes =
         filter.getWithoutPrefixesList().stream()
             .map(ByteString::toByteArray)
             .toArray(byte[][]::new);
   }
 
   /** Returns a substring that every matching key contains, so that a database can search for it. */
-  public ByteString required() {
+  public ByteString requiredSubstring() {
     if (!ignoreCase && containing.length >= namespace.length) {
       return ByteString.copyFrom(containing);
     }
@@ -48,12 +48,12 @@ public final class KeySelection {
   }
 
   /** Returns whether the key matches the filter. */
-  public boolean passes(byte[] key) {
-    return (namespace.length == 0 || isInNamespace(key)) && contains(key) && !isLeftOut(key);
+  public boolean matches(byte[] key) {
+    return (namespace.length == 0 || isInNamespace(key)) && contains(key) && !isExcluded(key);
   }
 
-  private boolean isLeftOut(byte[] key) {
-    for (byte[] prefix : withoutPrefixes) {
+  private boolean isExcluded(byte[] key) {
+    for (byte[] prefix : excludedPrefixes) {
       if (key.length >= prefix.length && isAt(key, 0, prefix)) {
         return true;
       }
@@ -73,14 +73,14 @@ public final class KeySelection {
     int last = key.length - containing.length;
     for (int at = 0; at <= last; at++) {
       if ((key[at] | CASE_BIT) == first
-          && (ignoreCase ? isAtInAnyCase(key, at) : isAt(key, at, containing))) {
+          && (ignoreCase ? isAtIgnoringCase(key, at) : isAt(key, at, containing))) {
         return true;
       }
     }
     return false;
   }
 
-  private boolean isAtInAnyCase(byte[] key, int at) {
+  private boolean isAtIgnoringCase(byte[] key, int at) {
     for (int i = containing.length - 1; i >= 0; i--) {
       if (lower(key[at + i]) != containing[i]) {
         return false;

@@ -8,7 +8,7 @@ public final class Replies {
   private Replies() {}
 
   /** Sends the response and completes the call. */
-  public static <R> void answer(StreamObserver<R> call, R response) {
+  public static <R> void respond(StreamObserver<R> call, R response) {
     call.onNext(response);
     call.onCompleted();
   }

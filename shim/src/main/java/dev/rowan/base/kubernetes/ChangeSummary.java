@@ -46,7 +46,7 @@ public final class ChangeSummary {
         ? summary
         : summary
             .setKind(object.kind())
-            .setManager(object.managers().changerSince(ManagedFields.NONE, List.of(), false));
+            .setManager(object.managers().managerOfChange(ManagedFields.NONE, List.of(), false));
   }
 
   /** Summarizes the deletion of a key. */
@@ -69,8 +69,8 @@ public final class ChangeSummary {
       } else if (old == null && now == null && isText(key, before) && isText(key, after)) {
         add(
             ValueChanges.brief(
-                ValueChanges.fields(Undecoded.plain(before)),
-                ValueChanges.fields(Undecoded.plain(after))),
+                ValueChanges.fields(RawValues.plain(before)),
+                ValueChanges.fields(RawValues.plain(after))),
             summary);
       }
     } catch (IOException | LimitException e) {
@@ -83,7 +83,7 @@ public final class ChangeSummary {
   private static boolean isText(ByteString key, ByteString value) {
     return value.size() <= TEXT_BYTES_MAX
         && value.isValidUtf8()
-        && !Lookalikes.mayBeSecret(key, value);
+        && !UndecodableValues.mayBeSecret(key, value);
   }
 
   private static void compare(
@@ -91,7 +91,8 @@ public final class ChangeSummary {
       throws IOException {
     List<String> path =
         addDifferences(old, now, !showSecrets && (old.isSecret() || now.isSecret()), summary);
-    summary.setManager(now.managers().changerSince(old.managers(), path, summary.getStatusOnly()));
+    summary.setManager(
+        now.managers().managerOfChange(old.managers(), path, summary.getStatusOnly()));
   }
 
   /** Adds the differences to the summary, and returns the path of the first field that differs. */
@@ -110,8 +111,8 @@ public final class ChangeSummary {
         summary.addDifferences(HIDDEN);
       }
     }
-    JsonObject statusBefore = takeStatus(before);
-    JsonObject statusAfter = takeStatus(after);
+    JsonObject statusBefore = extractStatus(before);
+    JsonObject statusAfter = extractStatus(after);
     ValueChanges changes = ValueChanges.brief(before, after);
     if (changes.count() == 0 && summary.getDifferencesCount() == 0) {
       changes = ValueChanges.brief(statusBefore, statusAfter);
@@ -136,7 +137,7 @@ public final class ChangeSummary {
    * Moves the status into a separate tree. Both trees keep at least one field, so that neither is
    * treated as a single value.
    */
-  private static JsonObject takeStatus(JsonObject tree) {
+  private static JsonObject extractStatus(JsonObject tree) {
     JsonObject taken = new JsonObject();
     taken.addProperty("kind", "");
     JsonElement status = tree.remove("status");

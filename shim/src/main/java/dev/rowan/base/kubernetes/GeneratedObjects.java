@@ -55,10 +55,10 @@ final class GeneratedObjects {
    * Returns whether the object is managed by a built-in controller that creates objects of its
    * kind. Other controllers may merely have adopted a user's object.
    */
-  static boolean hasOwnController(KubernetesObject object) {
+  static boolean hasBuiltInController(KubernetesObject object) {
     Metadata.Owner controller = object.controller();
-    return Owners.OWN_GROUPS.contains(controller.group())
-        && Owners.OWN_GROUPS.contains(object.group())
+    return Owners.BUILT_IN_GROUPS.contains(controller.group())
+        && Owners.BUILT_IN_GROUPS.contains(object.group())
         && CREATED_BY.getOrDefault(controller.kind(), Set.of()).contains(object.kind());
   }
 
@@ -83,10 +83,10 @@ final class GeneratedObjects {
     }
     if (kind.equals("Job")
         && object.controller().kind().equals("CronJob")
-        && ServerFields.hasEnded(tree)) {
+        && ServerFields.hasFinished(tree)) {
       return Omission.PAST_RUN;
     }
-    if (kind.equals("Pod") && hasEnded(tree)) {
+    if (kind.equals("Pod") && hasFinished(tree)) {
       return Omission.FINISHED;
     }
     return kind.equals("PersistentVolume") && isWithoutDisk(tree) ? Omission.WITHOUT_DISK : null;
@@ -99,13 +99,13 @@ final class GeneratedObjects {
       case "ConfigMap" -> CONFIG_MAPS.contains(object.name());
       case "ServiceAccount" -> isPlainDefault(object, tree, labels, annotations);
       case "Lease" -> Set.of("kube-node-lease", "kube-system").contains(object.namespace());
-      case "Service" -> isOfApiserver(object);
+      case "Service" -> belongsToApiserver(object);
       case "Endpoints" ->
-          isOfApiserver(object)
+          belongsToApiserver(object)
               || annotations.has("endpoints.kubernetes.io/last-change-trigger-time")
               || labels.has("endpoints.kubernetes.io/managed-by");
       case "EndpointSlice" ->
-          isOfApiserver(object)
+          belongsToApiserver(object)
               || Json.text(labels, "endpointslice.kubernetes.io/managed-by")
                   .endsWith("-controller.k8s.io");
       // A claim that a pod controls was generated for that pod. A recreated pod wouldn't start with
@@ -145,7 +145,7 @@ final class GeneratedObjects {
         && Json.text(Json.object(volume, "spec"), "persistentVolumeReclaimPolicy").equals("Delete");
   }
 
-  private static boolean isOfApiserver(KubernetesObject object) {
+  private static boolean belongsToApiserver(KubernetesObject object) {
     return object.namespace().equals("default") && object.name().equals("kubernetes");
   }
 
@@ -154,7 +154,7 @@ final class GeneratedObjects {
    * terminal phase alone isn't enough, because the kubelet also moves deleted pods to one. A
    * deleted pod with the restart policy Always was still running, so it doesn't count as finished.
    */
-  private static boolean hasEnded(JsonObject pod) {
+  private static boolean hasFinished(JsonObject pod) {
     String phase = Json.text(Json.object(pod, "status"), "phase");
     boolean stopped =
         Json.object(pod, "metadata").has("deletionTimestamp")

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Formats times, durations and numbers as Go does. */
 final class GoText {
   /** Go's zero time (the first second of year 1), in seconds since the Unix epoch. */
-  private static final long NO_TIME = -62_135_596_800L;
+  private static final long ZERO_TIME_SECONDS = -62_135_596_800L;
 
   /** The smallest value that fits in Go's int64 or uint64. */
   private static final BigDecimal INTEGER_MIN = BigDecimal.valueOf(Long.MIN_VALUE);
@@ -41,14 +41,14 @@ final class GoText {
 
   /** Formats a timestamp whose field 1 contains the seconds since the Unix epoch. */
   static JsonElement time(long @Nullable [] fields) {
-    return fields == null || fields[1] == NO_TIME
+    return fields == null || fields[1] == ZERO_TIME_SECONDS
         ? JsonNull.INSTANCE
         : new JsonPrimitive(Instant.ofEpochSecond(fields[1]).toString());
   }
 
   /** Formats a timestamp like {@link #time}, but also reads the nanoseconds in field 2. */
   static JsonElement microTime(long @Nullable [] fields) {
-    return fields == null || fields[1] == NO_TIME
+    return fields == null || fields[1] == ZERO_TIME_SECONDS
         ? JsonNull.INSTANCE
         : new JsonPrimitive(MICROSECONDS.format(Instant.ofEpochSecond(fields[1], fields[2])));
   }

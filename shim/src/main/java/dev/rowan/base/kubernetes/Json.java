@@ -35,7 +35,7 @@ final class Json {
    *
    * @throws IOException if the input is not valid JSON
    */
-  static JsonElement parse(ByteString json, Budget budget) throws IOException {
+  static JsonElement parse(ByteString json, DecodeBudget budget) throws IOException {
     try (JsonReader reader = reader(json)) {
       JsonElement value = value(reader, budget);
       requireEnd(reader);
@@ -57,7 +57,7 @@ final class Json {
     }
   }
 
-  private static JsonElement value(JsonReader reader, Budget budget) throws IOException {
+  private static JsonElement value(JsonReader reader, DecodeBudget budget) throws IOException {
     return switch (reader.peek()) {
       case BEGIN_OBJECT -> readObject(reader, budget);
       case BEGIN_ARRAY -> readArray(reader, budget);
@@ -66,14 +66,14 @@ final class Json {
       case BOOLEAN -> budget.bool(reader.nextBoolean());
       case NULL -> {
         reader.nextNull();
-        budget.place();
+        budget.nullElement();
         yield JsonNull.INSTANCE;
       }
       case NAME, END_OBJECT, END_ARRAY, END_DOCUMENT -> throw new IOException("a value is missing");
     };
   }
 
-  private static JsonObject readObject(JsonReader reader, Budget budget) throws IOException {
+  private static JsonObject readObject(JsonReader reader, DecodeBudget budget) throws IOException {
     JsonObject object = budget.object();
     budget.enter();
     try {
@@ -88,7 +88,7 @@ final class Json {
     }
   }
 
-  private static JsonArray readArray(JsonReader reader, Budget budget) throws IOException {
+  private static JsonArray readArray(JsonReader reader, DecodeBudget budget) throws IOException {
     JsonArray array = budget.array();
     budget.enter();
     try {
@@ -113,18 +113,18 @@ final class Json {
    */
   static void readHead(ByteString json, JsonObject head) throws IOException {
     try (JsonReader reader = reader(json)) {
-      readFields(reader, TYPE, head, new Budget());
+      readFields(reader, TYPE, head, new DecodeBudget());
       requireEnd(reader);
     } catch (MalformedJsonException e) {
       if (String.valueOf(e.getMessage()).startsWith("Nesting limit")) {
-        throw Budget.tooDeep(Budget.DEPTH_MAX);
+        throw DecodeBudget.tooDeep(DecodeBudget.DEPTH_MAX);
       }
       throw e;
     }
   }
 
-  private static void readFields(JsonReader reader, Set<String> names, JsonObject to, Budget budget)
-      throws IOException {
+  private static void readFields(
+      JsonReader reader, Set<String> names, JsonObject to, DecodeBudget budget) throws IOException {
     reader.beginObject();
     while (reader.hasNext()) {
       String name = reader.nextName();

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Kubernetes object as kube-apiserver stores it: in protobuf, in JSON (custom resources), in
  * YAML, or encrypted. An instance keeps the raw value, and decodes it within the limits of a {@link
- * Budget} each time it is printed. Immutable.
+ * DecodeBudget} each time it is printed. Immutable.
  */
 public final class KubernetesObject {
   /** The prefix of a runtime.Unknown message, which wraps the object's own message. */
@@ -54,8 +54,8 @@ public final class KubernetesObject {
       Format format,
       ByteString content,
       ByteString key) {
-    this.apiVersion = Metadata.cut(apiVersion);
-    this.kind = Metadata.cut(kind);
+    this.apiVersion = Metadata.truncate(apiVersion);
+    this.kind = Metadata.truncate(kind);
     this.metadata = metadata;
     this.format = format;
     this.content = content;
@@ -81,7 +81,7 @@ public final class KubernetesObject {
     if (isJson(value)) {
       return ofText(key, value, Format.JSON);
     }
-    return Lookalikes.namesVersion(value) ? ofText(key, value, Format.YAML) : null;
+    return UndecodableValues.containsApiVersion(value) ? ofText(key, value, Format.YAML) : null;
   }
 
   private static boolean isJson(ByteString value) {
@@ -205,7 +205,8 @@ public final class KubernetesObject {
    * to see them.
    */
   public boolean isSecret() {
-    return format != Format.ENCRYPTED && (is("", "Secret") || Lookalikes.isAtSecretKey(key, this));
+    return format != Format.ENCRYPTED
+        && (is("", "Secret") || UndecodableValues.isAtSecretKey(key, this));
   }
 
   /**
@@ -233,9 +234,9 @@ public final class KubernetesObject {
       }
       return YamlPrinter.print(tree);
     } catch (IOException e) {
-      return Undecoded.describe(this, content, hidden, null);
+      return RawValues.describe(this, content, hidden, null);
     } catch (LimitException e) {
-      return Undecoded.describe(this, content, hidden, e);
+      return RawValues.describe(this, content, hidden, e);
     }
   }
 
@@ -337,8 +338,8 @@ public final class KubernetesObject {
   }
 
   private JsonObject treeOfJson() throws IOException {
-    Budget.requireDecodable(content.size());
-    return Json.parse(content, new Budget()).getAsJsonObject();
+    DecodeBudget.requireDecodable(content.size());
+    return Json.parse(content, new DecodeBudget()).getAsJsonObject();
   }
 
   private JsonObject treeOfProtobuf() throws IOException {
@@ -346,7 +347,7 @@ public final class KubernetesObject {
     if (type == null) {
       throw new IOException("the kind is unknown");
     }
-    Budget.requireDecodable(content.size());
+    DecodeBudget.requireDecodable(content.size());
     JsonObject tree = ProtobufReader.read(content, type);
     tree.addProperty("apiVersion", apiVersion);
     tree.addProperty("kind", kind);

@@ -87,7 +87,7 @@ record ManagedFields(List<Entry> entries) {
    */
   static ManagedFields ofProtobuf(ByteString object) throws IOException {
     List<Entry> entries = new ArrayList<>();
-    Budget budget = new Budget();
+    DecodeBudget budget = new DecodeBudget();
     for (ByteString message : all(last(object, METADATA), MANAGED_FIELDS)) {
       budget.fields(ENTRY_FIELDS);
       JsonObject entry = budget.object();
@@ -138,7 +138,7 @@ record ManagedFields(List<Entry> entries) {
    * Returns whether a client may have set the given spec field. Always returns true if the object
    * has no field managers.
    */
-  boolean mayBeChosen(String specField) {
+  boolean mayBeSetByClient(String specField) {
     return entries.isEmpty()
         || entries.stream()
             .anyMatch(entry -> Json.object(entry.fields(), "f:spec").has("f:" + specField));
@@ -174,7 +174,7 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /** Returns these entries with kubectl's entry replaced by the entries of the former managers. */
-  JsonArray returnedTo(ManagedFields former) {
+  JsonArray withFormerManagers(ManagedFields former) {
     ManagedFields kept =
         new ManagedFields(entries.stream().filter(entry -> !entry.isKubectlApply()).toList());
     Set<String> known = kept.identities();
@@ -202,7 +202,7 @@ record ManagedFields(List<Entry> entries) {
    *
    * @param path the path of the changed field, as returned by {@link ValueChanges#firstPath}
    */
-  String changerSince(ManagedFields before, List<String> path, boolean status) {
+  String managerOfChange(ManagedFields before, List<String> path, boolean status) {
     Map<String, String> times = new HashMap<>();
     before.entries.forEach(entry -> times.put(entry.identity(), entry.time()));
     List<Entry> renewed =
@@ -222,7 +222,7 @@ record ManagedFields(List<Entry> entries) {
                   entry ->
                       entry.time().equals(newest)
                           && !path.isEmpty()
-                          && holds(entry.fields(), path));
+                          && containsPath(entry.fields(), path));
           case 1 -> renewed;
           default -> where(renewed, entry -> entry.isStatus() == status);
         };
@@ -242,14 +242,15 @@ record ManagedFields(List<Entry> entries) {
    * Returns whether the field set contains the given path. A field is written as "f:NAME", and a
    * list item as "k:" followed by its keys. The items of an atomic list aren't listed.
    */
-  private static boolean holds(JsonObject fields, List<String> path) {
+  private static boolean containsPath(JsonObject fields, List<String> path) {
     if (path.isEmpty()) {
       return true;
     }
     String step = path.getFirst();
     List<String> rest = path.subList(1, path.size());
     if (step.startsWith(".")) {
-      return fields.get("f:" + step.substring(1)) instanceof JsonObject field && holds(field, rest);
+      return fields.get("f:" + step.substring(1)) instanceof JsonObject field
+          && containsPath(field, rest);
     }
     String name = ":\"" + step.substring(1, step.lastIndexOf(']')) + "\"";
     return fields.isEmpty()
@@ -257,6 +258,6 @@ record ManagedFields(List<Entry> entries) {
             .anyMatch(key ->
                 key.startsWith("k:")
                     && key.contains(name)
-                    && holds(Json.object(fields, key), rest));
+                    && containsPath(Json.object(fields, key), rest));
   }
 }

@@ -64,7 +64,7 @@ public record Manifest(String yaml, @Nullable ManifestEntry entry) {
     }
     return entry.getKey().isEmpty()
         ? "every " + entry.getKind() + (namespace.isEmpty() ? "" : " of " + namespace)
-        : Undecoded.name(entry.getKey());
+        : RawValues.name(entry.getKey());
   }
 
   /**

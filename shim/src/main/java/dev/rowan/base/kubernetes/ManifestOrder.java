@@ -82,11 +82,13 @@ final class ManifestOrder {
       return FIRST.size() + (POLICIES.matcher(object.group()).matches() ? 1 + LAST.size() : 0);
     }
     int first = FIRST.indexOf(object.kind());
-    return first >= 0 ? first : LAST.contains(object.kind()) ? closedRank(object) : FIRST.size();
+    return first >= 0
+        ? first
+        : LAST.contains(object.kind()) ? restrictedRank(object) : FIRST.size();
   }
 
-  /** Returns the rank at which a {@link Gates gate} is applied with its restrictions. */
-  static int closedRank(KubernetesObject object) {
+  /** Returns the rank at which a {@link GatingObjects gate} is applied with its restrictions. */
+  static int restrictedRank(KubernetesObject object) {
     return FIRST.size() + 1 + LAST.indexOf(object.kind());
   }
 }

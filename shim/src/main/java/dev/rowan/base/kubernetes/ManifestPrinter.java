@@ -50,11 +50,11 @@ final class ManifestPrinter {
   }
 
   /**
-   * Returns the first manifest of a {@link Gates gate}, which omits the restrictions. Only the
-   * second manifest has a report entry.
+   * Returns the first manifest of a {@link GatingObjects gate}, which omits the restrictions. Only
+   * the second manifest has a report entry.
    */
-  Manifest opened(KubernetesObject gate) {
-    Manifest opened =
+  Manifest withoutRestrictions(KubernetesObject gate) {
+    Manifest withoutRestrictions =
         print(
             gate,
             Fate.INCLUDED,
@@ -64,9 +64,9 @@ final class ManifestPrinter {
               entry.addChanges(
                   "This object appears again at the end, with the restrictions that may "
                       + "reject other objects.");
-              return Gates.open(tree);
+              return GatingObjects.removeRestrictions(tree);
             });
-    return new Manifest(opened.yaml(), null);
+    return new Manifest(withoutRestrictions.yaml(), null);
   }
 
   private void prepare(KubernetesObject object, JsonObject tree, ManifestEntry.Builder entry) {
@@ -96,13 +96,13 @@ final class ManifestPrinter {
    * contains all fields with their current values, because an apply removes any field that its
    * manager omits.
    */
-  Manifest owned(KubernetesObject now, KubernetesObject former) {
+  Manifest withOwnersRestored(KubernetesObject now, KubernetesObject former) {
     return print(
         now,
         Fate.UPDATED,
         (tree, entry) -> {
           new ServerFields(now, tree, now.managers(), entry::addChanges).removeState();
-          return giveOwners(now, tree, former, entry);
+          return restoreOwners(now, tree, former, entry);
         });
   }
 
@@ -124,17 +124,17 @@ final class ManifestPrinter {
           ManagedFields formerManagers = former.managers();
           boolean displaced = managers.displaces(formerManagers);
           if (displaced) {
-            metadata.add("managedFields", managers.returnedTo(formerManagers));
+            metadata.add("managedFields", managers.withFormerManagers(formerManagers));
             entry.addChanges("Its field managers are restored.");
           }
-          return giveOwners(now, tree, former, entry) || displaced;
+          return restoreOwners(now, tree, former, entry) || displaced;
         });
   }
 
-  private boolean giveOwners(
+  private boolean restoreOwners(
       KubernetesObject now, JsonObject tree, KubernetesObject former, ManifestEntry.Builder entry)
       throws IOException {
-    boolean given = owners.giveBack(tree, former.decode(), now.namespace());
+    boolean given = owners.restoreReferences(tree, former.decode(), now.namespace());
     if (given) {
       entry.addChanges("Its owner references are restored.");
     }

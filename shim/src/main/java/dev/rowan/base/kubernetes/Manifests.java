@@ -57,7 +57,7 @@ public final class Manifests {
   private final Set<String> services = new HashSet<>();
 
   /** The restored workloads that have a rollout on hold, keyed by UID. */
-  private final Map<String, HeldRollout> held = new HashMap<>();
+  private final Map<String, HeldRollout> heldRollouts = new HashMap<>();
 
   private long bytes;
 
@@ -90,16 +90,16 @@ public final class Manifests {
     JsonObject tree = object.group().equals("apps") ? object.tree() : null;
     HeldRollout rollout = tree == null ? null : HeldRollout.of(object, tree);
     if (rollout != null && !object.uid().isEmpty()) {
-      held.put(object.uid(), rollout);
+      heldRollouts.put(object.uid(), rollout);
     }
     Omission why = omission(object);
     if (why != null) {
       leaveOut(object, why);
-    } else if (Gates.isGate(object)) {
-      hold(object, ManifestOrder.rank(object), 0, () -> printer.opened(object));
-      hold(object, ManifestOrder.closedRank(object), 0, () -> printer.created(object));
+    } else if (GatingObjects.isGate(object)) {
+      addDocument(object, ManifestOrder.rank(object), 0, () -> printer.withoutRestrictions(object));
+      addDocument(object, ManifestOrder.restrictedRank(object), 0, () -> printer.created(object));
     } else {
-      hold(
+      addDocument(
           object,
           ManifestOrder.rank(object),
           object.isBuiltIn() ? 0 : created,
@@ -112,7 +112,8 @@ public final class Manifests {
     return tree == null ? null : GeneratedObjects.omission(object, tree);
   }
 
-  private void hold(KubernetesObject object, int rank, long created, Supplier<Manifest> print) {
+  private void addDocument(
+      KubernetesObject object, int rank, long created, Supplier<Manifest> print) {
     documents.add(new Document(object, rank, created, print));
     bytes += object.bytes();
   }
@@ -156,7 +157,7 @@ public final class Manifests {
   /** Adds a recreated object if it is missing any of its former owner references. */
   public void addForOwners(KubernetesObject now, KubernetesObject former) {
     if (lacksOwners(now, former)) {
-      hold(now, ManifestOrder.rank(now), 0, () -> printer.owned(now, former));
+      addDocument(now, ManifestOrder.rank(now), 0, () -> printer.withOwnersRestored(now, former));
       bytes += former.bytes();
     }
   }
@@ -169,7 +170,7 @@ public final class Manifests {
    */
   public void addForOwnership(KubernetesObject now, long revision, KubernetesObject former) {
     if (lacksOwners(now, former) || now.managers().displaces(former.managers())) {
-      hold(now, ManifestOrder.rank(now), 0, () -> printer.replaced(now, revision, former));
+      addDocument(now, ManifestOrder.rank(now), 0, () -> printer.replaced(now, revision, former));
       bytes += former.bytes();
     }
   }
@@ -177,7 +178,9 @@ public final class Manifests {
   private static boolean lacksOwners(KubernetesObject now, KubernetesObject former) {
     JsonObject formerTree = now.isTerminating() ? null : former.tree();
     JsonObject tree = formerTree == null ? null : now.tree();
-    return formerTree != null && tree != null && !Owners.lacking(tree, formerTree).isEmpty();
+    return formerTree != null
+        && tree != null
+        && !Owners.missingReferences(tree, formerTree).isEmpty();
   }
 
   /**
@@ -234,9 +237,9 @@ public final class Manifests {
    * an object.
    */
   public void skip(ByteString key, ByteString value) {
-    if (value.startsWith(Lookalikes.CBOR)) {
+    if (value.startsWith(UndecodableValues.CBOR)) {
       leaveOut(key, Omission.CBOR);
-    } else if (Lookalikes.mayBeObject(value) || Lookalikes.mayBeSecret(key, value)) {
+    } else if (UndecodableValues.mayBeObject(value) || UndecodableValues.mayBeSecret(key, value)) {
       leaveOut(key, Omission.UNDECODED);
     }
   }
@@ -288,7 +291,7 @@ public final class Manifests {
 
   /** Returns whether a built-in Kubernetes controller would recreate the object. */
   public static boolean isRecreatedByController(KubernetesObject object) {
-    return GeneratedObjects.hasOwnController(object);
+    return GeneratedObjects.hasBuiltInController(object);
   }
 
   /** Returns whether Kubernetes routinely creates and deletes objects like this one on its own. */
@@ -301,7 +304,9 @@ public final class Manifests {
   }
 
   private @Nullable HeldRollout rolloutOf(KubernetesObject dependent) {
-    return isRecreatedByController(dependent) ? held.get(dependent.controller().uid()) : null;
+    return isRecreatedByController(dependent)
+        ? heldRollouts.get(dependent.controller().uid())
+        : null;
   }
 
   /**
@@ -313,6 +318,6 @@ public final class Manifests {
     return isRecreatedByController(object)
         && rolloutOf(object) == null
         && (expected.contains(controller.uid())
-            || controllers.uidNow(controller, object.namespace()) != null);
+            || controllers.currentUid(controller, object.namespace()) != null);
   }
 }

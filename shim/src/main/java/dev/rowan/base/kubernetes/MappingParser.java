@@ -15,10 +15,10 @@ public final class MappingParser {
    * @throws LimitException if the text exceeds a limit
    */
   public static @Nullable JsonObject parse(String text) {
-    Budget.requireDecodable(text.length());
+    DecodeBudget.requireDecodable(text.length());
     ByteString bytes = ByteString.copyFromUtf8(text);
     try {
-      return Json.parse(bytes, new Budget()) instanceof JsonObject object ? object : null;
+      return Json.parse(bytes, new DecodeBudget()) instanceof JsonObject object ? object : null;
     } catch (IOException notJson) {
       try {
         return YamlReader.read(bytes, new JsonObject());

@@ -11,7 +11,7 @@ record MessageType(List<Field> fields) {
   }
 
   /** The cardinality of a field. */
-  enum Count {
+  enum Cardinality {
     ONE,
     LIST,
     MAP
@@ -77,7 +77,7 @@ record MessageType(List<Field> fields) {
       boolean omitEmpty,
       boolean omitZero,
       boolean pointer,
-      Count count,
+      Cardinality count,
       Kind kind,
       int message) {
 
@@ -88,15 +88,15 @@ record MessageType(List<Field> fields) {
       boolean omitEmpty = false;
       boolean omitZero = false;
       boolean pointer = false;
-      Count count = Count.ONE;
+      Cardinality count = Cardinality.ONE;
       int at = 0;
       while ("?!*[{".indexOf(type.charAt(at)) >= 0) {
         switch (type.charAt(at)) {
           case '?' -> omitEmpty = true;
           case '!' -> omitZero = true;
           case '*' -> pointer = true;
-          case '[' -> count = Count.LIST;
-          default -> count = Count.MAP;
+          case '[' -> count = Cardinality.LIST;
+          default -> count = Cardinality.MAP;
         }
         at++;
       }

@@ -53,10 +53,10 @@ record Metadata(
    * comments.
    */
   static String name(JsonObject from, String field) {
-    return cut(Json.text(from, field));
+    return truncate(Json.text(from, field));
   }
 
-  static String cut(String name) {
+  static String truncate(String name) {
     return name.length() <= NAME_CHARS_MAX ? name : name.substring(0, NAME_CHARS_MAX) + "…";
   }
 

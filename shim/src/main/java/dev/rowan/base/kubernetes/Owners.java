@@ -20,24 +20,25 @@ final class Owners {
    * The API groups of the built-in Kubernetes controllers. They are treated as one group, because a
    * kind may have moved between them.
    */
-  static final Set<String> OWN_GROUPS = Set.of("", "apps", "batch", "extensions");
+  static final Set<String> BUILT_IN_GROUPS = Set.of("", "apps", "batch", "extensions");
 
   private static final String REFERENCES = "ownerReferences";
 
   private final Set<String> uids = new HashSet<>();
-  private final Map<Place, String> uidsByPlace = new HashMap<>();
+  private final Map<ObjectName, String> uidsByIdentity = new HashMap<>();
 
   /** The identity that a recreated object shares with the deleted object that it replaces. */
-  private record Place(String group, String kind, String namespace, String name) {
-    Place {
-      group = OWN_GROUPS.contains(group) ? "" : group;
+  private record ObjectName(String group, String kind, String namespace, String name) {
+    ObjectName {
+      group = BUILT_IN_GROUPS.contains(group) ? "" : group;
     }
   }
 
   void add(KubernetesObject object) {
     uids.add(object.uid());
-    uidsByPlace.put(
-        new Place(object.group(), object.kind(), object.namespace(), object.name()), object.uid());
+    uidsByIdentity.put(
+        new ObjectName(object.group(), object.kind(), object.namespace(), object.name()),
+        object.uid());
   }
 
   /**
@@ -45,14 +46,15 @@ final class Owners {
    *
    * @param namespace the namespace of the dependent object
    */
-  @Nullable String uidNow(Metadata.Owner owner, String namespace) {
+  @Nullable String currentUid(Metadata.Owner owner, String namespace) {
     if (uids.contains(owner.uid())) {
       return owner.uid();
     }
-    String uid = uidsByPlace.get(new Place(owner.group(), owner.kind(), namespace, owner.name()));
+    String uid =
+        uidsByIdentity.get(new ObjectName(owner.group(), owner.kind(), namespace, owner.name()));
     return uid != null
         ? uid
-        : uidsByPlace.get(new Place(owner.group(), owner.kind(), "", owner.name()));
+        : uidsByIdentity.get(new ObjectName(owner.group(), owner.kind(), "", owner.name()));
   }
 
   /**
@@ -63,7 +65,7 @@ final class Owners {
     List<JsonObject> references = references(tree);
     JsonArray kept = new JsonArray();
     for (JsonObject reference : references) {
-      String uid = uidNow(Metadata.Owner.of(reference), namespace);
+      String uid = currentUid(Metadata.Owner.of(reference), namespace);
       if (uid != null) {
         reference.addProperty("uid", uid);
         kept.add(reference);
@@ -80,13 +82,13 @@ final class Owners {
    * <p>Owners that were never deleted are skipped. The manifests already included those references,
    * so they must have been removed on purpose.
    */
-  boolean giveBack(JsonObject tree, JsonObject former, String namespace) {
+  boolean restoreReferences(JsonObject tree, JsonObject former, String namespace) {
     JsonArray all = new JsonArray();
     references(tree).forEach(all::add);
     int known = all.size();
-    for (JsonObject reference : lacking(tree, former)) {
+    for (JsonObject reference : missingReferences(tree, former)) {
       Metadata.Owner owner = Metadata.Owner.of(reference);
-      String uid = uidNow(owner, namespace);
+      String uid = currentUid(owner, namespace);
       if (uid != null && !uid.equals(owner.uid())) {
         reference.addProperty("uid", uid);
         all.add(reference);
@@ -100,7 +102,7 @@ final class Owners {
    * Returns the former owner references that an object is missing. A former controller is excluded
    * if the object already has a controller, because it can't have two.
    */
-  static List<JsonObject> lacking(JsonObject tree, JsonObject former) {
+  static List<JsonObject> missingReferences(JsonObject tree, JsonObject former) {
     List<JsonObject> references = references(tree);
     Set<String> named = references.stream().map(Owners::title).collect(Collectors.toSet());
     boolean controlled = references.stream().anyMatch(Owners::isController);

@@ -24,7 +24,7 @@ final class PodFields {
   private PodFields() {}
 
   static void remove(JsonObject spec, ManagedFields managers, Consumer<String> changes) {
-    if (!managers.mayBeChosen("nodeName") && spec.remove("nodeName") != null) {
+    if (!managers.mayBeSetByClient("nodeName") && spec.remove("nodeName") != null) {
       changes.accept("It will be rescheduled, possibly on another node.");
     }
     if (spec.has("ephemeralContainers")) {
@@ -40,17 +40,17 @@ final class PodFields {
     }
     for (String containers : List.of("initContainers", "containers")) {
       for (JsonObject container : Json.objects(spec, containers)) {
-        without(container, "volumeMounts", tokens, ACCOUNT);
+        removeMatching(container, "volumeMounts", tokens, ACCOUNT);
       }
     }
-    without(spec, "volumes", tokens, "");
+    removeMatching(spec, "volumes", tokens, "");
   }
 
   /**
    * Removes the list elements that have one of the given names and the given mount path. The list
    * itself is removed if it becomes empty.
    */
-  private static void without(JsonObject from, String list, Set<String> names, String path) {
+  private static void removeMatching(JsonObject from, String list, Set<String> names, String path) {
     JsonArray kept = new JsonArray();
     for (JsonObject element : Json.objects(from, list)) {
       if (!names.contains(Json.text(element, "name"))

@@ -8,7 +8,7 @@ import com.google.gson.JsonPrimitive;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import dev.rowan.base.kubernetes.MessageType.Count;
+import dev.rowan.base.kubernetes.MessageType.Cardinality;
 import dev.rowan.base.kubernetes.MessageType.Field;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -33,9 +33,9 @@ final class ProtobufReader {
   private static final JsonPrimitive FALSE = new JsonPrimitive(false);
 
   private final CodedInputStream input;
-  private final Budget budget;
+  private final DecodeBudget budget;
 
-  private ProtobufReader(CodedInputStream input, Budget budget) {
+  private ProtobufReader(CodedInputStream input, DecodeBudget budget) {
     this.input = input;
     this.budget = budget;
   }
@@ -49,7 +49,7 @@ final class ProtobufReader {
    */
   static JsonObject read(ByteString message, MessageType type) throws IOException {
     try {
-      return new ProtobufReader(message.newCodedInput(), new Budget()).object(type);
+      return new ProtobufReader(message.newCodedInput(), new DecodeBudget()).object(type);
     } catch (DateTimeException | ArithmeticException e) {
       throw new IOException("a timestamp is out of range", e);
     }
@@ -73,9 +73,9 @@ final class ProtobufReader {
       Field field = type.field(number);
       if (field == null) {
         input.skipField(tag);
-      } else if (field.count() == Count.ONE) {
+      } else if (field.count() == Cardinality.ONE) {
         values.put(number, value(field));
-      } else if (field.count() == Count.LIST) {
+      } else if (field.count() == Cardinality.LIST) {
         ((JsonArray) values.computeIfAbsent(number, _ -> budget.array())).add(value(field));
       } else {
         addEntry(field, (JsonObject) values.computeIfAbsent(number, _ -> budget.object()));
@@ -96,7 +96,7 @@ final class ProtobufReader {
       }
     }
     leave(outer);
-    map.add(budget.field(key), value == null ? nothing(field) : value);
+    map.add(budget.field(key), value == null ? emptyValue(field) : value);
   }
 
   private JsonElement value(Field field) throws IOException {
@@ -133,7 +133,7 @@ final class ProtobufReader {
 
   private int enter() throws IOException {
     budget.enter(DEPTH_MAX);
-    budget.place();
+    budget.nullElement();
     return input.pushLimit(input.readRawVarint32());
   }
 
@@ -240,7 +240,7 @@ final class ProtobufReader {
 
   private void print(Field field, @Nullable JsonElement value, JsonObject object)
       throws IOException {
-    if (value == null && (field.pointer() || field.count() != Count.ONE)) {
+    if (value == null && (field.pointer() || field.count() != Cardinality.ONE)) {
       if (!field.omitEmpty() && !field.isInlined()) {
         object.add(field.name(), JsonNull.INSTANCE);
       }
@@ -257,7 +257,7 @@ final class ProtobufReader {
 
   /** Returns whether Go's omitempty would omit the value. Go always prints structs. */
   private static boolean isEmpty(Field field, JsonElement value) {
-    if (field.count() != Count.ONE) {
+    if (field.count() != Cardinality.ONE) {
       return false;
     }
     return switch (field.kind()) {
@@ -281,10 +281,10 @@ final class ProtobufReader {
 
   /** Returns the default value of a field that is absent from the message. */
   private JsonElement zero(Field field) throws IOException {
-    return field.kind() == MessageType.Kind.BYTES ? JsonNull.INSTANCE : nothing(field);
+    return field.kind() == MessageType.Kind.BYTES ? JsonNull.INSTANCE : emptyValue(field);
   }
 
-  private JsonElement nothing(Field field) throws IOException {
+  private JsonElement emptyValue(Field field) throws IOException {
     return switch (field.kind()) {
       case STRING, BYTES -> EMPTY;
       case INTEGER, FLOAT -> ZERO;

@@ -40,7 +40,7 @@ enum ScalarStyle {
 
   private static final HexFormat HEX = HexFormat.of().withUpperCase();
 
-  private static final String STARTS = "#,[]{}&*!|>'\"%@`";
+  private static final String LEADING_INDICATORS = "#,[]{}&*!|>'\"%@`";
 
   static ScalarStyle of(String text) {
     if (text.contains("\n")) {
@@ -48,7 +48,7 @@ enum ScalarStyle {
           ? LITERAL
           : DOUBLE_QUOTED;
     }
-    if (!text.codePoints().allMatch(ScalarStyle::isPrintable) || isSomethingElse(text)) {
+    if (!text.codePoints().allMatch(ScalarStyle::isPrintable) || parsesAsNonString(text)) {
       return DOUBLE_QUOTED;
     }
     return hasIndicators(text) ? SINGLE_QUOTED : PLAIN;
@@ -97,7 +97,7 @@ enum ScalarStyle {
         || text.endsWith(" ")
         || text.startsWith("---")
         || text.startsWith("...")
-        || STARTS.indexOf(first) >= 0
+        || LEADING_INDICATORS.indexOf(first) >= 0
         || (firstAlone && (first == '?' || first == ':' || first == '-'))
         || text.endsWith(":")
         || text.contains(": ")
@@ -108,7 +108,7 @@ enum ScalarStyle {
    * Returns whether the string would be parsed as a number, a timestamp, a boolean or null if it
    * were unquoted.
    */
-  private static boolean isSomethingElse(String text) {
+  private static boolean parsesAsNonString(String text) {
     if (WORDS.contains(text)) {
       return true;
     }

@@ -14,7 +14,7 @@ final class ServedVersion {
    * The fields of a CustomResourceDefinition that apply to each of its versions, as pairs of the
    * v1beta1 name and the v1 name.
    */
-  private static final List<List<String>> OF_EACH_VERSION =
+  private static final List<List<String>> PER_VERSION_FIELDS =
       List.of(
           List.of("validation", "schema"),
           List.of("subresources", "subresources"),
@@ -49,7 +49,7 @@ final class ServedVersion {
 
   static void convert(JsonObject object) {
     switch (Json.text(object, "apiVersion") + " " + Json.text(object, "kind")) {
-      case "apps/v1 StatefulSet" -> nameClaims(object);
+      case "apps/v1 StatefulSet" -> addKindToClaims(object);
       case "v1 PersistentVolumeClaim" -> {
         // A claim is stored without a phase until a controller processes it.
         if (!Json.object(object, "status").has("phase")) {
@@ -110,7 +110,7 @@ final class ServedVersion {
    * Adds apiVersion and kind to a StatefulSet's claim templates, which are complete objects but are
    * stored without these fields.
    */
-  private static void nameClaims(JsonObject statefulSet) {
+  private static void addKindToClaims(JsonObject statefulSet) {
     for (JsonObject claim :
         Json.objects(Json.object(statefulSet, "spec"), "volumeClaimTemplates")) {
       claim.addProperty("apiVersion", "v1");
@@ -134,7 +134,7 @@ final class ServedVersion {
     List<JsonObject> versions = Json.objects(spec, "versions");
     renamePaths(spec);
     versions.forEach(ServedVersion::renamePaths);
-    for (List<String> names : OF_EACH_VERSION) {
+    for (List<String> names : PER_VERSION_FIELDS) {
       JsonElement value = spec.remove(names.getFirst());
       if (value != null) {
         versions.forEach(version -> version.add(names.getLast(), value));

@@ -49,7 +49,7 @@ final class ServerFields {
   private static final String ROLLOUT = "deployment.kubernetes.io/revision";
 
   /** The annotations that a Deployment uses to order and scale the ReplicaSets that it adopts. */
-  private static final Set<String> OF_ROLLOUTS =
+  private static final Set<String> ROLLOUT_ANNOTATIONS =
       Set.of(
           "deployment.kubernetes.io/desired-replicas",
           "deployment.kubernetes.io/max-replicas",
@@ -85,7 +85,9 @@ final class ServerFields {
   /** Removes the server-set fields from the manifest of an object that is to be created. */
   void remove() {
     JsonObject spec = Json.object(tree, "spec");
-    if (object.is("batch", "Job") && hasEnded(tree) && !Json.text(spec, "suspend").equals("true")) {
+    if (object.is("batch", "Job")
+        && hasFinished(tree)
+        && !Json.text(spec, "suspend").equals("true")) {
       spec.addProperty("suspend", true);
       changes.accept("It had finished. It is restored as suspended, so that it doesn't run again.");
     }
@@ -104,7 +106,7 @@ final class ServerFields {
       if (!Set.of("", "1").contains(Json.text(Json.object(metadata, "annotations"), ROLLOUT))) {
         changes.accept("Its rollout history is reset.");
       }
-      removeAll(metadata, "annotations", OF_ROLLOUTS);
+      removeAll(metadata, "annotations", ROLLOUT_ANNOTATIONS);
     }
     removeAll(metadata, "annotations", LAST_APPLIED);
     removeAll(metadata, "annotations", ANNOTATIONS);
@@ -189,14 +191,14 @@ final class ServerFields {
    * cluster's DNS service is also kept, because kubelets write it into each pod.
    */
   private void removeAddresses(JsonObject service, JsonObject labels) {
-    if (!managers.mayBeChosen("healthCheckNodePort")
+    if (!managers.mayBeSetByClient("healthCheckNodePort")
         && service.remove("healthCheckNodePort") != null) {
       changes.accept(
           "It gets a new port for health checks, because Kubernetes had assigned the old one.");
     }
     boolean fixed =
-        managers.mayBeChosen("clusterIP")
-            || managers.mayBeChosen("clusterIPs")
+        managers.mayBeSetByClient("clusterIP")
+            || managers.mayBeSetByClient("clusterIPs")
             || Json.text(labels, "kubernetes.io/cluster-service").equals("true")
             || Json.text(service, "clusterIP").equals("None");
     if (!fixed && service.remove("clusterIP") != null) {
@@ -205,7 +207,7 @@ final class ServerFields {
     }
   }
 
-  static boolean hasEnded(JsonObject job) {
+  static boolean hasFinished(JsonObject job) {
     return Json.objects(Json.object(job, "status"), "conditions").stream()
         .anyMatch(condition ->
             Set.of("Complete", "Failed").contains(Json.text(condition, "type"))

@@ -73,7 +73,7 @@ public final class ValueChanges {
     if (found.count > SHOWN_MAX) {
       texts.add("and " + (found.count - SHOWN_MAX) + " more");
     }
-    if (!Undecoded.comments(before).equals(Undecoded.comments(after))) {
+    if (!RawValues.comments(before).equals(RawValues.comments(after))) {
       texts.add("fields that Rowan can't decode differ; rowan show prints their bytes");
     }
     return texts;
@@ -158,7 +158,7 @@ public final class ValueChanges {
       return;
     }
     if (node instanceof JsonArray items && isUnnamed(items) && isUnnamed(other)) {
-      visitByPlace(items, other instanceof JsonArray array ? array : new JsonArray(), visitor);
+      visitByIndex(items, other instanceof JsonArray array ? array : new JsonArray(), visitor);
       return;
     }
     Map<String, JsonElement> others = other == null ? Map.of() : children(other);
@@ -178,7 +178,7 @@ public final class ValueChanges {
    * Visits list items by index. A list may contain a million numbers, and a map of their path
    * segments would not fit in memory.
    */
-  private void visitByPlace(JsonArray items, JsonArray others, Visitor visitor) {
+  private void visitByIndex(JsonArray items, JsonArray others, Visitor visitor) {
     for (int index = 0; index < items.size(); index++) {
       path.add("[" + index + "]");
       visit(items.get(index), index < others.size() ? others.get(index) : null, visitor);

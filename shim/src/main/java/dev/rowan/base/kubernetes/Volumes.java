@@ -11,7 +11,7 @@ final class Volumes {
    * The annotation that marks a claim whose volume was chosen by the controller rather than by the
    * client.
    */
-  private static final String CHOSEN_BY_BINDER = "pv.kubernetes.io/bound-by-controller";
+  private static final String BOUND_BY_CONTROLLER = "pv.kubernetes.io/bound-by-controller";
 
   private final Set<String> restored = new HashSet<>();
 
@@ -56,12 +56,12 @@ final class Volumes {
                   "kubectl",
                   "patch",
                   "pv",
-                  Metadata.cut(name),
+                  Metadata.truncate(name),
                   "--type",
                   "json",
                   "-p",
                   "[{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}]"));
-    } else if (!Json.object(tree, "metadata", "annotations").has(CHOSEN_BY_BINDER)) {
+    } else if (!Json.object(tree, "metadata", "annotations").has(BOUND_BY_CONTROLLER)) {
       entry.addChanges("It will wait for the volume that it refers to, which no longer exists.");
     } else {
       claim.remove("volumeName");

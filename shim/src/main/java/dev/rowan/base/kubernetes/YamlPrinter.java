@@ -31,7 +31,7 @@ final class YamlPrinter {
    */
   private static final int PART_CHARS = 32 << 10;
 
-  private final Budget budget = new Budget();
+  private final DecodeBudget budget = new DecodeBudget();
   private final List<String> parts = new ArrayList<>();
   private final StringBuilder out = new StringBuilder();
   private int column;
@@ -247,7 +247,7 @@ final class YamlPrinter {
 
   private void endPart() {
     String part = out.toString();
-    budget.printed(ScalarStyle.bytes(part));
+    budget.countPrinted(ScalarStyle.bytes(part));
     parts.add(part);
     out.setLength(0);
   }

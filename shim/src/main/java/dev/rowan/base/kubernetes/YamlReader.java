@@ -21,9 +21,9 @@ import org.snakeyaml.engine.v2.events.ScalarEvent;
 import org.snakeyaml.engine.v2.events.SequenceStartEvent;
 
 /**
- * Parses a YAML mapping into a JSON tree, within the limits of a {@link Budget}. The tree is built
- * from the parser's events, because the library's own trees have no limits on depth or size. Not
- * thread-safe.
+ * Parses a YAML mapping into a JSON tree, within the limits of a {@link DecodeBudget}. The tree is
+ * built from the parser's events, because the library's own trees have no limits on depth or size.
+ * Not thread-safe.
  */
 final class YamlReader {
   /**
@@ -36,7 +36,7 @@ final class YamlReader {
       Pattern.compile("-?(?:0|[1-9][0-9]{0,400})(?:\\.[0-9]{1,400})?(?:[eE][-+]?[0-9]{1,4})?");
 
   private final Iterator<Event> events;
-  private final Budget budget = new Budget();
+  private final DecodeBudget budget = new DecodeBudget();
   private final Map<String, JsonElement> anchored = new HashMap<>();
 
   private YamlReader(String text) {
@@ -57,7 +57,7 @@ final class YamlReader {
    * @throws LimitException if a limit is exceeded
    */
   static JsonObject read(ByteString yaml, JsonObject root) throws IOException {
-    Budget.requireDecodable(yaml.size());
+    DecodeBudget.requireDecodable(yaml.size());
     String text = yaml.toStringUtf8();
     // These characters are rejected because Go's YAML 1.1 library treats them as line breaks and
     // indents the following text. This parser would read that indentation as part of the string.

@@ -24,7 +24,7 @@ final class EncryptedObjects {
    */
   private static final Duration WAIT_MIN = Duration.ofSeconds(5);
 
-  private static final Duration WAIT_EACH = Duration.ofMillis(100);
+  private static final Duration WAIT_PER_OBJECT = Duration.ofMillis(100);
 
   private static final Pattern CORE_KEY =
       Pattern.compile(".*/(secrets|configmaps)/([a-z0-9.-]+)/([a-z0-9.-]+)");
@@ -49,7 +49,7 @@ final class EncryptedObjects {
     if (written.isEmpty()) {
       return 0;
     }
-    Duration wait = WAIT_MIN.plus(WAIT_EACH.multipliedBy(written.size()));
+    Duration wait = WAIT_MIN.plus(WAIT_PER_OBJECT.multipliedBy(written.size()));
     notes.accept(
         "waiting %d s to see whether Kubernetes keeps the encrypted objects"
             .formatted(wait.toSeconds()));

@@ -19,9 +19,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** Fetches all results of an inspection, page by page. */
-record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) {
+record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys keys) {
   /** A {@code since} value that selects all known changes. */
-  private static final Moment EVER = Moment.getDefaultInstance();
+  private static final Moment ALL_TIME = Moment.getDefaultInstance();
 
   /**
    * Clamps the query to the retained history. If {@code since} is before the start of the history,
@@ -31,24 +31,24 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
    * @param notes receives a note that states where the history starts
    */
   HistoryPages clampedToHistory(Consumer<String> notes) throws CommandException {
-    return switch (asked.question()) {
-      case Inspection.Question.History(Moment since, Moment until) ->
-          historyCovers(since, notes) ? this : with(new Inspection.Question.History(EVER, until));
-      case Inspection.Question.Deleted(Moment since, Moment until) ->
-          historyCovers(since, notes) ? this : with(new Inspection.Question.Deleted(EVER, until));
-      case Inspection.Question.State _ -> this;
+    return switch (inspection.query()) {
+      case Inspection.Query.History(Moment since, Moment until) ->
+          historyCovers(since, notes) ? this : with(new Inspection.Query.History(ALL_TIME, until));
+      case Inspection.Query.Deleted(Moment since, Moment until) ->
+          historyCovers(since, notes) ? this : with(new Inspection.Query.Deleted(ALL_TIME, until));
+      case Inspection.Query.State _ -> this;
     };
   }
 
   /** Returns a note for each gap in the history that overlaps the requested period. */
   List<String> gapNotes() throws CommandException {
     HistoryChangesRequest.Builder one = request(ValueForm.NONE).setLimit(1).setShowSecrets(false);
-    switch (asked.question()) {
-      case Inspection.Question.History(Moment since, Moment until) ->
+    switch (inspection.query()) {
+      case Inspection.Query.History(Moment since, Moment until) ->
           one.setSince(since).setUntil(until);
-      case Inspection.Question.Deleted(Moment since, Moment until) ->
+      case Inspection.Query.Deleted(Moment since, Moment until) ->
           one.setSince(since).setUntil(until);
-      case Inspection.Question.State _ -> {
+      case Inspection.Query.State _ -> {
         return List.of();
       }
     }
@@ -65,7 +65,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
     // A request for manifests is never clamped, because the manifests could then restore objects
     // that the user didn't ask for.
-    if (since.equals(EVER) || asked.output().isForKubectl()) {
+    if (since.equals(ALL_TIME) || inspection.output().isForKubectl()) {
       return true;
     }
     HistoryChangesRequest.Builder one = request(ValueForm.NONE).setSince(since).setLimit(1);
@@ -74,7 +74,8 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
       return true;
     } catch (CommandException e) {
       Status status = Status.fromThrowable(e);
-      boolean own = String.valueOf(status.getDescription()).startsWith(HistoryRejection.OWN);
+      boolean own =
+          String.valueOf(status.getDescription()).startsWith(HistoryRejection.MESSAGE_PREFIX);
       if (!own || status.getCode() != Status.Code.OUT_OF_RANGE) {
         throw e;
       }
@@ -83,9 +84,14 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
     }
   }
 
-  private HistoryPages with(Inspection.Question question) {
+  private HistoryPages with(Inspection.Query question) {
     Inspection other =
-        new Inspection(asked.store(), question, asked.names(), asked.output(), asked.showSecrets());
+        new Inspection(
+            inspection.store(),
+            question,
+            inspection.names(),
+            inspection.output(),
+            inspection.showSecrets());
     return new HistoryPages(source, other, keys);
   }
 
@@ -99,10 +105,10 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
    * are visited in key order.
    */
   void forEach(ValueForm form, Visitor visitor) throws CommandException {
-    switch (asked.question()) {
-      case Inspection.Question.History(Moment since, Moment until) ->
+    switch (inspection.query()) {
+      case Inspection.Query.History(Moment since, Moment until) ->
           changes(request(form).setSince(since).setUntil(until).setExplain(keys.single()), visitor);
-      case Inspection.Question.Deleted(Moment since, Moment until) ->
+      case Inspection.Query.Deleted(Moment since, Moment until) ->
           changes(
               request(form)
                   .setSince(since)
@@ -110,12 +116,12 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
                   .setDeletionsOnly(true)
                   .setExplain(form == ValueForm.RAW),
               visitor);
-      case Inspection.Question.State(Moment at) -> state(at, form, visitor);
+      case Inspection.Query.State(Moment at) -> state(at, form, visitor);
     }
   }
 
   private KeyFilter filter() {
-    return KeyFilter.newBuilder().setNamespace(asked.names().namespace()).build();
+    return KeyFilter.newBuilder().setNamespace(inspection.names().namespace()).build();
   }
 
   private HistoryChangesRequest.Builder request(ValueForm form) {
@@ -124,7 +130,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
         .setRangeEnd(keys.rangeEnd())
         .setFilter(filter())
         .setForm(form)
-        .setShowSecrets(asked.showSecrets());
+        .setShowSecrets(inspection.showSecrets());
   }
 
   private void changes(HistoryChangesRequest.Builder request, Visitor visitor)
@@ -147,7 +153,7 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
             .setFilter(filter())
             .setAt(at)
             .setForm(form)
-            .setShowSecrets(asked.showSecrets());
+            .setShowSecrets(inspection.showSecrets());
     HistoryRangeResponse page;
     do {
       page = source.range(request.build());
@@ -168,13 +174,13 @@ record HistoryPages(HistorySource source, Inspection asked, KeyNames.Keys keys) 
             .setKey(keys.key())
             .setRangeEnd(keys.rangeEnd())
             .setFilter(filter())
-            .setShowSecrets(asked.showSecrets())
-            .setOwnership(asked.output() == Inspection.Output.OWNERSHIP);
-    switch (asked.question()) {
-      case Inspection.Question.State(Moment at) -> request.setAt(at);
-      case Inspection.Question.Deleted(Moment since, Moment until) ->
+            .setShowSecrets(inspection.showSecrets())
+            .setOwnership(inspection.output() == Inspection.Output.OWNERSHIP);
+    switch (inspection.query()) {
+      case Inspection.Query.State(Moment at) -> request.setAt(at);
+      case Inspection.Query.Deleted(Moment since, Moment until) ->
           request.setDeletedSince(since).setAt(until);
-      case Inspection.Question.History _ ->
+      case Inspection.Query.History _ ->
           throw new IllegalArgumentException("a list of changes cannot be printed as manifests");
     }
     source.manifests(request.build(), parts);

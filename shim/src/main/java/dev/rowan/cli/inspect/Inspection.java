@@ -11,7 +11,7 @@ import java.util.List;
  * @param showSecrets whether to show the values of Secrets
  */
 public record Inspection(
-    Store store, Question question, KeyNames names, Output output, boolean showSecrets) {
+    Store store, Query query, KeyNames names, Output output, boolean showSecrets) {
 
   /** The location of the store to query. */
   public sealed interface Store {
@@ -32,15 +32,15 @@ public record Inspection(
   }
 
   /** The kind of query. */
-  public sealed interface Question {
+  public sealed interface Query {
     /** Requests the changes between two points in time. */
-    record History(Moment since, Moment until) implements Question {}
+    record History(Moment since, Moment until) implements Query {}
 
     /** Requests the state at a point in time. */
-    record State(Moment at) implements Question {}
+    record State(Moment at) implements Query {}
 
     /** Requests the deletions between two points in time. */
-    record Deleted(Moment since, Moment until) implements Question {}
+    record Deleted(Moment since, Moment until) implements Query {}
   }
 
   /** The output format. */

@@ -1,7 +1,7 @@
 package dev.rowan.cli.inspect;
 
 import dev.rowan.backup.snapshot.CommandException;
-import dev.rowan.base.kubernetes.Termination;
+import dev.rowan.base.kubernetes.NamespaceTermination;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.Moment;
 import dev.rowan.proto.rowanpb.ValueForm;
@@ -27,40 +27,41 @@ public final class Inspector {
    *     why
    */
   public static void run(
-      Inspection asked, Consumer<String> out, boolean redirected, Consumer<String> notes)
+      Inspection inspection, Consumer<String> out, boolean redirected, Consumer<String> notes)
       throws CommandException {
-    try (HistorySource source = HistorySource.open(asked.store())) {
-      DeletedNamespace deleted = deletedNamespace(source, asked);
+    try (HistorySource source = HistorySource.open(inspection.store())) {
+      DeletedNamespace deleted = deletedNamespace(source, inspection);
       boolean terminating =
           deleted != null
               && !deleted.ended()
-              && asked.question() instanceof Inspection.Question.Deleted
-              && noteBlockers(source, asked, notes);
-      KeySearch search = new KeySearch(source, asked.names());
-      NextCommands next = new NextCommands(asked);
-      Inspection[] known = {asked};
+              && inspection.query() instanceof Inspection.Query.Deleted
+              && noteBlockers(source, inspection, notes);
+      KeySearch search = new KeySearch(source, inspection.names());
+      NextCommands next = new NextCommands(inspection);
+      Inspection[] known = {inspection};
       Set<String> noted = new HashSet<>();
       boolean found =
           search.find(
-              asked.question() instanceof Inspection.Question.Deleted,
+              inspection.query() instanceof Inspection.Query.Deleted,
               keys -> {
                 HistoryPages pages =
                     new HistoryPages(source, known[0], keys).clampedToHistory(notes);
                 pages.gapNotes().stream().filter(noted::add).forEach(notes);
-                known[0] = pages.asked();
-                return asked.output().isForKubectl()
+                known[0] = pages.inspection();
+                return inspection.output().isForKubectl()
                     ? printManifests(pages, next, out, notes)
                     : printRows(pages, out, redirected);
               });
       if (deleted != null) {
-        noteBeginning(deleted, asked, notes);
+        noteDeletionStart(deleted, inspection, notes);
       }
-      if (asked.output() == Inspection.Output.MANIFEST && !terminating) {
+      if (inspection.output() == Inspection.Output.MANIFEST && !terminating) {
         next.print(deleted, notes);
       }
       if (!found) {
         String names = search.searched();
-        throw search.nothing(nothing(asked, names), "nothing is known of " + names);
+        throw search.notFoundError(
+            notFoundMessage(inspection, names), "nothing is known of " + names);
       }
     }
   }
@@ -79,15 +80,16 @@ public final class Inspector {
     return report.hasText();
   }
 
-  private static @Nullable DeletedNamespace deletedNamespace(HistorySource source, Inspection asked)
-      throws CommandException {
-    return switch (asked.question()) {
-      case Inspection.Question.State(Moment at) -> DeletedNamespace.find(source, asked.names(), at);
-      case Inspection.Question.Deleted(Moment _, Moment until) ->
-          asked.output() == Inspection.Output.OWNERSHIP
+  private static @Nullable DeletedNamespace deletedNamespace(
+      HistorySource source, Inspection inspection) throws CommandException {
+    return switch (inspection.query()) {
+      case Inspection.Query.State(Moment at) ->
+          DeletedNamespace.find(source, inspection.names(), at);
+      case Inspection.Query.Deleted(Moment _, Moment until) ->
+          inspection.output() == Inspection.Output.OWNERSHIP
               ? null
-              : DeletedNamespace.find(source, asked.names(), until);
-      case Inspection.Question.History _ -> null;
+              : DeletedNamespace.find(source, inspection.names(), until);
+      case Inspection.Query.History _ -> null;
     };
   }
 
@@ -95,10 +97,10 @@ public final class Inspector {
    * Reports the last revision before the namespace's deletion started. At later revisions, most of
    * the namespace's objects are already missing.
    */
-  private static void noteBeginning(
-      DeletedNamespace deleted, Inspection asked, Consumer<String> notes) {
-    String name = "namespace " + VisibleText.of(asked.names().namespace());
-    if (asked.question() instanceof Inspection.Question.Deleted) {
+  private static void noteDeletionStart(
+      DeletedNamespace deleted, Inspection inspection, Consumer<String> notes) {
+    String name = "namespace " + VisibleText.of(inspection.names().namespace());
+    if (inspection.query() instanceof Inspection.Query.Deleted) {
       notes.accept(
           "the deletion of %s started after revision %d".formatted(name, deleted.before()));
     } else if (deleted.current()) {
@@ -111,26 +113,26 @@ public final class Inspector {
 
   /** Reports why a namespace is stuck in Terminating. Returns whether it is still terminating. */
   private static boolean noteBlockers(
-      HistorySource source, Inspection asked, Consumer<String> notes) throws CommandException {
+      HistorySource source, Inspection inspection, Consumer<String> notes) throws CommandException {
     Moment now = Moment.getDefaultInstance();
-    DeletedNamespace deleted = DeletedNamespace.find(source, asked.names(), now);
+    DeletedNamespace deleted = DeletedNamespace.find(source, inspection.names(), now);
     if (deleted == null || deleted.ended()) {
       return false;
     }
     notes.accept(
         ("namespace %s is still terminating. Until it has been removed, Kubernetes refuses"
                 + " new objects in it, and the manifests omit the objects that still exist")
-            .formatted(VisibleText.of(asked.names().namespace())));
-    Termination termination = new Termination();
+            .formatted(VisibleText.of(inspection.names().namespace())));
+    NamespaceTermination termination = new NamespaceTermination();
     var left =
         new Inspection(
-            asked.store(),
-            new Inspection.Question.State(now),
-            asked.names(),
+            inspection.store(),
+            new Inspection.Query.State(now),
+            inspection.names(),
             Inspection.Output.YAML,
             false);
     try {
-      new HistoryPages(source, left, KeyNames.Keys.of(asked.names().etcdPrefix(), true))
+      new HistoryPages(source, left, KeyNames.Keys.of(inspection.names().etcdPrefix(), true))
           .forEach(ValueForm.TEXT, row -> termination.add(row.getText()));
     } catch (CommandException e) {
       notes.accept("Rowan cannot determine what is blocking it: " + e.getMessage());
@@ -150,7 +152,7 @@ public final class Inspector {
 
   private static boolean printRows(HistoryPages pages, Consumer<String> out, boolean redirected)
       throws CommandException {
-    Printing printing = new Printing(pages, out, redirected);
+    LazyPrinter printing = new LazyPrinter(pages, out, redirected);
     pages.forEach(printing.form(), printing);
     return printing.end();
   }
@@ -159,13 +161,13 @@ public final class Inspector {
    * Delays all output until the first row arrives, so that other candidate keys can be tried if the
    * result is empty.
    */
-  private static final class Printing implements HistoryPages.Visitor {
+  private static final class LazyPrinter implements HistoryPages.Visitor {
     private final HistoryPages pages;
     private final Consumer<String> out;
     private final boolean redirected;
     private @Nullable RowPrinter printer;
 
-    Printing(HistoryPages pages, Consumer<String> out, boolean redirected) {
+    LazyPrinter(HistoryPages pages, Consumer<String> out, boolean redirected) {
       this.pages = pages;
       this.out = out;
       this.redirected = redirected;
@@ -179,12 +181,12 @@ public final class Inspector {
     }
 
     private boolean table() {
-      Inspection asked = pages.asked();
-      return asked.output() == Inspection.Output.TEXT
-          && switch (asked.question()) {
-            case Inspection.Question.Deleted _ -> true;
-            case Inspection.Question.History _ -> !pages.keys().single();
-            case Inspection.Question.State _ -> false;
+      Inspection inspection = pages.inspection();
+      return inspection.output() == Inspection.Output.TEXT
+          && switch (inspection.query()) {
+            case Inspection.Query.Deleted _ -> true;
+            case Inspection.Query.History _ -> !pages.keys().single();
+            case Inspection.Query.State _ -> false;
           };
     }
 
@@ -193,10 +195,10 @@ public final class Inspector {
     }
 
     private RowPrinter begin() {
-      boolean state = pages.asked().question() instanceof Inspection.Question.State;
+      boolean state = pages.inspection().query() instanceof Inspection.Query.State;
       boolean alone = state && pages.keys().single();
       RowPrinter documents = new RowPrinter.Documents(out, !alone, alone && redirected);
-      return switch (pages.asked().output()) {
+      return switch (pages.inspection().output()) {
         case JSON -> new RowPrinter.JsonLines(out);
         case MANIFEST, OWNERSHIP -> throw new IllegalStateException("manifests have no rows");
         case YAML -> documents;
@@ -215,16 +217,16 @@ public final class Inspector {
     }
   }
 
-  private static String nothing(Inspection asked, String names) {
-    return switch (asked.question()) {
-      case Inspection.Question.History _ -> "no change of " + names + " is known";
-      case Inspection.Question.State _ ->
+  private static String notFoundMessage(Inspection inspection, String names) {
+    return switch (inspection.query()) {
+      case Inspection.Query.History _ -> "no change of " + names + " is known";
+      case Inspection.Query.State _ ->
           names
-              + (asked.output().isForKubectl()
+              + (inspection.output().isForKubectl()
                   ? " had no object that needs a manifest at that time"
                   : " did not exist at that time; rowan history shows when it did");
-      case Inspection.Question.Deleted _ ->
-          switch (asked.output()) {
+      case Inspection.Query.Deleted _ ->
+          switch (inspection.output()) {
             case MANIFEST -> "no deleted object of " + names + " is still missing";
             case OWNERSHIP ->
                 "no recreated object of " + names + " is missing its owners or field managers";

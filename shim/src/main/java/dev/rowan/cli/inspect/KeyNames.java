@@ -73,39 +73,40 @@ public record KeyNames(String text, String namespace, String etcdPrefix) {
    *
    * @param prefix whether to treat the name as a prefix even if it doesn't end with a slash
    */
-  List<Keys> meanings(boolean prefix) {
+  List<Keys> candidateRanges(boolean prefix) {
     if (!isRelative()) {
       return List.of(Keys.of(text.isEmpty() ? etcdPrefix : text, prefix));
     }
-    List<Keys> meant = new ArrayList<>(List.of(Keys.of(text, prefix)));
+    List<Keys> candidates = new ArrayList<>(List.of(Keys.of(text, prefix)));
     String path = builtInPath();
     ResourcePaths.Name name = ResourcePaths.Name.of(resource());
     if (path != null || !name.group().isEmpty()) {
-      meant.addAll(below(path != null ? path : name.group() + "/" + name.word(), prefix));
+      candidates.addAll(
+          candidateRangesUnder(path != null ? path : name.group() + "/" + name.word(), prefix));
     } else {
-      meant.add(Keys.of(etcdPrefix + text, prefix));
+      candidates.add(Keys.of(etcdPrefix + text, prefix));
     }
-    return meant;
+    return candidates;
   }
 
   /**
    * Returns the candidate ranges for the name, assuming that its resource is stored under the given
    * path.
    */
-  List<Keys> below(String path, boolean prefix) {
-    String folder = etcdPrefix + path + "/";
+  List<Keys> candidateRangesUnder(String path, boolean prefix) {
+    String directory = etcdPrefix + path + "/";
     String rest = text.contains("/") ? text.split("/", 2)[1] : "";
     if (rest.isEmpty()) {
       return namespace.isEmpty() || path.equals("namespaces")
-          ? List.of(Keys.of(folder, true))
-          : List.of(Keys.of(folder + namespace + "/", true));
+          ? List.of(Keys.of(directory, true))
+          : List.of(Keys.of(directory + namespace + "/", true));
     }
-    Keys whole = Keys.of(folder + rest, prefix);
+    Keys whole = Keys.of(directory + rest, prefix);
     if (rest.contains("/")) {
       return List.of(whole);
     }
     return namespace.isEmpty()
-        ? List.of(whole, Keys.of(folder + "default/" + rest, false))
-        : List.of(Keys.of(folder + namespace + "/" + rest, false), whole);
+        ? List.of(whole, Keys.of(directory + "default/" + rest, false))
+        : List.of(Keys.of(directory + namespace + "/" + rest, false), whole);
   }
 }

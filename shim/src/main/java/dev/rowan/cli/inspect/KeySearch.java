@@ -60,7 +60,7 @@ final class KeySearch {
    */
   boolean find(boolean prefix, Attempt attempt) throws CommandException {
     List<CommandException> denials = new ArrayList<>();
-    if (tryEach(names.meanings(prefix), attempt, denials)) {
+    if (tryEach(names.candidateRanges(prefix), attempt, denials)) {
       return true;
     }
     String builtIn = names.builtInPath();
@@ -69,7 +69,7 @@ final class KeySearch {
     } else if (names.isRelative()) {
       paths = customPaths(ResourcePaths.Name.of(names.resource()));
       for (String path : paths) {
-        if (tryEach(names.below(path, prefix), attempt, denials)) {
+        if (tryEach(names.candidateRangesUnder(path, prefix), attempt, denials)) {
           return true;
         }
       }
@@ -80,9 +80,9 @@ final class KeySearch {
     return false;
   }
 
-  private boolean tryEach(List<Keys> meant, Attempt attempt, List<CommandException> denials)
+  private boolean tryEach(List<Keys> candidates, Attempt attempt, List<CommandException> denials)
       throws CommandException {
-    for (Keys keys : meant) {
+    for (Keys keys : candidates) {
       try {
         if (!searched.contains(keys)) {
           if (attempt.run(keys)) {
@@ -110,10 +110,10 @@ final class KeySearch {
    * including deleted ones.
    */
   private List<String> customPaths(ResourcePaths.Name name) throws CommandException {
-    String folder = names.etcdPrefix() + DEFINITIONS;
+    String directory = names.etcdPrefix() + DEFINITIONS;
     Map<String, HistoryRow> definitions = new TreeMap<>();
-    for (HistoryRow row : changes(Keys.of(folder, true), KeyFilter.getDefaultInstance())) {
-      String definition = HistoryPages.name(row).substring(folder.length());
+    for (HistoryRow row : changes(Keys.of(directory, true), KeyFilter.getDefaultInstance())) {
+      String definition = HistoryPages.name(row).substring(directory.length());
       if (definition.contains(".")
           && (name.group().isEmpty() || definition.endsWith("." + name.group()))) {
         definitions.putIfAbsent(definition, row);
@@ -171,7 +171,7 @@ final class KeySearch {
    * @param understood the message to use if the name appears to be correct
    * @param doubtful the message that precedes a hint, if the name may be wrong
    */
-  CommandException nothing(String understood, String doubtful) throws CommandException {
+  CommandException notFoundError(String understood, String doubtful) throws CommandException {
     String hint = isKnown() ? "" : hint();
     return new CommandException(
         VisibleText.of(hint.isEmpty() ? understood : doubtful + ". " + hint));
@@ -195,11 +195,13 @@ final class KeySearch {
     if (prefixes.isEmpty() && !names.namespace().isEmpty()) {
       return "Rowan doesn't know this namespace: check its name";
     }
-    Set<String> namesakes = namesakes();
-    if (searched.stream().anyMatch(keys -> namesakes.contains(keys.name()))) {
+    Set<String> keysWithSameName = keysWithSameName();
+    if (searched.stream().anyMatch(keys -> keysWithSameName.contains(keys.name()))) {
       return "That key is outside the namespace: omit --namespace";
     }
-    return namesakes.isEmpty() ? "" : "These keys have that name: " + String.join(", ", namesakes);
+    return keysWithSameName.isEmpty()
+        ? ""
+        : "These keys have that name: " + String.join(", ", keysWithSameName);
   }
 
   /** Returns the values of --etcd-prefix under which the namespace has existed. */
@@ -211,7 +213,7 @@ final class KeySearch {
   }
 
   /** Returns the keys of objects with the same resource and name in other namespaces. */
-  private Set<String> namesakes() throws CommandException {
+  private Set<String> keysWithSameName() throws CommandException {
     Set<String> keys = new TreeSet<>();
     String text = names.text();
     for (String path : text.contains("/") && !text.endsWith("/") ? paths : List.<String>of()) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Not thread-safe.
  */
 final class NextCommands {
-  private final Inspection asked;
+  private final Inspection inspection;
   private final List<String> patches = new ArrayList<>();
 
   /** The keys that can't be restored from a manifest. */
@@ -25,8 +25,8 @@ final class NextCommands {
 
   private boolean creates;
 
-  NextCommands(Inspection asked) {
-    this.asked = asked;
+  NextCommands(Inspection inspection) {
+    this.inspection = inspection;
   }
 
   void add(ManifestEntry entry) {
@@ -46,12 +46,12 @@ final class NextCommands {
     List<String> commands = new ArrayList<>(patches);
     // A whole key prefix is restored only if its namespace was deleted, because otherwise the user
     // may not want all of its keys.
-    boolean whole = deleted != null && asked.names().text().isEmpty();
+    boolean whole = deleted != null && inspection.names().text().isEmpty();
     unreadable.stream()
         .map(key -> whole && isInNamespace(key) ? key.substring(0, key.lastIndexOf('/') + 1) : key)
         .distinct()
         .forEach(keys -> commands.add(undelete(keys, deleted)));
-    if (creates && asked.question() instanceof Inspection.Question.Deleted deletions) {
+    if (creates && inspection.query() instanceof Inspection.Query.Deleted deletions) {
       commands.add(ownership(deletions) + " | kubectl replace -f -");
     }
     if (!commands.isEmpty()) {
@@ -64,12 +64,12 @@ final class NextCommands {
 
   private boolean isInNamespace(String key) {
     return key.substring(0, key.lastIndexOf('/') + 1)
-        .endsWith("/" + asked.names().namespace() + "/");
+        .endsWith("/" + inspection.names().namespace() + "/");
   }
 
   private String undelete(String keys, @Nullable DeletedNamespace deleted) {
     List<String> words = new ArrayList<>(List.of("rowan", "undelete", keys));
-    if (asked.question() instanceof Inspection.Question.State(Moment at)) {
+    if (inspection.query() instanceof Inspection.Query.State(Moment at)) {
       add("--at", at, words);
     } else if (deleted != null && keys.endsWith("/")) {
       words.add("--at=" + deleted.before());
@@ -78,8 +78,8 @@ final class NextCommands {
     return withServers(words);
   }
 
-  private String ownership(Inspection.Question.Deleted deletions) {
-    KeyNames names = asked.names();
+  private String ownership(Inspection.Query.Deleted deletions) {
+    KeyNames names = inspection.names();
     List<String> words = new ArrayList<>(List.of("rowan", "deleted"));
     if (!names.text().isEmpty()) {
       words.add(names.text());
@@ -105,7 +105,7 @@ final class NextCommands {
   }
 
   private String withServers(List<String> words) {
-    if (asked.store() instanceof Inspection.Store.Served served) {
+    if (inspection.store() instanceof Inspection.Store.Served served) {
       words.addAll(served.flags());
     } else {
       // Without this placeholder, the command would go to the default server, which may serve a

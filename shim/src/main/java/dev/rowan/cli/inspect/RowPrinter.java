@@ -7,7 +7,7 @@ import com.google.gson.JsonPrimitive;
 import dev.rowan.base.kubernetes.ControlCharacters;
 import dev.rowan.base.kubernetes.LimitException;
 import dev.rowan.base.kubernetes.MappingParser;
-import dev.rowan.base.kubernetes.Undecoded;
+import dev.rowan.base.kubernetes.RawValues;
 import dev.rowan.base.kubernetes.ValueChanges;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.proto.rowanpb.HistoryRow;
@@ -66,7 +66,7 @@ interface RowPrinter {
     private final Consumer<String> out;
     private final boolean named;
     private final boolean crlf;
-    private boolean begun;
+    private boolean started;
 
     /**
      * Creates the printer.
@@ -81,10 +81,10 @@ interface RowPrinter {
 
     @Override
     public void print(HistoryRow row) {
-      if (begun) {
+      if (started) {
         out.accept("---\n");
       }
-      begun = true;
+      started = true;
       if (named) {
         out.accept(
             "# %s, revision %d, %s%s%n"
@@ -129,7 +129,7 @@ interface RowPrinter {
       String undecoded = "";
       try {
         tree = text.startsWith("apiVersion:") ? MappingParser.parse(text) : null;
-        undecoded = tree == null ? "" : Undecoded.comments(text);
+        undecoded = tree == null ? "" : RawValues.comments(text);
       } catch (LimitException e) {
         undecoded = "# The value is text, because " + e.getMessage() + ".\n";
       }

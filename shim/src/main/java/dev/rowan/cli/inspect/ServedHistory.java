@@ -86,16 +86,18 @@ final class ServedHistory implements HistorySource {
     try {
       return server.call(call);
     } catch (StatusRuntimeException e) {
-      throw explained(e);
+      throw toCommandException(e);
     }
   }
 
-  private CommandException explained(StatusRuntimeException e) {
+  private CommandException toCommandException(StatusRuntimeException e) {
     if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
       return new CommandException(
           server + " has no History service: it is an etcd server or an older version of Rowan", e);
     }
-    return StoredHistory.isRejection(e) ? StoredHistory.explained(e) : server.failed("reading", e);
+    return StoredHistory.isRejection(e)
+        ? StoredHistory.toCommandException(e)
+        : server.failed("reading", e);
   }
 
   @Override

@@ -29,7 +29,7 @@ final class StoredHistory implements HistorySource {
 
   static HistorySource open(Endpoint endpoint) throws CommandException {
     try {
-      RevisionLog log = endpoint.openPast();
+      RevisionLog log = endpoint.openForHistory();
       try {
         return new StoredHistory(log, HistoryStore.of(log));
       } catch (LogException e) {
@@ -51,7 +51,7 @@ final class StoredHistory implements HistorySource {
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (StatusRuntimeException e) {
-      throw explained(e);
+      throw toCommandException(e);
     }
   }
 
@@ -60,11 +60,12 @@ final class StoredHistory implements HistorySource {
    * the reason.
    */
   static boolean isRejection(StatusRuntimeException e) {
-    return String.valueOf(e.getStatus().getDescription()).startsWith(HistoryRejection.OWN);
+    return String.valueOf(e.getStatus().getDescription())
+        .startsWith(HistoryRejection.MESSAGE_PREFIX);
   }
 
-  static CommandException explained(StatusRuntimeException e) {
-    return new CommandException(HistoryRejection.textOf(e), e);
+  static CommandException toCommandException(StatusRuntimeException e) {
+    return new CommandException(HistoryRejection.messageOf(e), e);
   }
 
   @Override

@@ -38,7 +38,7 @@ public final class Undelete {
   private static final int CALL_SECONDS = 60;
 
   private final ServedHistory source;
-  private final Request asked;
+  private final Request options;
   private final Consumer<String> out;
   private int changed;
   private int unchanged;
@@ -76,9 +76,9 @@ public final class Undelete {
     WITHOUT_LEASE
   }
 
-  private Undelete(ServedHistory source, Request asked, Consumer<String> out) {
+  private Undelete(ServedHistory source, Request options, Consumer<String> out) {
     this.source = source;
-    this.asked = asked;
+    this.options = options;
     this.out = out;
   }
 
@@ -88,19 +88,19 @@ public final class Undelete {
    * @throws CommandException if no key is found, or if a key that should have been written was
    *     skipped
    */
-  public static void run(Request asked, Consumer<String> out, Consumer<String> notes)
+  public static void run(Request options, Consumer<String> out, Consumer<String> notes)
       throws CommandException {
-    try (ServedHistory source = ServedHistory.open(asked.servers)) {
-      Undelete undelete = new Undelete(source, asked, out);
-      Moment at = undelete.moment(notes);
-      KeySearch search = new KeySearch(source, asked.names);
-      if (!search.find(asked.prefix, keys -> undelete.putBack(keys, at))) {
+    try (ServedHistory source = ServedHistory.open(options.servers)) {
+      Undelete undelete = new Undelete(source, options, out);
+      Moment at = undelete.restorePoint(notes);
+      KeySearch search = new KeySearch(source, options.names);
+      if (!search.find(options.prefix, keys -> undelete.restore(keys, at))) {
         String names = search.searched();
         String more =
-            asked.prefix || asked.names.text().endsWith("/")
+            options.prefix || options.names.text().endsWith("/")
                 ? ""
                 : ". --prefix selects all keys that start with this name";
-        throw search.nothing(
+        throw search.notFoundError(
             at == null
                 ? "no deletion of " + names + " is known. --at restores an earlier value" + more
                 : "no key "
@@ -109,7 +109,7 @@ public final class Undelete {
                     + more,
             "nothing is known about " + names);
       }
-      undelete.sumUp(notes);
+      undelete.printSummary(notes);
     }
   }
 
@@ -117,13 +117,13 @@ public final class Undelete {
    * Returns the point in time to restore. As with manifests, a deleted namespace is restored to its
    * state just before the deletion.
    */
-  private @Nullable Moment moment(Consumer<String> notes) throws CommandException {
+  private @Nullable Moment restorePoint(Consumer<String> notes) throws CommandException {
     DeletedNamespace deleted =
-        asked.at == null && asked.since.equals(Moment.getDefaultInstance())
-            ? DeletedNamespace.find(source, asked.names, Moment.getDefaultInstance())
+        options.at == null && options.since.equals(Moment.getDefaultInstance())
+            ? DeletedNamespace.find(source, options.names, Moment.getDefaultInstance())
             : null;
     if (deleted == null) {
-      return asked.at;
+      return options.at;
     }
     notes.accept(
         "these are the keys of revision "
@@ -137,16 +137,16 @@ public final class Undelete {
   }
 
   /** Restores the given keys, and returns false if none were found. */
-  private boolean putBack(KeyNames.Keys keys, @Nullable Moment at) throws CommandException {
-    Inspection.Question question =
+  private boolean restore(KeyNames.Keys keys, @Nullable Moment at) throws CommandException {
+    Inspection.Query question =
         at == null
-            ? new Inspection.Question.Deleted(asked.since, Moment.getDefaultInstance())
-            : new Inspection.Question.State(at);
+            ? new Inspection.Query.Deleted(options.since, Moment.getDefaultInstance())
+            : new Inspection.Query.State(at);
     Inspection rows =
         new Inspection(
-            new Inspection.Store.Served(asked.servers, List.of()),
+            new Inspection.Store.Served(options.servers, List.of()),
             question,
-            asked.names,
+            options.names,
             Inspection.Output.TEXT,
             true);
     Set<ByteString> seen = new HashSet<>();
@@ -155,7 +155,7 @@ public final class Undelete {
             ValueForm.RAW,
             row -> {
               if (seen.add(row.getKv().getKey())) {
-                putBack(row.getDeleted() ? beforeDeletion(row) : row);
+                restore(row.getDeleted() ? beforeDeletion(row) : row);
               }
             });
     return !seen.isEmpty();
@@ -178,7 +178,7 @@ public final class Undelete {
     return found.getRowsCount() == 0 ? deletion : found.getRows(0);
   }
 
-  private void putBack(HistoryRow row) throws CommandException {
+  private void restore(HistoryRow row) throws CommandException {
     KeyValue old = row.getKv();
     KeyValue now = read(old.getKey());
     boolean exists = now.getModRevision() != 0;
@@ -187,9 +187,9 @@ public final class Undelete {
       skip(row, "its value is missing from the history");
     } else if (exists && now.getValue().equals(old.getValue())) {
       unchanged++;
-    } else if (exists && !asked.consents.contains(Consent.OVERWRITE)) {
+    } else if (exists && !options.consents.contains(Consent.OVERWRITE)) {
       skip(row, "it has a different value now; --overwrite replaces it");
-    } else if (leaseEnded && !asked.consents.contains(Consent.WITHOUT_LEASE)) {
+    } else if (leaseEnded && !options.consents.contains(Consent.WITHOUT_LEASE)) {
       skip(row, "its lease no longer exists; --without-lease restores it permanently");
     } else if (writes() && !write(old, leaseEnded ? 0 : old.getLease(), now.getModRevision())) {
       skip(row, "another client has just written it");
@@ -210,7 +210,7 @@ public final class Undelete {
   }
 
   private boolean writes() {
-    return asked.consents.contains(Consent.WRITE);
+    return options.consents.contains(Consent.WRITE);
   }
 
   private boolean isAlive(long leaseId) throws CommandException {
@@ -265,7 +265,7 @@ public final class Undelete {
     out.accept("%-9s  %s%s%n".formatted(action, VisibleText.of(HistoryPages.name(row)), detail));
   }
 
-  private void sumUp(Consumer<String> notes) throws CommandException {
+  private void printSummary(Consumer<String> notes) throws CommandException {
     if (hasObjects) {
       notes.accept(
           "kube-apiserver doesn't validate objects that are written directly to the "

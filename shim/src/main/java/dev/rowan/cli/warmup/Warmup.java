@@ -1,7 +1,7 @@
 package dev.rowan.cli.warmup;
 
-import dev.rowan.cli.CollectionTrigger;
 import dev.rowan.cli.CommandLine;
+import dev.rowan.cli.GcTrigger;
 import dev.rowan.cli.Invocation;
 import dev.rowan.cli.Main;
 import dev.rowan.cli.Signals;
@@ -73,10 +73,10 @@ public final class Warmup {
     Path directory = Files.createTempDirectory("rowan-warmup");
     try {
       InitialLogging.claim();
-      CollectionTrigger.start();
+      GcTrigger.start();
       commandLine();
       var certificates = new WarmupCertificates(directory.resolve("tls"));
-      certificates.make();
+      certificates.generate();
       switch (args[0]) {
         case "alone" -> train(alone(directory, certificates), ALONE, certificates);
         case "quorum" -> train(quorum(directory, certificates), QUORUM, certificates);
@@ -94,9 +94,9 @@ public final class Warmup {
    * it.
    */
   private static void commandLine() throws InterruptedException {
-    var nowhere = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
+    var discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     for (String argument : List.of("--version", "--help", "--unknown", "--name", "argument")) {
-      var _ = Main.run(List.of(argument), Map.of(), nowhere, nowhere);
+      var _ = Main.run(List.of(argument), Map.of(), discard, discard);
     }
     // This mirrors the signal handlers that Main installs for a server, except that here a signal
     // simply terminates the process.
@@ -154,7 +154,7 @@ public final class Warmup {
               List.of(
                   Integer.toString(load.clients()),
                   Integer.toString(load.objects()),
-                  certificates.folder().toString()));
+                  certificates.directory().toString()));
       for (Server server : servers) {
         server.clientUrls().forEach(url -> arguments.add(url.getAuthority()));
       }

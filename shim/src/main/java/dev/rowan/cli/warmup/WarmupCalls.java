@@ -54,7 +54,7 @@ final class WarmupCalls {
 
   private WarmupCalls() {}
 
-  static void make(Channel channel, String address, int rounds)
+  static void run(Channel channel, String address, int rounds)
       throws IOException, InterruptedException {
     var kv = KVGrpc.newBlockingStub(channel);
     for (int round = 0; round < rounds; round++) {
@@ -70,7 +70,7 @@ final class WarmupCalls {
     }
   }
 
-  static void end(Channel channel) {
+  static void finish(Channel channel) {
     var kv = KVGrpc.newBlockingStub(channel);
     long revision = kv.put(put()).getHeader().getRevision();
     var _ = kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());

@@ -16,14 +16,14 @@ import java.util.List;
  * The certificate and key files for mutual TLS. One certificate has the key type that kubeadm uses,
  * and the other has the type that K3s uses.
  */
-record WarmupCertificates(Path folder) {
+record WarmupCertificates(Path directory) {
 
-  void make() throws StartException, IOException {
-    var asked = new TlsConfig.SelfSigned(1, List.of("127.0.0.1"));
-    Files.createDirectories(folder);
+  void generate() throws StartException, IOException {
+    var settings = new TlsConfig.SelfSigned(1, List.of("127.0.0.1"));
+    Files.createDirectories(directory);
     Files.createFile(trusted());
     for (KeyType type : KeyType.values()) {
-      SelfSignedCertificate.make(asked, type, certificate(type), key(type));
+      SelfSignedCertificate.createIfMissing(settings, type, certificate(type), key(type));
       Files.write(trusted(), Files.readAllBytes(certificate(type)), StandardOpenOption.APPEND);
     }
   }
@@ -50,14 +50,14 @@ record WarmupCertificates(Path folder) {
   }
 
   private Path trusted() {
-    return folder.resolve("trusted.crt");
+    return directory.resolve("trusted.crt");
   }
 
   private Path certificate(KeyType type) {
-    return folder.resolve(type + ".crt");
+    return directory.resolve(type + ".crt");
   }
 
   private Path key(KeyType type) {
-    return folder.resolve(type + ".key");
+    return directory.resolve(type + ".key");
   }
 }

@@ -89,8 +89,8 @@ public final class WarmupLoad {
     }
     // In a real cluster only a few connections are busy. Half of the busy connections here use TLS.
     write(channels.subList(0, 2 * servers), Integer.parseInt(args[0]), Integer.parseInt(args[1]));
-    WarmupCalls.make(channels.getFirst(), args[3], CALL_ROUNDS);
-    WarmupCalls.end(channels.getFirst());
+    WarmupCalls.run(channels.getFirst(), args[3], CALL_ROUNDS);
+    WarmupCalls.finish(channels.getFirst());
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
@@ -102,7 +102,7 @@ public final class WarmupLoad {
     long newest = loads.getFirst().list();
     for (int i = 0; i < WATCHERS; i++) {
       WatchGrpc.newStub(channels.get(i % channels.size()))
-          .watch(new Watched(events))
+          .watch(new EventCounter(events))
           .onNext(
               WatchRequest.newBuilder()
                   .setCreateRequest(
@@ -148,9 +148,9 @@ public final class WarmupLoad {
 
   /** Runs one client's requests, and returns the number of changes that it made. */
   private int client(String name, int objects) {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     int round = 0;
-    for (; round < objects && System.nanoTime() - begun < LOAD_MAX.toNanos(); round++) {
+    for (; round < objects && System.nanoTime() - startNanos < LOAD_MAX.toNanos(); round++) {
       ByteString key = PREFIX.concat(ByteString.copyFromUtf8(name + round));
       RequestOp put = RequestOp.newBuilder().setRequestPut(WarmupObjects.put(key, round)).build();
       // Clients other than kube-apiserver write without a transaction, so both forms are exercised.
@@ -210,7 +210,7 @@ public final class WarmupLoad {
   /**
    * Counts watch events. If the stream closes early, the caller notices that events are missing.
    */
-  private record Watched(Semaphore events) implements StreamObserver<WatchResponse> {
+  private record EventCounter(Semaphore events) implements StreamObserver<WatchResponse> {
     @Override
     public void onNext(WatchResponse response) {
       events.release(response.getEventsCount());

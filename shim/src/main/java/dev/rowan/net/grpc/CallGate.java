@@ -81,7 +81,7 @@ public final class CallGate implements ServerInterceptor {
     }
     Stream<Q, R> stream = new Stream<>(call);
     streams.add(stream);
-    return new Events<>(stream, next.startCall(stream, headers));
+    return new GateListener<>(stream, next.startCall(stream, headers));
   }
 
   private static boolean requiresLeader(Metadata headers) {
@@ -149,10 +149,10 @@ public final class CallGate implements ServerInterceptor {
   }
 
   /** A listener that notifies the service of a cancellation when the gate closes the stream. */
-  private final class Events<Q> extends SimpleForwardingServerCallListener<Q> {
+  private final class GateListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Stream<Q, ?> stream;
 
-    Events(Stream<Q, ?> stream, ServerCall.Listener<Q> listener) {
+    GateListener(Stream<Q, ?> stream, ServerCall.Listener<Q> listener) {
       super(listener);
       this.stream = stream;
     }

@@ -54,14 +54,14 @@ public final class ClientPort implements AutoCloseable {
   private static final int RESETS_SECONDS = 10;
 
   /** The timeout for detecting a new connection's protocol, including the TLS handshake. */
-  public static final Duration BEGIN_MAX = Duration.ofSeconds(10);
+  public static final Duration DETECTION_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final int CUT_TIMEOUT_SECONDS = 2;
+  private static final int FORCE_CLOSE_TIMEOUT_SECONDS = 2;
 
   private final PortConfig config;
   private final EventLoops loops;
   private final HttpConnections http;
-  private final List<HttpConnections> httpElsewhere = new ArrayList<>();
+  private final List<HttpConnections> additionalHttp = new ArrayList<>();
   private final HealthStatusManager health = new HealthStatusManager();
   private final CallTracers tracers;
   private final ServedMethods methods = new ServedMethods();
@@ -143,7 +143,7 @@ public final class ClientPort implements AutoCloseable {
       throw address.cannotListen(e);
     }
     servers.add(server);
-    listened(address);
+    registerUnixSocket(address);
     urls.addAll(address.bound(server.getListenSockets().getFirst()));
   }
 
@@ -166,11 +166,11 @@ public final class ClientPort implements AutoCloseable {
    * @return the URLs with their actual ports
    * @throws StartException if the port cannot listen on a URL; the message includes that URL
    */
-  public List<URI> serve(List<URI> elsewhere, HttpHandlers handlers) throws StartException {
+  public List<URI> serve(List<URI> additionalUrls, HttpHandlers handlers) throws StartException {
     var served = new HttpConnections(handlers);
-    httpElsewhere.add(served);
+    additionalHttp.add(served);
     List<URI> bound = new ArrayList<>();
-    for (ListenAddress address : ListenAddress.of(elsewhere)) {
+    for (ListenAddress address : ListenAddress.of(additionalUrls)) {
       bound.addAll(listenHttp(address, served));
     }
     return bound;
@@ -181,7 +181,7 @@ public final class ClientPort implements AutoCloseable {
     checkUnix(address);
     var listener = HttpListener.open(address, loops, socket(address), setup(address, served));
     httpListeners.add(listener);
-    listened(address);
+    registerUnixSocket(address);
     return listener.urls();
   }
 
@@ -191,7 +191,7 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  private void listened(ListenAddress address) throws StartException {
+  private void registerUnixSocket(ListenAddress address) throws StartException {
     if (address.unix()) {
       sockets.add(address);
       UnixSocket.restrict(address);
@@ -208,7 +208,7 @@ public final class ClientPort implements AutoCloseable {
 
   private ConnectionSetup setup(ListenAddress address, @Nullable HttpConnections served) {
     return new ConnectionSetup(
-        address.plain(), address.tls() ? config.tls() : null, held, served, config.beginMax());
+        address.plain(), address.tls() ? config.tls() : null, held, served, config.setupTimeout());
   }
 
   private static void limit(NettyServerBuilder builder, Limits limits) {
@@ -261,21 +261,21 @@ public final class ClientPort implements AutoCloseable {
     servers.forEach(Server::shutdown);
     httpListeners.forEach(HttpListener::stop);
     sockets.forEach(UnixSocket::remove);
-    http.end();
-    httpElsewhere.forEach(HttpConnections::end);
+    http.drain();
+    additionalHttp.forEach(HttpConnections::drain);
     endStreams.run();
     try {
       for (Server server : servers) {
         server.awaitTermination(end - System.nanoTime(), TimeUnit.NANOSECONDS);
       }
       http.await(Duration.ofNanos(Math.max(0, end - System.nanoTime())));
-      for (HttpConnections served : httpElsewhere) {
+      for (HttpConnections served : additionalHttp) {
         served.await(Duration.ofNanos(Math.max(0, end - System.nanoTime())));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    cut();
+    forceClose();
   }
 
   /**
@@ -289,13 +289,13 @@ public final class ClientPort implements AutoCloseable {
     }
   }
 
-  private void cut() {
-    http.cut();
-    httpElsewhere.forEach(HttpConnections::cut);
+  private void forceClose() {
+    http.closeAll();
+    additionalHttp.forEach(HttpConnections::closeAll);
     servers.forEach(Server::shutdownNow);
     try {
       for (Server server : servers) {
-        server.awaitTermination(CUT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        server.awaitTermination(FORCE_CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -345,7 +345,7 @@ public final class ClientPort implements AutoCloseable {
                   new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel connection) {
-                      connection.pipeline().addLast(setup.begin(null));
+                      connection.pipeline().addLast(setup.firstHandler(null));
                     }
                   })
               .bind(loops.bindAddress(address))

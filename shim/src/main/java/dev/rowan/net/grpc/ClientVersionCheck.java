@@ -35,14 +35,14 @@ final class ClientVersionCheck implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     byte[] version = headers.get(VERSION);
-    if (version == null || plain(version) || ByteString.copyFrom(version).isValidUtf8()) {
+    if (version == null || isAscii(version) || ByteString.copyFrom(version).isValidUtf8()) {
       return next.startCall(call, headers);
     }
     call.close(EtcdError.CLIENT_VERSION.status(), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
-  private static boolean plain(byte[] version) {
+  private static boolean isAscii(byte[] version) {
     for (byte b : version) {
       if (b < 0) {
         return false;

@@ -65,7 +65,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
   }
 
   private void warn() {
-    if (warnings.passes()) {
+    if (warnings.tryAcquire()) {
       LOG.atWarn()
           .addKeyValue("open", max)
           .log("too many connections: new ones are closed at once");

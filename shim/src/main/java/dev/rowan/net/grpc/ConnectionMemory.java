@@ -43,7 +43,7 @@ final class ConnectionMemory {
    * The memory limit for all connections together, as a divisor of the heap size. Without a limit,
    * Netty's buffers could grow as large as the heap.
    */
-  private static final int HEAP_PART = 2;
+  private static final int HEAP_DIVISOR = 2;
 
   private final Limit limit;
   private final Channel channel;
@@ -53,7 +53,7 @@ final class ConnectionMemory {
    * The size of the responses created in the current iteration of the event loop, which are not
    * included in {@link #bytes} yet.
    */
-  private final AtomicLong made = new AtomicLong();
+  private final AtomicLong pendingResponseBytes = new AtomicLong();
 
   private boolean closed;
   private long bytes;
@@ -80,13 +80,13 @@ final class ConnectionMemory {
    * event loop has handled all received requests, and a single read may deliver thousands of
    * requests. May be called from any thread.
    */
-  void making(int answerBytes) {
+  void countPendingResponse(int answerBytes) {
     limit.changed(answerBytes);
-    if (made.getAndAdd(answerBytes) == 0) {
+    if (pendingResponseBytes.getAndAdd(answerBytes) == 0) {
       try {
-        channel.eventLoop().execute(() -> limit.changed(-made.getAndSet(0)));
+        channel.eventLoop().execute(() -> limit.changed(-pendingResponseBytes.getAndSet(0)));
       } catch (RejectedExecutionException e) {
-        limit.changed(-made.getAndSet(0));
+        limit.changed(-pendingResponseBytes.getAndSet(0));
       }
     }
   }
@@ -99,8 +99,8 @@ final class ConnectionMemory {
     return cut.get();
   }
 
-  private long holds() {
-    return reported + made.get();
+  private long usedBytes() {
+    return reported + pendingResponseBytes.get();
   }
 
   private void report(long now) {
@@ -122,7 +122,7 @@ final class ConnectionMemory {
     cut.set(true);
     LOG.atWarn()
         .addKeyValue("client", channel.remoteAddress())
-        .addKeyValue("bytes", holds())
+        .addKeyValue("bytes", usedBytes())
         .log("cut the connection that holds the most memory: there is too little left");
     // Close the channel directly, because gRPC's handlers would wait for the calls to finish.
     channel.eventLoop().execute(() -> channel.unsafe().close(channel.unsafe().voidPromise()));
@@ -140,7 +140,7 @@ final class ConnectionMemory {
     }
 
     static Limit ofProcess() {
-      return new Limit(Runtime.getRuntime().maxMemory() / HEAP_PART);
+      return new Limit(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
     }
 
     /** Starts tracking a connection's memory until the connection is closed. */
@@ -154,16 +154,16 @@ final class ConnectionMemory {
     private void changed(long change) {
       long now = held.addAndGet(change);
       if (change > 0 && now > bytesMax && cutting.compareAndSet(false, true)) {
-        ConnectionMemory most = null;
+        ConnectionMemory largest = null;
         for (ConnectionMemory each : connections) {
-          if (most == null || each.holds() > most.holds()) {
-            most = each;
+          if (largest == null || each.usedBytes() > largest.usedBytes()) {
+            largest = each;
           }
         }
-        if (most == null) {
+        if (largest == null) {
           cutting.set(false);
         } else {
-          most.cut();
+          largest.cut();
         }
       }
     }

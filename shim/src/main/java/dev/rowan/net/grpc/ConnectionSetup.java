@@ -25,7 +25,7 @@ record ConnectionSetup(
    * Returns the first handler for a new connection, which detects the protocol and then replaces
    * itself.
    */
-  ChannelHandler begin(@Nullable GrpcConnection grpc) {
+  ChannelHandler firstHandler(@Nullable GrpcConnection grpc) {
     return tls != null ? new TlsDetection(this, tls, grpc) : protocol(grpc, false);
   }
 

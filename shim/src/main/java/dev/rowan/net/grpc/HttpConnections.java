@@ -14,7 +14,7 @@ import java.util.function.IntConsumer;
 final class HttpConnections {
   private final HttpHandlers handlers;
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-  private volatile boolean ending;
+  private volatile boolean draining;
 
   HttpConnections(HttpHandlers handlers) {
     this.handlers = handlers;
@@ -30,14 +30,14 @@ final class HttpConnections {
     Channel channel = connection.channel();
     channels.add(channel);
     handlers.serve(connection);
-    if (ending) {
+    if (draining) {
       connection.fireUserEventTriggered(new ClientPort.Drain());
     }
   }
 
   /** Closes idle connections immediately, and busy connections after their current response. */
-  void end() {
-    ending = true;
+  void drain() {
+    draining = true;
     channels.forEach(channel -> channel.pipeline().fireUserEventTriggered(new ClientPort.Drain()));
   }
 
@@ -47,7 +47,7 @@ final class HttpConnections {
   }
 
   /** Closes all connections immediately. */
-  void cut() {
+  void closeAll() {
     var _ = channels.close();
   }
 }

@@ -68,7 +68,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     @Override
     public void onStreamClosed(Http2Stream stream) {
       Messages ended = stream.getProperty(messages);
-      memory.add(-STREAM_BYTES - ended.held);
+      memory.add(-STREAM_BYTES - ended.bufferedBytes);
     }
   }
 
@@ -82,7 +82,7 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     private long bytesLeft;
 
     /** The number of bytes that gRPC has buffered for an incomplete message. */
-    private long held;
+    private long bufferedBytes;
 
     /** Scans a frame. Returns the length of an oversized message, or -1 if there is none. */
     long read(ByteBuf frame) {
@@ -98,8 +98,8 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
         }
       }
       long waiting = bytesLeft > 0 ? length - bytesLeft : 0;
-      memory.add(waiting - held);
-      held = waiting;
+      memory.add(waiting - bufferedBytes);
+      bufferedBytes = waiting;
       return -1;
     }
 

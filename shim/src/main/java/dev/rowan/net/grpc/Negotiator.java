@@ -38,7 +38,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
   @Override
   public ChannelHandler newHandler(GrpcHttp2ConnectionHandler connection) {
     return InternalProtocolNegotiators.waitUntilActiveHandler(
-        setup.begin(new GrpcConnection(connection, memory, messageBytesMax)),
+        setup.firstHandler(new GrpcConnection(connection, memory, messageBytesMax)),
         connection.getNegotiationLogger());
   }
 
@@ -60,7 +60,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
     }
 
     /** Saves the event if it is gRPC's negotiation event, and returns whether it was. */
-    boolean keeps(Object event) {
+    boolean saveIfNegotiationEvent(Object event) {
       if (event instanceof ProtocolNegotiationEvent negotiation) {
         this.event = negotiation;
         return true;
@@ -104,7 +104,7 @@ final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator 
      * Removes the handlers that gRPC added to the pipeline after {@code ctx}. Called when the
      * client turns out to use HTTP/1.1.
      */
-    void giveUp(ChannelHandlerContext ctx) {
+    void removeGrpcHandlers(ChannelHandlerContext ctx) {
       ChannelPipeline pipeline = ctx.pipeline();
       while (!ctx.handler().equals(pipeline.last())) {
         pipeline.removeLast();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param listen the URLs for gRPC, and also for HTTP if {@code http} is empty; at least one
  * @param http the URLs for HTTP only; empty to serve HTTP on the gRPC URLs
  * @param tls the TLS contexts for https and unixs URLs; null if there are no such URLs
- * @param beginMax the timeout for detecting a new connection's protocol, including the TLS
+ * @param setupTimeout the timeout for detecting a new connection's protocol, including the TLS
  *     handshake
  */
 public record PortConfig(
@@ -21,7 +21,7 @@ public record PortConfig(
     @Nullable TlsContexts tls,
     Limits limits,
     Keepalive keepalive,
-    Duration beginMax) {
+    Duration setupTimeout) {
   public PortConfig {
     listen = List.copyOf(listen);
     http = List.copyOf(http);

@@ -1,7 +1,7 @@
 package dev.rowan.net.grpc;
 
 import dev.rowan.net.grpc.Negotiator.GrpcConnection;
-import dev.rowan.net.tls.RecentReasons;
+import dev.rowan.net.tls.RecentHandshakeFailures;
 import dev.rowan.support.Throttle;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
  * don't negotiate one. Closes connections that use neither protocol. Runs on the connection's event
  * loop.
  */
-final class ProtocolDetection extends Detection {
+final class ProtocolDetection extends ProtocolDetector {
   private static final Logger LOG = LoggerFactory.getLogger(ProtocolDetection.class);
   private static final Throttle WARNINGS = new Throttle(Duration.ofSeconds(1));
-  private static final RecentReasons REASONS = new RecentReasons();
+  private static final RecentHandshakeFailures REASONS = new RecentHandshakeFailures();
   private static final ByteBuf PREFACE = Http2CodecUtil.connectionPrefaceBuf();
 
   /**
@@ -62,7 +62,7 @@ final class ProtocolDetection extends Detection {
       }
     } else if (!http2 && http != null && first >= 'A' && first <= 'Z') {
       if (grpc != null) {
-        grpc.giveUp(ctx);
+        grpc.removeGrpcHandlers(ctx);
       }
       http.serve(ctx.pipeline());
       ctx.pipeline().remove(this);
@@ -95,7 +95,7 @@ final class ProtocolDetection extends Detection {
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
     String reason = String.valueOf(cause.getMessage());
     boolean isNew = cause.getCause() instanceof SSLHandshakeException && REASONS.isNew(reason);
-    if (WARNINGS.passes() || isNew) {
+    if (WARNINGS.tryAcquire() || isNew) {
       LOG.atWarn()
           .addKeyValue("client", ctx.channel().remoteAddress())
           .addKeyValue("error", reason)

@@ -42,7 +42,7 @@ final class ResponseGuard implements ServerInterceptor {
       }
       int bytes = message instanceof MessageLite known ? known.getSerializedSize() : 0;
       if (bytes >= ConnectionMemory.LARGE_BYTES) {
-        memory.making(bytes);
+        memory.countPendingResponse(bytes);
       }
       super.sendMessage(message);
     }

@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * context is obtained on another thread, because it may have to be loaded from files. Reading from
  * the connection is paused in the meantime. Runs on the connection's event loop.
  */
-final class TlsDetection extends Detection {
+final class TlsDetection extends ProtocolDetector {
   /** First byte of a TLS handshake. */
   private static final int HANDSHAKE = 0x16;
 
   private final TlsContexts tls;
-  private boolean asked;
+  private boolean contextRequested;
 
   TlsDetection(ConnectionSetup setup, TlsContexts tls, @Nullable GrpcConnection grpc) {
     super(setup, grpc);
@@ -29,13 +29,13 @@ final class TlsDetection extends Detection {
 
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-    if (asked) {
+    if (contextRequested) {
       return;
     }
     if (in.getUnsignedByte(in.readerIndex()) == HANDSHAKE) {
-      asked = true;
+      contextRequested = true;
       ctx.channel().config().setAutoRead(false);
-      ask(ctx);
+      requestContext(ctx);
     } else if (setup.plain()) {
       ctx.pipeline().replace(this, null, setup.protocol(grpc, false));
     } else {
@@ -44,7 +44,7 @@ final class TlsDetection extends Detection {
     }
   }
 
-  private void ask(ChannelHandlerContext ctx) {
+  private void requestContext(ChannelHandlerContext ctx) {
     try {
       tls.executor()
           .execute(() -> {

@@ -20,19 +20,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies the certificate of a client, a server or another member. The chain must be valid ({@link
- * Authorities}), no certificate in it may be revoked, and the peer's names must be allowed.
+ * TrustStore}), no certificate in it may be revoked, and the peer's names must be allowed.
  * Immutable.
  */
 public final class AllowedCertificates extends X509ExtendedTrustManager {
   private final String peer;
-  private final Authorities authorities;
+  private final TrustStore authorities;
   private final Set<BigInteger> revoked;
   private final List<String> hostnames;
   private final List<String> commonNames;
-  private final Place place;
+  private final PeerCheck hostCheck;
 
   /** Checks that a certificate matches the host at the other end of a connection. */
-  interface Place {
+  interface PeerCheck {
     /**
      * Checks the names of a certificate that is otherwise valid.
      *
@@ -48,15 +48,16 @@ public final class AllowedCertificates extends X509ExtendedTrustManager {
    * @param peer "client", "server" or "member", for use in messages
    * @param commonNames the allowed common names; empty to allow any
    */
-  AllowedCertificates(String peer, TlsConfig.Clients allowed, List<String> commonNames, Place place)
+  AllowedCertificates(
+      String peer, TlsConfig.Clients allowed, List<String> commonNames, PeerCheck hostCheck)
       throws IOException, GeneralSecurityException {
 
     this.peer = peer;
-    this.authorities = new Authorities(allowed.trustedCaFile());
+    this.authorities = new TrustStore(allowed.trustedCaFile());
     this.revoked = revoked(allowed.crlFile());
     this.hostnames = allowed.allowedHostnames();
     this.commonNames = List.copyOf(commonNames);
-    this.place = place;
+    this.hostCheck = hostCheck;
   }
 
   /**
@@ -104,7 +105,7 @@ public final class AllowedCertificates extends X509ExtendedTrustManager {
           "the %s's certificate has none of the allowed names: its common name is \"%s\", its hosts are %s"
               .formatted(peer, commonName, names));
     }
-    place.check(names, purpose, host);
+    hostCheck.check(names, purpose, host);
   }
 
   @Override

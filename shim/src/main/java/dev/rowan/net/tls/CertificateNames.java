@@ -112,7 +112,7 @@ record CertificateNames(List<String> dns, List<InetAddress> addresses) {
    * peers: the address is listed, a listed name resolves to the address, or the address resolves to
    * a listed name. A certificate without names matches every address. May block on DNS lookups.
    */
-  boolean fit(InetAddress from) {
+  boolean matchSourceAddress(InetAddress from) {
     if (addresses.contains(from) || dns.isEmpty()) {
       return addresses.contains(from) || addresses.isEmpty();
     }

@@ -48,7 +48,7 @@ public final class CipherSuites {
               "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256");
 
   /** The suites of TLS 1.3. They are always enabled, as in Go. */
-  private static final List<String> ALWAYS =
+  private static final List<String> TLS13_SUITES =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
   private CipherSuites() {}
@@ -86,7 +86,7 @@ public final class CipherSuites {
         notOffered.add(name);
       }
     }
-    ALWAYS.stream().filter(suite -> !used.contains(suite)).forEach(used::add);
+    TLS13_SUITES.stream().filter(suite -> !used.contains(suite)).forEach(used::add);
     return new Choice(used, notOffered);
   }
 

@@ -11,7 +11,7 @@ final class Extension {
   static final String NAMES = "551d11";
 
   static final String NAME_CONSTRAINTS = "551d1e";
-  static final String LIST_LOCATIONS = "551d1f";
+  static final String CRL_DISTRIBUTION_POINTS = "551d1f";
   static final String POLICIES = "551d20";
   static final String POLICY_MAPPINGS = "551d21";
   static final String POLICY_CONSTRAINTS = "551d24";

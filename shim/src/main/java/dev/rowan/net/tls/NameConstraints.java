@@ -52,23 +52,23 @@ final class NameConstraints {
    * Returns the lists of permitted and excluded names. As in Go, unsupported name types are ignored
    * unless the extension is critical.
    */
-  static List<byte[]> trees(Extension extension) throws CertificateException {
+  static List<byte[]> subtrees(Extension extension) throws CertificateException {
     List<byte[]> lists = new ArrayList<>();
     for (byte[] list : extension.elements()) {
-      List<byte[]> trees = new ArrayList<>();
+      List<byte[]> subtrees = new ArrayList<>();
       for (byte[] tree : Der.children(list)) {
         byte[] base = Der.children(tree).getFirst();
         if (KNOWN.contains(Der.tag(base))) {
           for (byte[] name : covered(base, Der.tag(list) == EXCLUDED)) {
-            trees.add(Der.element(Der.SEQUENCE, name));
+            subtrees.add(Der.element(Der.SEQUENCE, name));
           }
         } else if (extension.critical()) {
           throw new CertificateException(
               "its critical name constraints are of an unsupported kind");
         }
       }
-      if (!trees.isEmpty()) {
-        lists.add(Der.element(Der.tag(list), trees));
+      if (!subtrees.isEmpty()) {
+        lists.add(Der.element(Der.tag(list), subtrees));
       }
     }
     return lists;

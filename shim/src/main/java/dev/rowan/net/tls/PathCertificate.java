@@ -83,9 +83,10 @@ final class PathCertificate extends ForwardingCertificate {
       switch (extension.id()) {
         case Extension.NAMES ->
             keep(kept, extension, NameConstraints.names(extension, constrained));
-        case Extension.NAME_CONSTRAINTS -> keep(kept, extension, NameConstraints.trees(extension));
+        case Extension.NAME_CONSTRAINTS ->
+            keep(kept, extension, NameConstraints.subtrees(extension));
         // Go ignores this extension, even if it is marked critical.
-        case Extension.LIST_LOCATIONS -> {}
+        case Extension.CRL_DISTRIBUTION_POINTS -> {}
         case Extension.POLICIES,
             Extension.POLICY_MAPPINGS,
             Extension.POLICY_CONSTRAINTS,

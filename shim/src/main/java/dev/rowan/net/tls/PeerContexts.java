@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The TLS contexts for connections between members. Every new connection checks the files for
- * changes ({@link FromFiles}), which is affordable because members open few connections.
+ * changes ({@link ReloadingValue}), which is affordable because members open few connections.
  * Thread-safe.
  */
 public final class PeerContexts {
@@ -30,15 +30,15 @@ public final class PeerContexts {
 
   private final PeerTlsConfig config;
   private final Set<String> memberHosts = ConcurrentHashMap.newKeySet();
-  private final RecentReasons reasons = new RecentReasons();
-  private final FromFiles<Pair> contexts;
+  private final RecentHandshakeFailures reasons = new RecentHandshakeFailures();
+  private final ReloadingValue<Pair> contexts;
 
   private record Pair(SslContext server, SslContext client) {}
 
   private PeerContexts(PeerTlsConfig config) throws StartException {
     this.config = config;
-    List<Path> calling = List.of(config.callCertFile(), config.callKeyFile());
-    contexts = FromFiles.open(config.own(), calling, this::read);
+    List<Path> clientFiles = List.of(config.callCertFile(), config.callKeyFile());
+    contexts = ReloadingValue.open(config.own(), clientFiles, this::read);
   }
 
   /**
@@ -67,7 +67,7 @@ public final class PeerContexts {
    * Registers a member's host, so that a certificate for that host may be presented from any
    * address.
    */
-  public void expect(String host) {
+  public void addMemberHost(String host) {
     memberHosts.add(host);
   }
 
@@ -85,19 +85,19 @@ public final class PeerContexts {
    * Checks that a member's certificate matches the host that was dialled or, for an incoming
    * connection, the source address.
    */
-  private void checkPlace(CertificateNames names, Purpose purpose, @Nullable String host)
+  private void checkHost(CertificateNames names, Purpose purpose, @Nullable String host)
       throws CertificateException {
     if (purpose == Purpose.SERVER) {
       names.require(host == null ? "" : host);
       return;
     }
-    boolean excused =
+    boolean exempt =
         switch (config.callers()) {
           case ANY -> true;
           case ADDRESS_OR_MEMBER -> memberHosts.stream().anyMatch(names::match);
           case ADDRESS -> false;
         };
-    if (!excused && (host == null || !names.fit(InetAddress.ofLiteral(host)))) {
+    if (!exempt && (host == null || !names.matchSourceAddress(InetAddress.ofLiteral(host)))) {
       throw new CertificateException(
           ("the member's certificate is for %s, but the member connects from %s; add the "
                   + "address to the certificate, or set --peer-skip-client-san-verification")
@@ -110,7 +110,7 @@ public final class PeerContexts {
     TrustManager members =
         own.selfSigned() == null
             ? new AllowedCertificates(
-                "member", own.clients(), config.allowedCommonNames(), this::checkPlace)
+                "member", own.clients(), config.allowedCommonNames(), this::checkHost)
             : null;
     SslContext server = TlsFiles.server(own, own.clients().required() ? members : null).build();
     return new Pair(server, client(config, members));

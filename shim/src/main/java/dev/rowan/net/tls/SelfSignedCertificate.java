@@ -39,7 +39,7 @@ public final class SelfSignedCertificate {
   private static final String PASSWORD_VARIABLE = "ROWAN_KEYTOOL_PASSWORD";
   private static final int DAYS_OF_YEAR = 365;
   private static final int KEYTOOL_SECONDS_MAX = 60;
-  private static final Set<PosixFilePermission> FOLDER_MODE =
+  private static final Set<PosixFilePermission> DIRECTORY_MODE =
       PosixFilePermissions.fromString("rwx------");
 
   /** A key type, with the keytool options that select it. */
@@ -62,7 +62,8 @@ public final class SelfSignedCertificate {
    * @throws StartException if the files can't be created; the message names the directory and the
    *     cause
    */
-  public static void make(TlsConfig.SelfSigned asked, KeyType type, Path certFile, Path keyFile)
+  public static void createIfMissing(
+      TlsConfig.SelfSigned settings, KeyType type, Path certFile, Path keyFile)
       throws StartException {
     if (Files.exists(certFile) && Files.exists(keyFile)) {
       return;
@@ -73,17 +74,18 @@ public final class SelfSignedCertificate {
       checkReplaceable(certFile, keyFile);
       // This may also create the data directory, which must be readable only by its owner.
       Files.createDirectories(
-          certFile.toAbsolutePath().getParent(), PosixFilePermissions.asFileAttribute(FOLDER_MODE));
-      List<String> command = new ArrayList<>(command(asked, store));
+          certFile.toAbsolutePath().getParent(),
+          PosixFilePermissions.asFileAttribute(DIRECTORY_MODE));
+      List<String> command = new ArrayList<>(command(settings, store));
       command.addAll(List.of(type.options.split(" ", -1)));
       run(command, password);
       try (InputStream in = Files.newInputStream(store)) {
-        KeyStore made = KeyStore.getInstance("PKCS12");
-        made.load(in, password.toCharArray());
-        Key key = made.getKey(ALIAS, password.toCharArray());
+        KeyStore keyStore = KeyStore.getInstance("PKCS12");
+        keyStore.load(in, password.toCharArray());
+        Key key = keyStore.getKey(ALIAS, password.toCharArray());
         // Write the certificate before the key. After a crash, the next startup can then recognize
         // the incomplete pair and replace it.
-        write(certFile, "CERTIFICATE", made.getCertificate(ALIAS).getEncoded());
+        write(certFile, "CERTIFICATE", keyStore.getCertificate(ALIAS).getEncoded());
         write(keyFile, "PRIVATE KEY", key.getEncoded());
       } finally {
         Files.deleteIfExists(store);
@@ -98,7 +100,7 @@ public final class SelfSignedCertificate {
     }
     LOG.atWarn()
         .addKeyValue("certificate", certFile)
-        .addKeyValue("years", asked.years())
+        .addKeyValue("years", settings.years())
         .log("generated a self-signed certificate");
   }
 
@@ -130,11 +132,11 @@ public final class SelfSignedCertificate {
     }
   }
 
-  private static List<String> command(TlsConfig.SelfSigned asked, Path store) {
+  private static List<String> command(TlsConfig.SelfSigned settings, Path store) {
     // The names are passed in DER because keytool rejects names with an underscore or a trailing
     // dot.
     byte[] names =
-        Der.element(Der.SEQUENCE, asked.hosts().stream().map(CertificateNames::encode).toList());
+        Der.element(Der.SEQUENCE, settings.hosts().stream().map(CertificateNames::encode).toList());
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
         "-J-Xmx64m",
@@ -143,7 +145,7 @@ public final class SelfSignedCertificate {
         "-alias",
         ALIAS,
         "-validity",
-        String.valueOf((long) asked.years() * DAYS_OF_YEAR),
+        String.valueOf((long) settings.years() * DAYS_OF_YEAR),
         "-dname",
         SUBJECT,
         "-ext",

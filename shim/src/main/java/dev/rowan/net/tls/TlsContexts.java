@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLSession;
 
 /**
- * Provides the TLS context for new connections, built from the current files ({@link FromFiles}).
- * May be called from any thread that can block on file I/O, such as the threads of {@link
- * #executor}. The executor also runs the CPU-intensive part of each handshake, so that handshakes
- * don't delay other connections on the event loops.
+ * Provides the TLS context for new connections, built from the current files ({@link
+ * ReloadingValue}). May be called from any thread that can block on file I/O, such as the threads
+ * of {@link #executor}. The executor also runs the CPU-intensive part of each handshake, so that
+ * handshakes don't delay other connections on the event loops.
  */
 public final class TlsContexts implements AutoCloseable {
   /** The number of seconds without a handshake after which a thread exits. */
@@ -29,10 +29,10 @@ public final class TlsContexts implements AutoCloseable {
   private static final int THREADS_MIN = 8;
 
   private final TlsConfig config;
-  private final FromFiles<TlsFiles.Contexts> contexts;
+  private final ReloadingValue<TlsFiles.Contexts> contexts;
   private final ThreadPoolExecutor executor;
 
-  private TlsContexts(TlsConfig config, FromFiles<TlsFiles.Contexts> contexts) {
+  private TlsContexts(TlsConfig config, ReloadingValue<TlsFiles.Contexts> contexts) {
     this.config = config;
     this.contexts = contexts;
     int threads = Math.max(THREADS_MIN, Runtime.getRuntime().availableProcessors());
@@ -51,9 +51,12 @@ public final class TlsContexts implements AutoCloseable {
   }
 
   private static ThreadFactory named(String name) {
-    var made = new AtomicInteger();
+    var threadCount = new AtomicInteger();
     return task ->
-        Thread.ofPlatform().daemon().name(name + "-" + made.incrementAndGet()).unstarted(task);
+        Thread.ofPlatform()
+            .daemon()
+            .name(name + "-" + threadCount.incrementAndGet())
+            .unstarted(task);
   }
 
   /**
@@ -64,7 +67,7 @@ public final class TlsContexts implements AutoCloseable {
    */
   public static TlsContexts open(TlsConfig config) throws StartException {
     return new TlsContexts(
-        config, FromFiles.open(config, List.of(), () -> TlsFiles.contexts(config)));
+        config, ReloadingValue.open(config, List.of(), () -> TlsFiles.contexts(config)));
   }
 
   /**

@@ -27,12 +27,9 @@ final class CommandCodec {
   /** Returns whether the leader executes this command on behalf of all members. */
   static boolean runsOnLeader(Command<?> command) {
     return switch (command) {
-      case Command.ExpireLeases _,
-          Command.BeginTerm _,
-          Command.PutMeta _,
-          Command.OfFollower<?> _ ->
+      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->
           false;
-      case Command.Auth<?> auth -> !(auth.command() instanceof AuthCommand.EndTokens);
+      case Command.Auth<?> auth -> !(auth.command() instanceof AuthCommand.ExpireTokens);
       case Command.OfClient<?> _, Command.Downgrade _ -> true;
     };
   }
@@ -51,10 +48,7 @@ final class CommandCodec {
       case Command.OfClient<?> c -> encode(c.request(), to);
       case Command.Downgrade c -> to.setDowngrade(encode(c));
       case Command.Auth<?> c -> encode(c.command(), to);
-      case Command.ExpireLeases _,
-          Command.BeginTerm _,
-          Command.PutMeta _,
-          Command.OfFollower<?> _ ->
+      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->
           throw new IllegalArgumentException("each member executes " + command + " locally");
     }
     return to.build();
@@ -65,10 +59,10 @@ final class CommandCodec {
       case AuthCommand.OfClient<?> c -> encode(c.request(), to);
       case AuthCommand.Login c ->
           to.setLogin(
-              Login.newBuilder().setUser(c.user()).setHash(c.hash()).setLetters(c.letters()));
+              Login.newBuilder().setUser(c.user()).setHash(c.hash()).setLetters(c.tokenPrefix()));
       case AuthCommand.RenewToken c ->
           to.setRenewToken(RenewToken.newBuilder().setDigest(c.digest()));
-      case AuthCommand.EndTokens _ ->
+      case AuthCommand.ExpireTokens _ ->
           throw new IllegalArgumentException(
               "token expiry is never forwarded; the leader expires tokens itself");
     }
@@ -91,13 +85,13 @@ final class CommandCodec {
   private static dev.rowan.proto.rowanpb.Caller encode(Caller caller) {
     dev.rowan.proto.rowanpb.Caller.Builder to = dev.rowan.proto.rowanpb.Caller.newBuilder();
     switch (caller) {
-      case Caller.Named named -> to.setUser(encode(named));
+      case Caller.AuthenticatedUser named -> to.setUser(encode(named));
       case Caller.Unnamed unnamed -> to.setServer(unnamed == Caller.Unnamed.INTERNAL);
     }
     return to.build();
   }
 
-  private static User.Builder encode(Caller.Named named) {
+  private static User.Builder encode(Caller.AuthenticatedUser named) {
     User.Builder to = User.newBuilder().setName(named.name()).setAuthRevision(named.authRevision());
     return switch (named.proof()) {
       case Caller.Proof.Token token -> to.setToken(token.digest());
@@ -119,7 +113,7 @@ final class CommandCodec {
     dev.rowan.proto.rowanpb.Caller caller = from.getCaller();
     return switch (caller.getWhoCase()) {
       case USER ->
-          new Caller.Named(
+          new Caller.AuthenticatedUser(
               caller.getUser().getName(),
               caller.getUser().getAuthRevision(),
               proof(caller.getUser()));

@@ -41,9 +41,9 @@ import org.slf4j.LoggerFactory;
  * three cases:
  *
  * <ul>
- * <li>It never reached the leader.
- * <li>It reached a member that isn't the leader.
- * <li>This member accepted it while leading, but lost leadership before the append.
+ *   <li>It never reached the leader.
+ *   <li>It reached a member that isn't the leader.
+ *   <li>This member accepted it while leading, but lost leadership before the append.
  * </ul>
  *
  * <p>If a command's outcome is unknown, it is resent only if it is safe to repeat. Otherwise the
@@ -58,11 +58,11 @@ final class CommandForwarder implements Forwarding {
   private static final Logger log = LoggerFactory.getLogger(CommandForwarder.class);
 
   /** The extra time added to a call's timeout, so that its commands expire before the call does. */
-  private static final Duration TIMER = Duration.ofSeconds(1);
+  private static final Duration CALL_TIMEOUT_MARGIN = Duration.ofSeconds(1);
 
   private final CommandQueue sequencer;
   private final Identity identity;
-  private final Carrier carrier;
+  private final PeerClient carrier;
   private final long requestTimeoutNanos;
   private final ForwardedCommands commands;
 
@@ -70,7 +70,7 @@ final class CommandForwarder implements Forwarding {
       long memberId,
       CommandQueue sequencer,
       Identity identity,
-      Carrier carrier,
+      PeerClient carrier,
       Duration requestTimeout) {
     this.sequencer = sequencer;
     this.identity = identity;
@@ -86,12 +86,12 @@ final class CommandForwarder implements Forwarding {
   }
 
   @Override
-  public boolean appendsHere() {
+  public boolean appendsLocally() {
     return commands.leads();
   }
 
   @Override
-  public boolean take(QueuedCommand<?> queued) {
+  public boolean tryForward(QueuedCommand<?> queued) {
     if (commands.leads() || !CommandCodec.runsOnLeader(queued.command())) {
       return false;
     }
@@ -116,7 +116,7 @@ final class CommandForwarder implements Forwarding {
    * this member fail instead, because the new leader issues its own revocations.
    */
   @Override
-  public void takeBack(List<QueuedCommand<?>> batch) {
+  public void forwardUnappended(List<QueuedCommand<?>> batch) {
     if (commands.leads()) {
       return;
     }
@@ -161,8 +161,8 @@ final class CommandForwarder implements Forwarding {
     var _ =
         reply.whenComplete((bytes, thrown) -> {
           if (thrown == null) {
-            arrived(call, bytes);
-          } else if (RaftException.NotDone.causes(thrown)) {
+            handleReply(call, bytes);
+          } else if (RaftException.NotDone.isCauseOf(thrown)) {
             requeue(call);
           } else {
             handleUnknownOutcome(call, thrown);
@@ -181,10 +181,12 @@ final class CommandForwarder implements Forwarding {
           CommandCodec.encode(queued.command(), queued.caller()).toBuilder().setMillisLeft(left));
     }
     return carrier.carry(
-        call.leaderId(), message.build().toByteString(), Duration.ofMillis(longest).plus(TIMER));
+        call.leaderId(),
+        message.build().toByteString(),
+        Duration.ofMillis(longest).plus(CALL_TIMEOUT_MARGIN));
   }
 
-  private void arrived(SentCall call, ByteString bytes) {
+  private void handleReply(SentCall call, ByteString bytes) {
     Reply reply;
     try {
       reply = Reply.parseFrom(bytes);
@@ -201,7 +203,7 @@ final class CommandForwarder implements Forwarding {
               "the number of responses differs from the number of commands"));
     } else if (commands.arrived(call, reply)) {
       answerRenewals(call.commands(), reply);
-      read(reply.getPosition());
+      catchUpTo(reply.getPosition());
     }
   }
 
@@ -212,7 +214,7 @@ final class CommandForwarder implements Forwarding {
   private void answerRenewals(List<QueuedCommand<?>> sent, Reply reply) {
     for (int i = 0; i < sent.size(); i++) {
       if (sent.get(i).command() instanceof Command.LeaseKeepAlive) {
-        answer(sent.get(i), reply.getAnswers(i), AnswerCodec.ownHeader(identity));
+        answer(sent.get(i), reply.getAnswers(i), ResponseCodec.ownHeader(identity));
       }
     }
   }
@@ -221,7 +223,7 @@ final class CommandForwarder implements Forwarding {
    * Asks the sequencer to read the leader's new batches. The sequencer's thread then responds to
    * the clients.
    */
-  private void read(long position) {
+  private void catchUpTo(long position) {
     var _ =
         sequencer
             .sync(position, false)
@@ -239,7 +241,7 @@ final class CommandForwarder implements Forwarding {
   }
 
   private void answer(ArrivedCall call) {
-    ByteString ownHeader = AnswerCodec.ownHeader(identity);
+    ByteString ownHeader = ResponseCodec.ownHeader(identity);
     for (int i = 0; i < call.commands().size(); i++) {
       answer(call.commands().get(i), call.reply().getAnswers(i), ownHeader);
     }
@@ -248,7 +250,7 @@ final class CommandForwarder implements Forwarding {
   @SuppressWarnings("unchecked") // The codec parses the response type that matches the command.
   private <R> void answer(QueuedCommand<R> queued, Answer answer, ByteString ownHeader) {
     try {
-      Object outcome = AnswerCodec.decode(answer, queued.command(), identity, ownHeader);
+      Object outcome = ResponseCodec.decode(answer, queued.command(), identity, ownHeader);
       if (outcome instanceof EtcdException rejection) {
         queued.reject(rejection);
       } else {
@@ -269,7 +271,7 @@ final class CommandForwarder implements Forwarding {
     List<QueuedCommand<?>> again = new ArrayList<>();
     List<QueuedCommand<?>> lost = new ArrayList<>();
     for (QueuedCommand<?> queued : call.commands()) {
-      (Command.repeatable(queued.command()) ? again : lost).add(queued);
+      (Command.isIdempotent(queued.command()) ? again : lost).add(queued);
     }
     commands.putBack(call, again);
     lost.removeIf(QueuedCommand::closed);
@@ -287,7 +289,7 @@ final class CommandForwarder implements Forwarding {
   @Override
   public long rejectLate(long nowNanos) {
     commands.resume();
-    ForwardedCommands.Open open = commands.open();
+    ForwardedCommands.Outstanding open = commands.pending();
     for (QueuedCommand<?> queued : open.waiting()) {
       rejectLate(queued, nowNanos, open, EtcdError.NO_LEADER_IN_TIME);
     }
@@ -307,24 +309,28 @@ final class CommandForwarder implements Forwarding {
    * @param leaderless the error to return if no leader is known
    */
   private void rejectLate(
-      QueuedCommand<?> queued, long nowNanos, ForwardedCommands.Open open, EtcdError leaderless) {
+      QueuedCommand<?> queued,
+      long nowNanos,
+      ForwardedCommands.Outstanding open,
+      EtcdError leaderless) {
     if (queued.deadlineNanos() - nowNanos > 0) {
       return;
     }
     long takenNanos = queued.deadlineNanos() - requestTimeoutNanos;
     boolean ledThroughout = open.leaderSinceNanos() - takenNanos <= 0;
-    EtcdError led = ledThroughout ? EtcdError.TIMED_OUT : EtcdError.TIMED_OUT_LEADER_FAILED;
-    queued.fail((open.leaderId() == 0 ? leaderless : led).exception());
+    EtcdError errorWithLeader =
+        ledThroughout ? EtcdError.TIMED_OUT : EtcdError.TIMED_OUT_LEADER_FAILED;
+    queued.fail((open.leaderId() == 0 ? leaderless : errorWithLeader).exception());
   }
 
   @Override
-  public int waiting() {
+  public int pendingCount() {
     return commands.size();
   }
 
   @Override
   public void close() {
-    ForwardedCommands.Open open = commands.close();
+    ForwardedCommands.Outstanding open = commands.close();
     QueuedCommand.failAll(open.waiting(), EtcdError.STOPPED);
     QueuedCommand.failAll(open.sent(), EtcdError.STOPPED);
   }

@@ -29,7 +29,7 @@ final class CommandReceiver {
   private final Duration timeout;
 
   /** The calls that have no reply yet. */
-  private final Set<Answers> underWay = ConcurrentHashMap.newKeySet();
+  private final Set<Answers> inProgress = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a receiver that submits commands to the given sequencer.
@@ -53,8 +53,8 @@ final class CommandReceiver {
       return CompletableFuture.failedFuture(e);
     }
     Answers answers = new Answers(call.getCommandsCount());
-    underWay.add(answers);
-    var _ = answers.reply.whenComplete((reply, thrown) -> underWay.remove(answers));
+    inProgress.add(answers);
+    var _ = answers.reply.whenComplete((reply, thrown) -> inProgress.remove(answers));
     for (int i = 0; i < call.getCommandsCount(); i++) {
       submit(call.getCommands(i), answers, i);
     }
@@ -62,12 +62,12 @@ final class CommandReceiver {
   }
 
   /** Returns a future that completes once all calls currently in progress have a reply. */
-  CompletableFuture<Void> settled() {
+  CompletableFuture<Void> whenDrained() {
     return CompletableFuture.allOf(
-        underWay.stream().map(answers -> answers.reply).toArray(CompletableFuture<?>[]::new));
+        inProgress.stream().map(answers -> answers.reply).toArray(CompletableFuture<?>[]::new));
   }
 
-  private void submit(dev.rowan.proto.rowanpb.Command from, Answers answers, int place) {
+  private void submit(dev.rowan.proto.rowanpb.Command from, Answers answers, int index) {
     try {
       long millis = Math.min(from.getMillisLeft(), timeout.toMillis());
       submit(
@@ -75,19 +75,19 @@ final class CommandReceiver {
           CommandCodec.caller(from),
           Duration.ofMillis(millis),
           answers,
-          place);
+          index);
     } catch (IllegalStateException | IllegalArgumentException e) {
       log.atError().setCause(e).log("a request from another member could not be read");
-      answers.put(place, EtcdError.INTERNAL.exception());
+      answers.put(index, EtcdError.INTERNAL.exception());
     }
   }
 
   private <R> void submit(
-      Command<R> command, Caller caller, Duration atMost, Answers answers, int place) {
-    sequencer.submitHere(
+      Command<R> command, Caller caller, Duration atMost, Answers answers, int index) {
+    sequencer.submitLocally(
         command,
         caller,
-        Replies.of(response -> answers.put(place, response), error -> answers.put(place, error)),
+        Replies.of(response -> answers.put(index, response), error -> answers.put(index, error)),
         atMost);
   }
 
@@ -97,10 +97,10 @@ final class CommandReceiver {
    */
   private static Answer encoded(Object outcome) {
     try {
-      return AnswerCodec.encode(outcome);
+      return ResponseCodec.encode(outcome);
     } catch (RuntimeException e) {
       log.atError().setCause(e).log("cannot encode a response to another member");
-      return AnswerCodec.encode(EtcdError.INTERNAL.exception());
+      return ResponseCodec.encode(EtcdError.INTERNAL.exception());
     }
   }
 
@@ -115,8 +115,8 @@ final class CommandReceiver {
       missing = new AtomicInteger(commands);
     }
 
-    void put(int place, Object outcome) {
-      answers[place] = encoded(outcome);
+    void put(int index, Object outcome) {
+      answers[index] = encoded(outcome);
       if (missing.decrementAndGet() == 0) {
         Reply.Builder all = Reply.newBuilder().setPosition(sequencer.head().position());
         for (Answer answer : answers) {

@@ -47,7 +47,7 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
    * @param requestTimeout the sequencer's request timeout
    */
   public synchronized void serve(
-      CommandQueue sequencer, Identity identity, Carrier carrier, Duration requestTimeout) {
+      CommandQueue sequencer, Identity identity, PeerClient carrier, Duration requestTimeout) {
     CommandForwarder forwarder =
         new CommandForwarder(memberId, sequencer, identity, carrier, requestTimeout);
     serving = new Serving(forwarder, new CommandReceiver(sequencer, requestTimeout));
@@ -77,9 +77,11 @@ public final class CommandRelay implements LeadershipListener, PeerCalls {
    * Returns a future that completes once all commands received from other members so far have a
    * response.
    */
-  public CompletableFuture<Void> settled() {
+  public CompletableFuture<Void> whenDrained() {
     Serving running = serving;
-    return running == null ? CompletableFuture.completedFuture(null) : running.receiver().settled();
+    return running == null
+        ? CompletableFuture.completedFuture(null)
+        : running.receiver().whenDrained();
   }
 
   @Override

@@ -123,7 +123,7 @@ final class ForwardedCommands {
    * @param leaderSinceNanos the {@link Clock#nanoTime} at which {@code leaderId} was set
    * @param sent the commands that were sent, including those whose reply has arrived
    */
-  record Open(
+  record Outstanding(
       long leaderId,
       long leaderSinceNanos,
       List<QueuedCommand<?>> waiting,
@@ -206,22 +206,22 @@ final class ForwardedCommands {
    * commands have already failed.
    */
   synchronized boolean arrived(SentCall call, Reply reply) {
-    end(call);
+    removeSent(call);
     return !closed && arrived.add(new ArrivedCall(call.commands, reply));
   }
 
   /**
    * Records that a call failed, and pauses further calls to its leader.
    *
-   * @param again the commands to retry, which go to the front of the queue
+   * @param toRetry the commands to retry, which go to the front of the queue
    */
-  synchronized void putBack(SentCall call, List<QueuedCommand<?>> again) {
-    end(call);
+  synchronized void putBack(SentCall call, List<QueuedCommand<?>> toRetry) {
+    removeSent(call);
     call.to.paused = true;
-    waiting.putBack(again);
+    waiting.putBack(toRetry);
   }
 
-  private void end(SentCall call) {
+  private void removeSent(SentCall call) {
     if (sent.remove(call)) {
       call.to.calls--;
     }
@@ -248,11 +248,11 @@ final class ForwardedCommands {
     return ready;
   }
 
-  synchronized Open open() {
-    List<QueuedCommand<?>> there = new ArrayList<>();
-    sent.forEach(call -> there.addAll(call.commands));
-    arrived.forEach(call -> there.addAll(call.commands));
-    return new Open(leader.id, leader.sinceNanos, waiting.open(), there);
+  synchronized Outstanding pending() {
+    List<QueuedCommand<?>> inFlight = new ArrayList<>();
+    sent.forEach(call -> inFlight.addAll(call.commands));
+    arrived.forEach(call -> inFlight.addAll(call.commands));
+    return new Outstanding(leader.id, leader.sinceNanos, waiting.pending(), inFlight);
   }
 
   synchronized int size() {
@@ -264,8 +264,8 @@ final class ForwardedCommands {
   /**
    * Stops accepting commands, and returns the pending commands, which the caller must respond to.
    */
-  synchronized Open close() {
+  synchronized Outstanding close() {
     closed = true;
-    return open();
+    return pending();
   }
 }

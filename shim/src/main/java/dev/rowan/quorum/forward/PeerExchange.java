@@ -44,7 +44,7 @@ public final class PeerExchange implements PeerCalls {
   }
 
   /** Returns a carrier for calls of one kind. */
-  public static Carrier calling(Kind kind, Carrier carrier) {
+  public static PeerClient forKind(Kind kind, PeerClient carrier) {
     return (memberId, call, atMost) -> carrier.carry(memberId, kind.prefix.concat(call), atMost);
   }
 

@@ -86,7 +86,7 @@ final class WaitingCommands {
   }
 
   /** Returns all queued commands, after dropping any that already have a response. */
-  List<QueuedCommand<?>> open() {
+  List<QueuedCommand<?>> pending() {
     waiting.removeIf(QueuedCommand::closed);
     return waiting.toList();
   }

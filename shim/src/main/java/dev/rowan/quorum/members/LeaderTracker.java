@@ -14,9 +14,9 @@ import org.slf4j.LoggerFactory;
 public final class LeaderTracker implements LeadershipListener {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderTracker.class);
 
-  private volatile Known known;
+  private volatile KnownLeader known;
   private final Clock clock;
-  private final ConcurrentLinkedQueue<Awaited> awaited = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
   /**
    * This member's view of the leadership.
@@ -25,17 +25,17 @@ public final class LeaderTracker implements LeadershipListener {
    * @param sinceNanos the {@link Clock#nanoTime} at which {@code leaderId} last changed
    * @param changes the number of leader changes seen so far
    */
-  record Known(long term, long leaderId, long sinceNanos, long changes) {
-    boolean somebody() {
+  record KnownLeader(long term, long leaderId, long sinceNanos, long changes) {
+    boolean hasLeader() {
       return leaderId != 0;
     }
   }
 
-  private record Awaited(long memberId, CompletableFuture<Void> leads) {}
+  private record Waiter(long memberId, CompletableFuture<Void> leads) {}
 
   public LeaderTracker(Clock clock) {
     this.clock = clock;
-    known = new Known(0, 0, clock.nanoTime(), 0);
+    known = new KnownLeader(0, 0, clock.nanoTime(), 0);
   }
 
   Clock clock() {
@@ -44,10 +44,10 @@ public final class LeaderTracker implements LeadershipListener {
 
   @Override
   public void changed(long term, long leaderId) {
-    Known before = known;
+    KnownLeader before = known;
     boolean other = before.leaderId != leaderId;
     known =
-        new Known(
+        new KnownLeader(
             term,
             leaderId,
             other ? clock.nanoTime() : before.sinceNanos,
@@ -63,7 +63,7 @@ public final class LeaderTracker implements LeadershipListener {
 
   private void complete() {
     long leader = known.leaderId;
-    awaited.removeIf(one -> {
+    waiters.removeIf(one -> {
       if (one.memberId == leader) {
         one.leads.complete(null);
       }
@@ -71,7 +71,7 @@ public final class LeaderTracker implements LeadershipListener {
     });
   }
 
-  Known known() {
+  KnownLeader known() {
     return known;
   }
 
@@ -85,8 +85,8 @@ public final class LeaderTracker implements LeadershipListener {
    * waiting must complete the future, so that the tracker discards it.
    */
   CompletableFuture<Void> whenLeads(long memberId) {
-    Awaited one = new Awaited(memberId, new CompletableFuture<>());
-    awaited.add(one);
+    Waiter one = new Waiter(memberId, new CompletableFuture<>());
+    waiters.add(one);
     complete();
     return one.leads;
   }

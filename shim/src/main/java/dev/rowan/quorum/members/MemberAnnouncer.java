@@ -25,7 +25,7 @@ final class MemberAnnouncer {
   private final MemberRequests requests;
   private final ScheduledExecutorService timer;
   private final CompletableFuture<Void> published = new CompletableFuture<>();
-  private boolean underWay;
+  private boolean inProgress;
 
   MemberAnnouncer(
       QuorumMembers.Options options,
@@ -53,9 +53,9 @@ final class MemberAnnouncer {
 
   private void check() {
     MemberList members = membership.view();
-    Member known = members.begun() ? members.member(options.memberId()) : null;
+    Member known = members.initialized() ? members.member(options.memberId()) : null;
     List<String> urls = options.clientUrls().get();
-    if (underWay || known == null) {
+    if (inProgress || known == null) {
       return;
     }
     if (isCurrent(known, urls)) {
@@ -68,16 +68,16 @@ final class MemberAnnouncer {
             .setName(options.name())
             .addAllClientUrls(urls)
             .build();
-    underWay = true;
+    inProgress = true;
     var _ =
         requests
-            .ask(
+            .request(
                 MemberChange.newBuilder().setToken(MemberRequests.token()).setPublish(self).build())
-            .whenComplete((all, thrown) -> timer.execute(() -> end(thrown)));
+            .whenComplete((all, thrown) -> timer.execute(() -> onPublishDone(thrown)));
   }
 
-  private void end(@Nullable Throwable thrown) {
-    underWay = false;
+  private void onPublishDone(@Nullable Throwable thrown) {
+    inProgress = false;
     if (thrown == null) {
       published.complete(null);
     } else {

@@ -67,7 +67,9 @@ final class MemberDecisions {
     }
     return raft.readIndex()
         .handle((index, thrown) ->
-            thrown == null && raft.status().appliedIndex() >= index && membership.view().begun())
+            thrown == null
+                && raft.status().appliedIndex() >= index
+                && membership.view().initialized())
         .thenCompose(current -> current ? decideNow(change) : answer(EtcdError.NOT_LEADER));
   }
 
@@ -79,7 +81,7 @@ final class MemberDecisions {
     if (rejection != null) {
       return answer(rejection);
     }
-    return raft.allAnswer(check.mustAnswer(change))
+    return raft.allRespond(check.membersToProbe(change))
         .thenCompose(all -> all ? propose(change) : answer(EtcdError.UNHEALTHY));
   }
 

@@ -21,7 +21,7 @@ public final class MemberIds {
    * @param peerUrls the member's peer URLs, in any order
    * @param token the value of --initial-cluster-token
    */
-  public static long first(Collection<String> peerUrls, String token) {
+  public static long initialMemberId(Collection<String> peerUrls, String token) {
     return hash((joined(peerUrls) + token).getBytes(StandardCharsets.UTF_8));
   }
 
@@ -31,7 +31,7 @@ public final class MemberIds {
    *
    * @param taken tests whether an id belongs, or ever belonged, to a member
    */
-  public static long added(Collection<String> peerUrls, Instant now, LongPredicate taken) {
+  public static long addedMemberId(Collection<String> peerUrls, Instant now, LongPredicate taken) {
     String urls = joined(peerUrls);
     for (long second = now.getEpochSecond(); ; second++) {
       long id = hash((urls + second).getBytes(StandardCharsets.UTF_8));

@@ -74,7 +74,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   /** Returns whether the id belongs to a current or removed member. */
-  boolean knows(long id) {
+  boolean isIdUsed(long id) {
     return byId.containsKey(id) || removed.contains(id);
   }
 
@@ -108,15 +108,15 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
       case UPDATE -> update(change.getUpdate());
       case PROMOTE -> promote(change.getPromote());
       case REMOVE -> remove(change.getRemove());
-      case BEGIN -> begin(change.getBegin());
-      case ALONE -> alone(change.getAlone());
+      case BEGIN -> initialize(change.getBegin());
+      case ALONE -> removeAllExcept(change.getAlone());
       case CHANGE_NOT_SET ->
           throw new IllegalArgumentException("a membership change from a newer version of Rowan");
     };
   }
 
   /** Returns whether the cluster's initial members have been applied. */
-  public boolean begun() {
+  public boolean initialized() {
     return changes > 0;
   }
 
@@ -124,14 +124,14 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
    * Sets the initial members. Every initial member proposes the same list, and only the first
    * proposal takes effect.
    */
-  private Outcome begin(Members first) {
-    return begun()
+  private Outcome initialize(Members first) {
+    return initialized()
         ? rejected(EtcdError.MEMBER_EXISTS)
         : new Outcome(null, new MemberList(sorted(first.getMembersList()), Set.of(), 1));
   }
 
   private Outcome add(Member member, int learnersMax) {
-    if (!begun() || removed.contains(member.getId())) {
+    if (!initialized() || removed.contains(member.getId())) {
       return rejected(EtcdError.MEMBER_NOT_FOUND);
     }
     if (byId.containsKey(member.getId())) {
@@ -207,7 +207,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   private Outcome rejected(EtcdError error) {
-    return new Outcome(error, begun() ? new MemberList(byId, removed, changes + 1) : this);
+    return new Outcome(error, initialized() ? new MemberList(byId, removed, changes + 1) : this);
   }
 
   private Outcome changed(Member member) {
@@ -217,7 +217,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
   }
 
   /** Makes the given member the sole voter and removes all other members. */
-  private Outcome alone(long id) {
+  private Outcome removeAllExcept(long id) {
     Member self = byId.get(id);
     if (self == null) {
       return rejected(EtcdError.MEMBER_NOT_FOUND);

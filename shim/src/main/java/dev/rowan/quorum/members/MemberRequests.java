@@ -6,7 +6,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.MemberAnswer;
 import dev.rowan.proto.rowanpb.MemberChange;
 import dev.rowan.proto.rowanpb.Members;
-import dev.rowan.quorum.forward.Carrier;
+import dev.rowan.quorum.forward.PeerClient;
 import dev.rowan.raft.RaftException;
 import io.grpc.Context;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class MemberRequests {
   private final LeaderTracker leaders;
   private final Function<MemberChange, CompletableFuture<MemberAnswer>> decisions;
   private final Membership membership;
-  private final Carrier carrier;
+  private final PeerClient carrier;
   private final ScheduledExecutorService timer;
   private final QuorumMembers.Options options;
 
@@ -54,7 +54,7 @@ final class MemberRequests {
       LeaderTracker leaders,
       Function<MemberChange, CompletableFuture<MemberAnswer>> decisions,
       Membership membership,
-      Carrier carrier,
+      PeerClient carrier,
       ScheduledExecutorService timer,
       QuorumMembers.Options options) {
     this.leaders = leaders;
@@ -76,20 +76,20 @@ final class MemberRequests {
    * @return a future that completes with the resulting members once this member has applied the
    *     change. It fails with the {@link dev.rowan.base.etcd.EtcdException} to send to the client
    */
-  CompletableFuture<Members> ask(MemberChange change) {
+  CompletableFuture<Members> request(MemberChange change) {
     long deadlineNanos = leaders.clock().nanoTime() + options.requestTimeout().toNanos();
-    Asked asked = new Asked(change, deadlineNanos);
+    PendingChange pending = new PendingChange(change, deadlineNanos);
     var _ =
         timer.schedule(
-            () -> asked.reject(EtcdError.TIMED_OUT),
+            () -> pending.reject(EtcdError.TIMED_OUT),
             options.requestTimeout().toMillis(),
             TimeUnit.MILLISECONDS);
-    asked.attempt();
-    return asked.answer;
+    pending.attempt();
+    return pending.answer;
   }
 
   /** A change request that is in progress. */
-  private final class Asked {
+  private final class PendingChange {
     private final MemberChange change;
 
     /**
@@ -107,7 +107,7 @@ final class MemberRequests {
      */
     private @Nullable Long unhealthyNanos;
 
-    Asked(MemberChange change, long deadlineNanos) {
+    PendingChange(MemberChange change, long deadlineNanos) {
       this.change = change;
       this.deadlineNanos = deadlineNanos;
     }
@@ -116,9 +116,9 @@ final class MemberRequests {
       if (answer.isDone() || call.isCancelled()) {
         return;
       }
-      LeaderTracker.Known known = leaders.known();
+      LeaderTracker.KnownLeader known = leaders.known();
       Duration left = Duration.ofNanos(deadlineNanos - leaders.clock().nanoTime());
-      if (!known.somebody()) {
+      if (!known.hasLeader()) {
         withoutLeader(known);
       } else {
         var _ =
@@ -127,7 +127,7 @@ final class MemberRequests {
                     : carrier
                         .carry(known.leaderId(), change.toByteString(), left)
                         .thenApply(MemberRequests::read))
-                .whenComplete(this::answered);
+                .whenComplete(this::onResponse);
       }
     }
 
@@ -135,7 +135,7 @@ final class MemberRequests {
      * Handles an attempt while there is no leader. Only member additions are rejected, because
      * removing a member may be necessary to restore the quorum.
      */
-    private void withoutLeader(LeaderTracker.Known known) {
+    private void withoutLeader(LeaderTracker.KnownLeader known) {
       Duration leaderless = Duration.ofNanos(leaders.clock().nanoTime() - known.sinceNanos());
       boolean unhealthy =
           leaderless.compareTo(options.election().multipliedBy(LEADERLESS_MAX)) >= 0;
@@ -150,9 +150,9 @@ final class MemberRequests {
       var _ = timer.schedule(this::attempt, RETRY_AFTER.toMillis(), TimeUnit.MILLISECONDS);
     }
 
-    private void answered(@Nullable MemberAnswer given, @Nullable Throwable thrown) {
+    private void onResponse(@Nullable MemberAnswer given, @Nullable Throwable thrown) {
       if (given == null) {
-        if (thrown != null && RaftException.NotDone.causes(thrown)) {
+        if (thrown != null && RaftException.NotDone.isCauseOf(thrown)) {
           retryLater();
         } else {
           reject(MemberProposals.rejection(thrown).error());
@@ -160,9 +160,9 @@ final class MemberRequests {
         return;
       }
       switch (given.getOutcomeCase()) {
-        case MEMBERS -> whenKnown(given.getMembers());
+        case MEMBERS -> completeWhenApplied(given.getMembers());
         case REFUSAL -> {
-          EtcdError error = named(given.getRefusal());
+          EtcdError error = errorNamed(given.getRefusal());
           if (error == EtcdError.NOT_LEADER
               || (error == EtcdError.UNHEALTHY && mayBeHealthySoon())) {
             retryLater();
@@ -188,13 +188,13 @@ final class MemberRequests {
      * Completes the request once this member has applied the change. A removed member doesn't wait,
      * because it may never receive the entry.
      */
-    private void whenKnown(Members members) {
+    private void completeWhenApplied(Members members) {
       boolean gone =
           members.getMembersList().stream().noneMatch(one -> one.getId() == options.memberId());
       if (gone || membership.view().changes() >= members.getChanges()) {
         answer.complete(members);
       } else if (!answer.isDone()) {
-        var _ = timer.schedule(() -> whenKnown(members), 1, TimeUnit.MILLISECONDS);
+        var _ = timer.schedule(() -> completeWhenApplied(members), 1, TimeUnit.MILLISECONDS);
       }
     }
 
@@ -207,7 +207,7 @@ final class MemberRequests {
    * Returns the error with the given name, or an internal error if the name is unknown, as it may
    * be when the leader runs a newer version.
    */
-  private static EtcdError named(String name) {
+  private static EtcdError errorNamed(String name) {
     for (EtcdError error : EtcdError.values()) {
       if (error.name().equals(name)) {
         return error;

@@ -91,7 +91,7 @@ public final class Membership {
    * Returns the log entry that removes all members except the given one. Every call returns the
    * same bytes.
    */
-  public static ByteString alone(long memberId) {
+  public static ByteString removeAllExceptEntry(long memberId) {
     MemberChange change = MemberChange.newBuilder().setAlone(memberId).build();
     return Entry.newBuilder().setMemberChange(change).build().toByteString();
   }
@@ -99,7 +99,7 @@ public final class Membership {
   /** Returns the current list. */
   public MemberList view() {
     MemberList now = memberList;
-    return now.begun() ? now : first;
+    return now.initialized() ? now : first;
   }
 
   /**

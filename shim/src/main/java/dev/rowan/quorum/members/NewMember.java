@@ -19,7 +19,7 @@ final class NewMember {
   static Member of(List<String> peerUrls, boolean learner, Instant now, MemberList memberList) {
     List<String> urls = PeerUrls.normalized(peerUrls);
     return Member.newBuilder()
-        .setId(MemberIds.added(urls, now, memberList::knows))
+        .setId(MemberIds.addedMemberId(urls, now, memberList::isIdUsed))
         .addAllPeerUrls(urls)
         .setLearner(learner)
         .build();

@@ -66,11 +66,11 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   private void list(StreamObserver<MemberListResponse> reply) {
-    Replies.answer(
+    Replies.respond(
         reply,
         MemberListResponse.newBuilder()
             .setHeader(header())
-            .addAllMembers(wire(membership.view().members()))
+            .addAllMembers(toEtcdProto(membership.view().members()))
             .build());
   }
 
@@ -93,7 +93,7 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
         (header, members) ->
             MemberAddResponse.newBuilder()
                 .setHeader(header)
-                .setMember(wire(added))
+                .setMember(toEtcdProto(added))
                 .addAllMembers(members)
                 .build());
   }
@@ -145,12 +145,12 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
       BiFunction<ResponseHeader, List<Member>, R> response) {
     var _ =
         requests
-            .ask(change.build())
+            .request(change.build())
             .whenComplete((members, rejection) -> {
               if (members == null) {
                 reply.onError(MemberProposals.rejection(rejection));
               } else {
-                Replies.answer(reply, response.apply(header(), wire(sorted(members))));
+                Replies.respond(reply, response.apply(header(), toEtcdProto(sorted(members))));
               }
             });
   }
@@ -163,11 +163,11 @@ final class QuorumClusterService extends ClusterGrpc.ClusterImplBase {
     return identity.header(0);
   }
 
-  private static List<Member> wire(Collection<dev.rowan.proto.rowanpb.Member> members) {
-    return members.stream().map(QuorumClusterService::wire).toList();
+  private static List<Member> toEtcdProto(Collection<dev.rowan.proto.rowanpb.Member> members) {
+    return members.stream().map(QuorumClusterService::toEtcdProto).toList();
   }
 
-  private static Member wire(dev.rowan.proto.rowanpb.Member member) {
+  private static Member toEtcdProto(dev.rowan.proto.rowanpb.Member member) {
     return Member.newBuilder()
         .setID(member.getId())
         .setName(member.getName())

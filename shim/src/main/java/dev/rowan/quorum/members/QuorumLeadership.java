@@ -52,10 +52,10 @@ final class QuorumLeadership implements Leadership {
    * raised to the applied index if it appears to lag.
    */
   @Override
-  public Place place() {
+  public LeaderStatus progress() {
     RaftStatus status = raft.status();
     long applied = Math.max(0, status.appliedIndex());
-    return new Place(
+    return new LeaderStatus(
         status.term(),
         status.leaderId(),
         membership.view().learner(self),
@@ -64,13 +64,13 @@ final class QuorumLeadership implements Leadership {
   }
 
   @Override
-  public boolean leads() {
+  public boolean isLeader() {
     return raft.status().leader();
   }
 
   @Override
-  public Seen seen() {
-    return new Seen(leaders.known().changes(), promotions.getAsLong());
+  public Counters eventCounts() {
+    return new Counters(leaders.known().changes(), promotions.getAsLong());
   }
 
   /**
@@ -104,10 +104,10 @@ final class QuorumLeadership implements Leadership {
   }
 
   private void awaitLeader(long memberId, CompletableFuture<Void> moved) {
-    CompletableFuture<Void> leads = leaders.whenLeads(memberId);
+    CompletableFuture<Void> isLeader = leaders.whenLeads(memberId);
     EtcdException late = EtcdError.TRANSFER_TIMED_OUT.exception();
     var _ =
-        leads.whenComplete((done, thrown) -> {
+        isLeader.whenComplete((done, thrown) -> {
           if (thrown == null) {
             moved.complete(null);
           } else {
@@ -116,7 +116,7 @@ final class QuorumLeadership implements Leadership {
         });
     var _ =
         timer.schedule(
-            () -> leads.completeExceptionally(late), timeout.toMillis(), TimeUnit.MILLISECONDS);
+            () -> isLeader.completeExceptionally(late), timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private EtcdException rejection(@Nullable Throwable thrown) {

@@ -6,7 +6,7 @@ import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.Head;
 import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.rowanpb.MemberChange;
-import dev.rowan.quorum.forward.Carrier;
+import dev.rowan.quorum.forward.PeerClient;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.LinearizableRead;
@@ -38,10 +38,10 @@ public final class QuorumMembers {
   private final Leadership leadership;
   private final LearnerRejection learnerRejection;
   private final CallGate leaderRequirement;
-  private volatile Learning learning;
+  private volatile LearnerStatus learnerStatus;
 
   /** The cached result of the learner check, and the member list that it was computed from. */
-  private record Learning(MemberList memberList, boolean learner) {}
+  private record LearnerStatus(MemberList memberList, boolean learner) {}
 
   /**
    * The settings of this member, and the limits on membership changes.
@@ -76,7 +76,7 @@ public final class QuorumMembers {
       RaftMember raft,
       Membership membership,
       LeaderTracker leaders,
-      Carrier carrier,
+      PeerClient carrier,
       ScheduledExecutorService timer) {
     this.options = options;
     this.membership = membership;
@@ -90,7 +90,7 @@ public final class QuorumMembers {
             membership,
             new ReconfigurationCheck(
                 self,
-                () -> ReconfigurationCheck.Seen.by(raft),
+                () -> ReconfigurationCheck.ClusterProgress.by(raft),
                 options.election(),
                 options.strict()),
             proposals,
@@ -108,9 +108,9 @@ public final class QuorumMembers {
             decisions::promotions,
             timer,
             options.requestTimeout());
-    learning = new Learning(membership.view(), membership.view().learner(self));
+    learnerStatus = new LearnerStatus(membership.view(), membership.view().learner(self));
     learnerRejection = new LearnerRejection(this::learner);
-    leaderRequirement = CallGate.requiringLeader(() -> leaders.known().somebody());
+    leaderRequirement = CallGate.requiringLeader(() -> leaders.known().hasLeader());
   }
 
   /**
@@ -121,10 +121,10 @@ public final class QuorumMembers {
   @SuppressWarnings("ReferenceEquality")
   private boolean learner() {
     MemberList now = membership.view();
-    Learning known = learning;
+    LearnerStatus known = learnerStatus;
     if (known.memberList != now) {
-      known = new Learning(now, now.learner(options.memberId()));
-      learning = known;
+      known = new LearnerStatus(now, now.learner(options.memberId()));
+      learnerStatus = known;
     }
     return known.learner;
   }
@@ -154,8 +154,9 @@ public final class QuorumMembers {
 
   /** Returns how long this member has been without a leader, or zero if it has a leader. */
   public Duration leaderless() {
-    LeaderTracker.Known known = leaders.known();
-    return Duration.ofNanos(known.somebody() ? 0 : leaders.clock().nanoTime() - known.sinceNanos());
+    LeaderTracker.KnownLeader known = leaders.known();
+    return Duration.ofNanos(
+        known.hasLeader() ? 0 : leaders.clock().nanoTime() - known.sinceNanos());
   }
 
   /** Returns the ids and the Raft term for this member's response headers. */

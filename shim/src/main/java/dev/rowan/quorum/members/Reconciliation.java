@@ -36,10 +36,10 @@ import org.slf4j.LoggerFactory;
  * at a time:
  *
  * <ul>
- * <li>A new member is added as a learner once it is reachable.
- * <li>A learner that is listed as a voter is promoted once it and all voters are up to date.
- * <li>A member that was removed from the list is removed from the configuration.
- * <li>A changed address is updated.
+ *   <li>A new member is added as a learner once it is reachable.
+ *   <li>A learner that is listed as a voter is promoted once it and all voters are up to date.
+ *   <li>A member that was removed from the list is removed from the configuration.
+ *   <li>A changed address is updated.
  * </ul>
  *
  * <p>The list always changes first. If the leader stops, or the affected member isn't running yet,
@@ -61,7 +61,7 @@ final class Reconciliation {
    */
   static final Duration PERIOD = Duration.ofMillis(300);
 
-  private static final Duration MOMENT = Duration.ofMillis(20);
+  private static final Duration RECHECK_DELAY = Duration.ofMillis(20);
 
   /**
    * The maximum number of entries by which a learner may lag when it is promoted. It receives the
@@ -76,21 +76,21 @@ final class Reconciliation {
   private final MemberProposals proposals;
   private final Duration election;
   private final ScheduledExecutorService timer;
-  private final ConcurrentLinkedQueue<Awaited> awaited = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<Waiter> waiters = new ConcurrentLinkedQueue<>();
 
   private final long self;
 
   private final boolean strict;
   private final Supplier<Head> head;
 
-  private boolean underWay;
+  private boolean changeInProgress;
   private int turn;
 
   /** The last error logged for each member, so that the same error isn't logged repeatedly. */
   private final Map<Long, String> loggedErrors = new HashMap<>();
 
   /** A pending wait for Raft's configuration to reflect a change to one member. */
-  private record Awaited(long memberId, CompletableFuture<Boolean> settled) {}
+  private record Waiter(long memberId, CompletableFuture<Boolean> settled) {}
 
   /** A change that must be made to Raft's set of members. */
   private record Step(long memberId, Kind kind, Supplier<CompletableFuture<Void>> change) {}
@@ -134,15 +134,15 @@ final class Reconciliation {
    * future itself.
    */
   CompletableFuture<Boolean> settled(long memberId) {
-    Awaited one = new Awaited(memberId, new CompletableFuture<>());
-    awaited.add(one);
+    Waiter one = new Waiter(memberId, new CompletableFuture<>());
+    waiters.add(one);
     wake();
     return one.settled;
   }
 
   void check() {
     boolean leads = raft.status().leader();
-    awaited.removeIf(one -> {
+    waiters.removeIf(one -> {
       boolean agrees = agrees(one.memberId);
       if (agrees || !leads) {
         one.settled.complete(agrees);
@@ -150,17 +150,17 @@ final class Reconciliation {
       return one.settled.isDone();
     });
     // The list is empty only until the cluster has its initial members.
-    if (underWay || !leads || membership.view().members().isEmpty()) {
+    if (changeInProgress || !leads || membership.view().members().isEmpty()) {
       return;
     }
-    if (!membership.view().begun()) {
-      beginList();
+    if (!membership.view().initialized()) {
+      proposeInitialMembers();
     } else if (!steps().isEmpty()) {
       CompletableFuture<Long> settled = raft.readIndex();
-      underWay = true;
+      changeInProgress = true;
       var _ =
           settled.whenComplete((index, thrown) ->
-              continueOnTimer(() -> begin(thrown == null ? index : Long.MAX_VALUE)));
+              continueOnTimer(() -> startNextStep(thrown == null ? index : Long.MAX_VALUE)));
     }
   }
 
@@ -173,7 +173,7 @@ final class Reconciliation {
       try {
         step.run();
       } catch (RuntimeException e) {
-        underWay = false;
+        changeInProgress = false;
         log.error("a change of Raft's members failed and will be retried", e);
       }
     });
@@ -183,7 +183,7 @@ final class Reconciliation {
    * Proposes the initial members. The proposal includes this store's head, so that the members can
    * compare their restored stores.
    */
-  private void beginList() {
+  private void proposeInitialMembers() {
     Head now = head.get();
     MemberChange change =
         MemberChange.newBuilder()
@@ -193,26 +193,27 @@ final class Reconciliation {
             .setHeadToken(now.token())
             .build();
     CompletableFuture<MemberList.Outcome> proposed = proposals.propose(change);
-    underWay = true;
-    var _ = proposed.whenComplete((outcome, thrown) -> continueOnTimer(() -> underWay = false));
+    changeInProgress = true;
+    var _ =
+        proposed.whenComplete((outcome, thrown) -> continueOnTimer(() -> changeInProgress = false));
   }
 
   private boolean agrees(long memberId) {
     Member member = membership.view().member(memberId);
     Peer peer = peers().get(memberId);
-    Set<Long> informed = raft.withNewestMembers();
+    Set<Long> informed = raft.membersWithLatestConfiguration();
     if (member == null || peer == null) {
       return peer == null && !informed.isEmpty();
     }
     return member.getLearner() == (peer.role() == Peer.Role.LEARNER)
-        && informed.containsAll(needed(memberId));
+        && informed.containsAll(requiredForPromotion(memberId));
   }
 
   /** Returns the members that must learn of a promotion. */
-  private Set<Long> needed(long promoted) {
-    Set<Long> needed = new HashSet<>(strict ? raft.voters() : Set.of());
-    needed.add(promoted);
-    return needed;
+  private Set<Long> requiredForPromotion(long promoted) {
+    Set<Long> requiredForPromotion = new HashSet<>(strict ? raft.voters() : Set.of());
+    requiredForPromotion.add(promoted);
+    return requiredForPromotion;
   }
 
   private Map<Long, Peer> peers() {
@@ -224,14 +225,16 @@ final class Reconciliation {
    *
    * @param index the read index, or Long.MAX_VALUE if it is unknown
    */
-  private void begin(long index) {
+  private void startNextStep(long index) {
     List<Step> steps = raft.status().appliedIndex() < index ? List.of() : steps();
     if (steps.isEmpty()) {
-      underWay = false;
+      changeInProgress = false;
       return;
     }
     Step step = steps.get(turn++ % steps.size());
-    var _ = submit(step).whenComplete((done, thrown) -> continueOnTimer(() -> end(step, thrown)));
+    var _ =
+        submit(step)
+            .whenComplete((done, thrown) -> continueOnTimer(() -> finishStep(step, thrown)));
   }
 
   /**
@@ -246,8 +249,8 @@ final class Reconciliation {
     }
   }
 
-  private void end(Step step, @Nullable Throwable thrown) {
-    underWay = false;
+  private void finishStep(Step step, @Nullable Throwable thrown) {
+    changeInProgress = false;
     if (thrown == null) {
       loggedErrors.remove(step.memberId);
       log.atInfo()
@@ -260,10 +263,10 @@ final class Reconciliation {
                 case REMOVE -> "a member left the quorum";
               });
       check();
-      if (!awaited.isEmpty()) {
+      if (!waiters.isEmpty()) {
         // The remaining voters receive the change shortly after it is committed, so check again
         // soon.
-        var _ = timer.schedule(this::check, MOMENT.toMillis(), TimeUnit.MILLISECONDS);
+        var _ = timer.schedule(this::check, RECHECK_DELAY.toMillis(), TimeUnit.MILLISECONDS);
       }
     } else {
       warnOnce(
@@ -325,7 +328,7 @@ final class Reconciliation {
     if (member.getLearner() || peer.role() == Peer.Role.VOTER || !upToDate(id)) {
       return null;
     }
-    if (!needed(id).stream().allMatch(other -> other == self || upToDate(other))) {
+    if (!requiredForPromotion(id).stream().allMatch(other -> other == self || upToDate(other))) {
       warnOnce(
           id, "it will become a voter once all voters are running or the lost ones are removed");
       return null;
@@ -338,7 +341,7 @@ final class Reconciliation {
    * member that has just exited still appears to be up to date.
    */
   private CompletableFuture<Void> promote(long id) {
-    return raft.allAnswer(needed(id))
+    return raft.allRespond(requiredForPromotion(id))
         .thenCompose(all ->
             all
                 ? raft.promote(id)

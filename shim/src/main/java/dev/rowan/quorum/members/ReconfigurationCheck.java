@@ -31,7 +31,7 @@ final class ReconfigurationCheck {
   private static final int READY_PERCENT = 90;
 
   private final long self;
-  private final Supplier<Seen> raft;
+  private final Supplier<ClusterProgress> raft;
   private final Duration election;
   private final boolean strict;
 
@@ -43,9 +43,9 @@ final class ReconfigurationCheck {
    *     this set
    * @param progress the replication progress of all other members
    */
-  record Seen(long lastIndex, Set<Long> voters, List<PeerProgress> progress) {
-    static Seen by(RaftMember leader) {
-      return new Seen(leader.status().lastIndex(), leader.voters(), leader.progress());
+  record ClusterProgress(long lastIndex, Set<Long> voters, List<PeerProgress> progress) {
+    static ClusterProgress by(RaftMember leader) {
+      return new ClusterProgress(leader.status().lastIndex(), leader.voters(), leader.progress());
     }
   }
 
@@ -53,7 +53,8 @@ final class ReconfigurationCheck {
    * @param self the id of this member, which is the leader
    * @param strict whether to reject changes that endanger the majority
    */
-  ReconfigurationCheck(long self, Supplier<Seen> raft, Duration election, boolean strict) {
+  ReconfigurationCheck(
+      long self, Supplier<ClusterProgress> raft, Duration election, boolean strict) {
     this.self = self;
     this.raft = raft;
     this.election = election;
@@ -74,7 +75,7 @@ final class ReconfigurationCheck {
    * Returns the members that must respond to a fresh probe before the change is made. A voter that
    * misses another member's promotion would refuse to vote for that member.
    */
-  Set<Long> mustAnswer(MemberChange change) {
+  Set<Long> membersToProbe(MemberChange change) {
     Set<Long> ids = new HashSet<>();
     if (strict && (change.hasPromote() || (change.hasAdd() && !change.getAdd().getLearner()))) {
       ids.addAll(raft.get().voters);
@@ -106,7 +107,7 @@ final class ReconfigurationCheck {
     if (started(left) < majority(left.size())) {
       return EtcdError.TOO_FEW_MEMBERS;
     }
-    Seen seen = raft.get();
+    ClusterProgress seen = raft.get();
     Set<Long> connected = connected(seen);
     // A member that is down may be removed, because the majority doesn't depend on it.
     boolean down = !connected.contains(id);
@@ -126,7 +127,7 @@ final class ReconfigurationCheck {
     if (members.member(id) == null) {
       return EtcdError.MEMBER_NOT_FOUND;
     }
-    Seen seen = raft.get();
+    ClusterProgress seen = raft.get();
     if (matchIndex(id, seen) * 100 < seen.lastIndex * READY_PERCENT) {
       return EtcdError.LEARNER_NOT_READY;
     }
@@ -139,7 +140,7 @@ final class ReconfigurationCheck {
    * Returns the index up to which a member has replicated the log, or 0 if Raft doesn't know the
    * member yet.
    */
-  private long matchIndex(long id, Seen seen) {
+  private long matchIndex(long id, ClusterProgress seen) {
     if (id == self) {
       return seen.lastIndex;
     }
@@ -159,7 +160,7 @@ final class ReconfigurationCheck {
   }
 
   /** Returns the connected members, including this one. */
-  private Set<Long> connected(Seen seen) {
+  private Set<Long> connected(ClusterProgress seen) {
     return Stream.concat(
             Stream.of(self),
             seen.progress.stream()

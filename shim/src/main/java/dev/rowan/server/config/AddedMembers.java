@@ -22,7 +22,7 @@ final class AddedMembers {
 
   private static final String STATE = "ETCD_INITIAL_CLUSTER_STATE";
 
-  private static final List<String> PRINTED =
+  private static final List<String> PRINTED_VARIABLES =
       List.of("ETCD_NAME", "ETCD_INITIAL_CLUSTER", "ETCD_INITIAL_ADVERTISE_PEER_URLS", STATE);
 
   private AddedMembers() {}
@@ -37,7 +37,10 @@ final class AddedMembers {
    */
   static Map<String, List<PeerUrl>> urls(String list, String name, String advertised) {
     List<PeerUrl> own =
-        Stream.of(advertised.split(",", -1)).map(PeerUrl::listed).filter(Objects::nonNull).toList();
+        Stream.of(advertised.split(",", -1))
+            .map(PeerUrl::parseListed)
+            .filter(Objects::nonNull)
+            .toList();
     Map<String, List<PeerUrl>> urls = new TreeMap<>();
     String before = "";
     for (String part : list.split(",", -1)) {
@@ -50,7 +53,7 @@ final class AddedMembers {
       String whole = ("," + before + entry.group(1)).strip();
       String last = entry.group(1).strip();
       before = "";
-      PeerUrl url = PeerUrl.listed(entry.group(2));
+      PeerUrl url = PeerUrl.parseListed(entry.group(2));
       if (url != null) {
         boolean mine = last.equals(name.strip()) || whole.endsWith("," + name.stripTrailing());
         add(urls, mine ? name : last, url);
@@ -81,7 +84,7 @@ final class AddedMembers {
       return env;
     }
     Map<String, String> plain = new HashMap<>(env);
-    for (String variable : PRINTED) {
+    for (String variable : PRINTED_VARIABLES) {
       plain.computeIfPresent(variable, (key, value) -> unquoted(value));
     }
     return plain;

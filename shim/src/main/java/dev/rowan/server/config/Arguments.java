@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public record Arguments(Map<String, FlagValue> flags, List<String> others) {
 
   /** The flags that a command accepts. */
-  public interface Known {
+  public interface KnownFlags {
     /**
      * Returns the type of a flag's value.
      *
@@ -31,16 +31,17 @@ public record Arguments(Map<String, FlagValue> flags, List<String> others) {
   }
 
   /** Parses a command line that consists only of flags, and rejects positional arguments. */
-  public static Map<String, FlagValue> flags(List<String> args, Known known) throws UsageException {
+  public static Map<String, FlagValue> flags(List<String> args, KnownFlags known)
+      throws UsageException {
     return read(args, known, true).flags;
   }
 
   /** Parses flags and positional arguments, which may appear in any order. */
-  public static Arguments read(List<String> args, Known known) throws UsageException {
+  public static Arguments read(List<String> args, KnownFlags known) throws UsageException {
     return read(args, known, false);
   }
 
-  private static Arguments read(List<String> args, Known known, boolean flagsOnly)
+  private static Arguments read(List<String> args, KnownFlags known, boolean flagsOnly)
       throws UsageException {
     Arguments read = new Arguments(new LinkedHashMap<>(), new ArrayList<>());
     Iterator<String> rest = args.iterator();
@@ -59,7 +60,8 @@ public record Arguments(Map<String, FlagValue> flags, List<String> others) {
     return read;
   }
 
-  private void flag(String argument, Iterator<String> rest, Known known) throws UsageException {
+  private void flag(String argument, Iterator<String> rest, KnownFlags known)
+      throws UsageException {
     String[] parts = argument.replaceFirst("^--?", "").split("=", 2);
     String name = parts[0].equals("h") ? "help" : parts[0];
     FlagType type = known.type(name, argument);

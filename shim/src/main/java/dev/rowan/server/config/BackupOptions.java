@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the flags of the continuous backup, for the server and for commands. */
 public final class BackupOptions {
-  private static final List<Flag> OF_S3 =
+  private static final List<Flag> S3_FLAGS =
       List.of(
           Flag.BACKUP_S3_ENDPOINT,
           Flag.BACKUP_S3_CA_FILE,
@@ -49,9 +49,7 @@ public final class BackupOptions {
         throw restore.error(" needs --backup-url");
       }
       for (Flag flag : Flag.values()) {
-        if (flag.group == Flag.Group.BACKUP
-            && flag != Flag.BACKUP_URL
-            && !flags.changesNothing(flag)) {
+        if (flag.group == Flag.Group.BACKUP && flag != Flag.BACKUP_URL && !flags.isNoOp(flag)) {
           flags.note("this flag has no effect without --backup-url", flags.get(flag));
         }
       }
@@ -70,7 +68,7 @@ public final class BackupOptions {
         archive(flags.get(Flag.BACKUP_URL), flags),
         interval.duration(),
         retention.duration(),
-        endpoint.spoolFolder(),
+        endpoint.spoolDirectory(),
         restore.bool());
   }
 
@@ -90,12 +88,12 @@ public final class BackupOptions {
     String text = TextFile.value(url.text()).strip();
     String lower = text.toLowerCase(Locale.ROOT);
     if (lower.startsWith(FILE + "/")) {
-      for (Flag flag : OF_S3) {
-        if (!flags.changesNothing(flag)) {
+      for (Flag flag : S3_FLAGS) {
+        if (!flags.isNoOp(flag)) {
           throw flags.get(flag).error(" is for s3:// URLs, and " + url.label() + " is a directory");
         }
       }
-      return new BucketConfig.Folder(
+      return new BucketConfig.Directory(
           FlagValue.path(url.label(), text.substring(FILE.length())).normalize());
     }
     // The URL may contain a secret, so error messages must not repeat it.
@@ -117,7 +115,7 @@ public final class BackupOptions {
         parts.group(1),
         (path + "/").replaceAll("/+", "/").substring(1),
         endpoint,
-        authorities(flags.get(Flag.BACKUP_S3_CA_FILE), endpoint),
+        caFile(flags.get(Flag.BACKUP_S3_CA_FILE), endpoint),
         flags.get(Flag.BACKUP_S3_PATH_STYLE).bool(),
         kms.isEmpty() ? null : kms.text());
   }
@@ -143,7 +141,7 @@ public final class BackupOptions {
     throw value.malformed();
   }
 
-  private static @Nullable Path authorities(FlagValue value, @Nullable URI endpoint)
+  private static @Nullable Path caFile(FlagValue value, @Nullable URI endpoint)
       throws UsageException {
     Path file = value.pathOrNull();
     if (file == null) {
@@ -153,7 +151,7 @@ public final class BackupOptions {
       throw value.error(" needs an https:// URL in --backup-s3-endpoint");
     }
     try {
-      var _ = PemFiles.issuers(file);
+      var _ = PemFiles.trustManager(file);
       return file;
     } catch (IOException | GeneralSecurityException e) {
       throw value.error(": " + e.getMessage());

@@ -35,7 +35,7 @@ final class ConfigFile {
    * The flags that specify the store's location. Misspelling one is an error, because ignoring it
    * would create an empty store in the wrong location.
    */
-  private static final Set<Flag> PLACES = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
+  private static final Set<Flag> LOCATION_FLAGS = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
 
   /**
    * Keys that have no corresponding flag and that Rowan can't honor. They are rejected rather than
@@ -61,14 +61,14 @@ final class ConfigFile {
       String key = entry.getKey();
       // The YAML library parses "~", the short form of null, as a string.
       Object value = "~".equals(entry.getValue()) ? null : entry.getValue();
-      Flag flag = FlagNames.setting(key);
+      Flag flag = FlagNames.findSettable(key);
       if (flag == null || flag == Flag.CONFIG_FILE) {
         if (REFUSED.contains(key) && value != null) {
           throw new UsageException(
               "%s (from %s) is not supported by this version of Rowan: leave it out"
                   .formatted(key, file.text()));
         }
-        checkPlace(key, file);
+        rejectMisspelledLocation(key, file);
         unknown.add(key);
       } else if (value != null) {
         String text = text(flag, value);
@@ -91,9 +91,9 @@ final class ConfigFile {
     return given;
   }
 
-  private static void checkPlace(String key, FlagValue file) throws UsageException {
-    Flag meant = FlagNames.meant(key);
-    if (meant != null && PLACES.contains(meant)) {
+  private static void rejectMisspelledLocation(String key, FlagValue file) throws UsageException {
+    Flag meant = FlagNames.closestMatch(key);
+    if (meant != null && LOCATION_FLAGS.contains(meant)) {
       throw new UsageException(
           "unknown flag %s (from %s); did you mean %s?".formatted(key, file.text(), meant.key()));
     }
@@ -135,9 +135,9 @@ final class ConfigFile {
           String name = lowerCase(given);
           flat.put(
               switch (key) {
-                case "peer-transport-security" -> peers(name);
+                case "peer-transport-security" -> peerFlagName(name);
                 case "socket-options" -> "socket-" + name;
-                default -> clients(name);
+                default -> clientFlagName(name);
               },
               value);
         });
@@ -150,7 +150,7 @@ final class ConfigFile {
     return String.valueOf(key).toLowerCase(Locale.ROOT);
   }
 
-  private static String peers(String name) {
+  private static String peerFlagName(String name) {
     return switch (name) {
       case "allowed-cn" -> "peer-cert-allowed-cn";
       case "allowed-hostname" -> "peer-cert-allowed-hostname";
@@ -158,7 +158,7 @@ final class ConfigFile {
     };
   }
 
-  private static String clients(String name) {
+  private static String clientFlagName(String name) {
     return name.equals("allowed-hostname") ? "client-cert-allowed-hostname" : name;
   }
 

@@ -16,13 +16,13 @@ public final class DeferredQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(DeferredQuorum.class);
 
   private final Flags flags;
-  private final Reading reading;
+  private final ConfigReader reading;
 
-  interface Reading {
+  interface ConfigReader {
     @Nullable QuorumConfig read(int restoredMembers) throws UsageException;
   }
 
-  DeferredQuorum(Flags flags, Reading reading) {
+  DeferredQuorum(Flags flags, ConfigReader reading) {
     this.flags = flags;
     this.reading = reading;
   }

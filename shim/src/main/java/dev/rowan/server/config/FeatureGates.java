@@ -8,7 +8,7 @@ import java.util.Set;
  */
 final class FeatureGates {
   /** Gates for etcd features that Rowan either doesn't have or always enables. */
-  private static final Set<String> WITHOUT_MEANING =
+  private static final Set<String> IGNORED_GATES =
       Set.of(
           "AllAlpha",
           "AllBeta",
@@ -42,7 +42,7 @@ final class FeatureGates {
         if (on) {
           throw gates.error(": " + name + " is not supported: leave it out");
         }
-      } else if (!WITHOUT_MEANING.contains(name)) {
+      } else if (!IGNORED_GATES.contains(name)) {
         throw gates.error(": unrecognized feature gate: " + name);
       }
     }

@@ -429,7 +429,7 @@ public enum Flag {
   public final FlagType type;
 
   /** The default value, which is empty for flags that Rowan doesn't support. */
-  public final String fallback;
+  public final String defaultValue;
 
   public final String help;
 
@@ -439,33 +439,33 @@ public enum Flag {
    */
   // The checker doesn't know that List.of is immutable.
   @SuppressWarnings("ImmutableEnumChecker")
-  final List<String> idleValues;
+  final List<String> noOpValues;
 
-  Flag(Group group, FlagType type, String fallback, String help, String... alsoIdle) {
+  Flag(Group group, FlagType type, String defaultValue, String help, String... otherNoOpValues) {
     this.support =
         group == Group.QUORUM || group == Group.PEER_TLS ? Support.QUORUM : Support.SERVED;
     this.group = group;
     this.type = type;
-    this.fallback = fallback;
+    this.defaultValue = defaultValue;
     this.help = help;
-    this.idleValues = Stream.concat(Stream.of(fallback), Stream.of(alsoIdle)).toList();
+    this.noOpValues = Stream.concat(Stream.of(defaultValue), Stream.of(otherNoOpValues)).toList();
   }
 
   Flag(Support support) {
     this(support, FlagType.TEXT);
   }
 
-  Flag(Support support, FlagType type, String... idleValues) {
+  Flag(Support support, FlagType type, String... noOpValues) {
     this.support = support;
     this.group = Group.OTHER;
     this.type = type;
-    this.fallback = "";
+    this.defaultValue = "";
     this.help = "";
-    this.idleValues = List.of(idleValues);
+    this.noOpValues = List.of(noOpValues);
   }
 
   /** Returns whether Rowan supports the flag, at least in a quorum. */
-  public boolean isServed() {
+  public boolean isSupported() {
     return support == Support.SERVED || support == Support.QUORUM;
   }
 

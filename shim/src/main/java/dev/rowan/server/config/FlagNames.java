@@ -33,7 +33,7 @@ final class FlagNames {
    * none. {@code --version} and {@code --help} exist only on the command line, because ETCD_VERSION
    * is often set to an etcd version number.
    */
-  static @Nullable Flag setting(String key) {
+  static @Nullable Flag findSettable(String key) {
     Flag flag = find(key);
     return flag == Flag.VERSION || flag == Flag.HELP ? null : flag;
   }
@@ -55,8 +55,8 @@ final class FlagNames {
     if (KineFlags.isKnown(key)) {
       throw new UsageException("--" + key + " is a flag of kine: run rowan kine --" + key);
     }
-    Flag meant = meant(key);
-    String question = meant == null ? "" : "; did you mean " + meant.dashed() + "?";
+    Flag closestMatch = closestMatch(key);
+    String question = closestMatch == null ? "" : "; did you mean " + closestMatch.dashed() + "?";
     throw new UsageException("unknown flag --" + key + question);
   }
 
@@ -64,9 +64,10 @@ final class FlagNames {
    * Returns the supported flag whose name differs from the key by only a few letters, or null if
    * there is none.
    */
-  static @Nullable Flag meant(String key) {
-    List<String> served = Stream.of(Flag.values()).filter(Flag::isServed).map(Flag::key).toList();
-    String meant = Spelling.closest(key, served, key.length() / LETTERS_PER_MISTAKE);
-    return meant == null ? null : find(meant);
+  static @Nullable Flag closestMatch(String key) {
+    List<String> served =
+        Stream.of(Flag.values()).filter(Flag::isSupported).map(Flag::key).toList();
+    String closestMatch = Spelling.closest(key, served, key.length() / LETTERS_PER_MISTAKE);
+    return closestMatch == null ? null : find(closestMatch);
   }
 }

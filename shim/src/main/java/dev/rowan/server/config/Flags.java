@@ -21,13 +21,13 @@ public final class Flags {
   private static final String ROWAN = "ROWAN_";
 
   /** An alternative environment variable for --endpoint. */
-  private static final String OWN_ENDPOINT = ROWAN + "ENDPOINT";
+  private static final String ROWAN_ENDPOINT = ROWAN + "ENDPOINT";
 
   /**
    * Rowan-specific flags that can also be set by a ROWAN_ environment variable. All backup flags
    * can be set that way too.
    */
-  private static final Set<Flag> OWN =
+  private static final Set<Flag> ROWAN_FLAGS =
       Set.of(
           Flag.ENDPOINT,
           Flag.BEGIN_EMPTY,
@@ -46,7 +46,7 @@ public final class Flags {
   /**
    * Matches a client address: a URL as in etcdctl's --endpoints, or a host with or without a port.
    */
-  private static final Pattern CLIENTS =
+  private static final Pattern CLIENT_ADDRESS =
       Pattern.compile("(https?|unixs?)://.*|(?!sqlite$)[^/@()]+");
 
   /** The values that were set, keyed by flag name without leading dashes. */
@@ -110,11 +110,11 @@ public final class Flags {
    * Reads a subset of the server's flags for a command. Environment variables are used only if none
    * of these flags is on the command line.
    */
-  public static Flags some(Set<Flag> flags, Arguments arguments, Map<String, String> env)
+  public static Flags readSubset(Set<Flag> flags, Arguments arguments, Map<String, String> env)
       throws UsageException {
     Map<String, FlagValue> given = new HashMap<>();
     Map<String, String> variables = new HashMap<>();
-    variables.put(OWN_ENDPOINT, env.getOrDefault(OWN_ENDPOINT, ""));
+    variables.put(ROWAN_ENDPOINT, env.getOrDefault(ROWAN_ENDPOINT, ""));
     for (Flag flag : flags) {
       FlagValue value = arguments.flags().get(flag.key());
       if (value != null) {
@@ -130,8 +130,8 @@ public final class Flags {
    * Reads a subset of the server's flags for a command. A command-line flag overrides only its own
    * environment variable.
    */
-  public static Flags each(Set<Flag> flags, Arguments arguments, Map<String, String> env)
-      throws UsageException {
+  public static Flags readSubsetPerFlag(
+      Set<Flag> flags, Arguments arguments, Map<String, String> env) throws UsageException {
     Map<String, FlagValue> given = new HashMap<>();
     Map<String, String> variables = new HashMap<>();
     for (Flag flag : flags) {
@@ -159,14 +159,15 @@ public final class Flags {
         continue;
       }
       String name = variable.substring(variable.indexOf('_') + 1);
-      Flag flag = FlagNames.setting(name.toLowerCase(Locale.ROOT).replace('_', '-'));
-      if (own && (flag == null || !(OWN.contains(flag) || flag.group == Flag.Group.BACKUP))) {
+      Flag flag = FlagNames.findSettable(name.toLowerCase(Locale.ROOT).replace('_', '-'));
+      if (own
+          && (flag == null || !(ROWAN_FLAGS.contains(flag) || flag.group == Flag.Group.BACKUP))) {
         // This variable isn't a server flag. It is meant for the start script or a subcommand.
         continue;
       }
       // etcd clients also use ETCD_ENDPOINT. Ignore it if it contains an etcd server's address
       // rather than a database URL.
-      if (flag == null || (flag == Flag.ENDPOINT && !own && isOfClients(value))) {
+      if (flag == null || (flag == Flag.ENDPOINT && !own && isClientAddress(value))) {
         notes.add(new Note("unrecognized environment variable", "variable", variable));
         continue;
       }
@@ -189,8 +190,8 @@ public final class Flags {
    * Returns whether a value of ETCD_ENDPOINT is the address of an etcd server rather than of a
    * database.
    */
-  public static boolean isOfClients(String endpoint) {
-    return CLIENTS.matcher(endpoint).matches();
+  public static boolean isClientAddress(String endpoint) {
+    return CLIENT_ADDRESS.matcher(endpoint).matches();
   }
 
   /** Rejects unsupported flags, and collects the flags that have no effect. */
@@ -201,7 +202,7 @@ public final class Flags {
     for (Map.Entry<String, FlagValue> other : given.entrySet()) {
       String name = other.getKey();
       if (FlagNames.find(name) == null && FormerFlags.hasNoEffect(name, other.getValue())) {
-        hasNoEffect(other.getValue());
+        recordIgnored(other.getValue());
       }
     }
     for (Flag flag : Flag.values()) {
@@ -209,13 +210,13 @@ public final class Flags {
       if (value == null) {
         continue;
       }
-      if (changesNothing(flag)) {
+      if (isNoOp(flag)) {
         continue;
       }
       if (flag.support == Flag.Support.NO_MEANING) {
-        hasNoEffect(value);
+        recordIgnored(value);
       } else if (flag.support == Flag.Support.NOT_SERVED) {
-        String allowed = String.join(" or ", flag.idleValues);
+        String allowed = String.join(" or ", flag.noOpValues);
         throw value.error(
             " is not supported by this version of Rowan: leave it out"
                 + (allowed.isEmpty() ? "" : ", or set it to " + allowed));
@@ -224,7 +225,7 @@ public final class Flags {
   }
 
   /** Records that a flag has no effect, because its feature is unused or doesn't exist in Rowan. */
-  public void hasNoEffect(FlagValue value) {
+  public void recordIgnored(FlagValue value) {
     withoutEffect.add(value.label());
   }
 
@@ -254,7 +255,7 @@ public final class Flags {
   /** Returns the value that the user set, or else the default. */
   public FlagValue get(Flag flag) {
     FlagValue value = given(flag);
-    return value != null ? value : new FlagValue(flag.type, flag.fallback, flag.dashed());
+    return value != null ? value : new FlagValue(flag.type, flag.defaultValue, flag.dashed());
   }
 
   /**
@@ -288,10 +289,10 @@ public final class Flags {
    * Returns whether the flag's value is a no-op, and is therefore accepted even where the flag
    * isn't supported.
    */
-  boolean changesNothing(Flag flag) throws UsageException {
+  boolean isNoOp(Flag flag) throws UsageException {
     FlagValue value = get(flag);
     String text = flag.type == FlagType.BOOL ? String.valueOf(value.bool()) : value.text();
-    return text.isEmpty() || flag.idleValues.contains(text);
+    return text.isEmpty() || flag.noOpValues.contains(text);
   }
 
   /** Creates an exception whose message starts with the names of two conflicting flags. */

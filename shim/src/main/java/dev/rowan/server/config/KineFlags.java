@@ -38,7 +38,7 @@ public final class KineFlags {
       Set.of("skip-verify", "metrics-ignore-tls-config", "debug", "help", "version", PROFILING);
 
   /** Flags that tune parts of kine that Rowan does not have. */
-  public static final Set<String> WITHOUT_MEANING =
+  public static final Set<String> IGNORED =
       Set.of(
           "datastore-max-idle-connections",
           "datastore-connection-max-lifetime",
@@ -55,6 +55,6 @@ public final class KineFlags {
 
   /** Returns whether kine has a flag with the given name. */
   public static boolean isKnown(String name) {
-    return Stream.of(VALUED, SWITCHES, WITHOUT_MEANING).anyMatch(flags -> flags.contains(name));
+    return Stream.of(VALUED, SWITCHES, IGNORED).anyMatch(flags -> flags.contains(name));
   }
 }

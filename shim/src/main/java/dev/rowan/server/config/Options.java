@@ -46,7 +46,7 @@ public final class Options {
   private static final int HEARTBEATS_PER_ELECTION_MIN = 5;
 
   /** The history quota that applies when --history-quota-bytes is 0 (2 GiB). */
-  private static final long HISTORY_BYTES = 2L << 30;
+  private static final long DEFAULT_HISTORY_QUOTA_BYTES = 2L << 30;
 
   /**
    * The minimum auto-compaction period. With a shorter one, the store would do nothing but compact.
@@ -80,7 +80,7 @@ public final class Options {
     Addresses addresses = addresses();
     Limits limits = limits();
     Timing timing = timing();
-    DeferredQuorum.Reading members =
+    DeferredQuorum.ConfigReader members =
         restored -> quorum(endpoint, addresses, limits, timing, restored);
     boolean deferred = QuorumOptions.mayBeRestored(endpoint);
     QuorumConfig quorum = deferred ? null : members.read(0);
@@ -106,7 +106,7 @@ public final class Options {
             flags.get(Flag.WARNING_APPLY_DURATION).duration()),
         quorum,
         deferred ? new DeferredQuorum(flags, members) : null,
-        FollowOptions.read(flags),
+        MirrorOptions.read(flags),
         BackupOptions.read(flags, endpoint),
         BackupOptions.isOff(flags),
         new ServerConfig.Kine(kine(endpoint), false));
@@ -403,7 +403,7 @@ public final class Options {
     long quota = flags.get(Flag.HISTORY_QUOTA_BYTES).number();
     return new HistoryConfig(
         retention,
-        quota == 0 ? HISTORY_BYTES : quota < 0 ? Long.MAX_VALUE : quota,
+        quota == 0 ? DEFAULT_HISTORY_QUOTA_BYTES : quota < 0 ? Long.MAX_VALUE : quota,
         new HistoryExclusions(
             flags.get(Flag.HISTORY_EXCLUDE).names().stream()
                 .map(ByteString::copyFromUtf8)

@@ -14,7 +14,7 @@ final class PeerTlsOptions {
    * The flags that conflict with --peer-auto-tls, because a self-signed certificate doesn't prove a
    * member's identity.
    */
-  private static final List<Flag> CHECKS =
+  private static final List<Flag> AUTO_TLS_CONFLICTS =
       List.of(
           Flag.PEER_CLIENT_CERT_AUTH,
           Flag.PEER_TRUSTED_CA_FILE,
@@ -33,18 +33,19 @@ final class PeerTlsOptions {
    * Reads the flags.
    *
    * @param listen the peer URLs to listen on; https and unixs URLs require a certificate
-   * @param named this member's advertised peer URLs, whose hosts go into a self-signed certificate
+   * @param advertised this member's advertised peer URLs, whose hosts go into a self-signed
+   *     certificate
    * @param directory the data directory, where a self-signed certificate is stored
    * @return the configuration, or null if this member has no certificate
    */
   static @Nullable PeerTlsConfig read(
-      Flags flags, List<PeerUrl> listen, List<PeerUrl> named, Path directory)
+      Flags flags, List<PeerUrl> listen, List<PeerUrl> advertised, Path directory)
       throws UsageException {
-    return new PeerTlsOptions(flags).config(listen, named, directory);
+    return new PeerTlsOptions(flags).config(listen, advertised, directory);
   }
 
-  private @Nullable PeerTlsConfig config(List<PeerUrl> listen, List<PeerUrl> named, Path directory)
-      throws UsageException {
+  private @Nullable PeerTlsConfig config(
+      List<PeerUrl> listen, List<PeerUrl> advertised, Path directory) throws UsageException {
     TlsOptions.checkPair(flags, Flag.PEER_CERT_FILE, Flag.PEER_KEY_FILE);
     TlsOptions.checkPair(flags, Flag.PEER_CLIENT_CERT_FILE, Flag.PEER_CLIENT_KEY_FILE);
     if (flags.has(Flag.PEER_CERT_ALLOWED_CN) && flags.has(Flag.PEER_CERT_ALLOWED_HOSTNAME)) {
@@ -52,13 +53,13 @@ final class PeerTlsOptions {
           Flag.PEER_CERT_ALLOWED_CN, Flag.PEER_CERT_ALLOWED_HOSTNAME, " cannot be used together");
     }
     boolean given = flags.has(Flag.PEER_CERT_FILE);
-    boolean made = flags.get(Flag.PEER_AUTO_TLS).bool() && !given;
+    boolean autoTls = flags.get(Flag.PEER_AUTO_TLS).bool() && !given;
     PeerUrl secure = listen.stream().filter(PeerUrl::secure).findFirst().orElse(null);
     if (secure == null) {
-      notePlain(listen.getFirst());
-      return forDialling(given, made, named, directory);
+      warnIfTlsFlagsUnused(listen.getFirst());
+      return forDialling(given, autoTls, advertised, directory);
     }
-    if (!given && !made) {
+    if (!given && !autoTls) {
       throw new UsageException(
           "TLS key/cert (--peer-cert-file, --peer-key-file) must be provided for "
               + secure
@@ -68,13 +69,13 @@ final class PeerTlsOptions {
       flags.note(
           "this flag has no effect: a certificate file is set", flags.get(Flag.PEER_AUTO_TLS));
     }
-    if (!made) {
-      noteUnchecked();
+    if (!autoTls) {
+      warnIfPeersUnverified();
       return ofFiles();
     }
     checkSelfSigned();
     noteSelfSigned();
-    return selfSigned(Stream.concat(listen.stream(), named.stream()).toList(), directory);
+    return selfSigned(Stream.concat(listen.stream(), advertised.stream()).toList(), directory);
   }
 
   /**
@@ -82,17 +83,17 @@ final class PeerTlsOptions {
    * needs its certificate to connect to members that use TLS.
    */
   private @Nullable PeerTlsConfig forDialling(
-      boolean given, boolean made, List<PeerUrl> named, Path directory) {
+      boolean given, boolean autoTls, List<PeerUrl> advertised, Path directory) {
     try {
-      if (made) {
+      if (autoTls) {
         checkSelfSigned();
-        return selfSigned(named, directory);
+        return selfSigned(advertised, directory);
       }
       return given ? ofFiles() : null;
     } catch (UsageException e) {
       flags.note(
           "this member cannot connect to members that use TLS: " + e.getMessage(),
-          flags.get(made ? Flag.PEER_AUTO_TLS : Flag.PEER_CERT_FILE));
+          flags.get(autoTls ? Flag.PEER_AUTO_TLS : Flag.PEER_CERT_FILE));
       return null;
     }
   }
@@ -109,7 +110,7 @@ final class PeerTlsOptions {
     return flags.get(Flag.PEER_CLIENT_CERT_AUTH).bool() || flags.has(Flag.PEER_TRUSTED_CA_FILE);
   }
 
-  private void noteUnchecked() throws UsageException {
+  private void warnIfPeersUnverified() throws UsageException {
     if (!required()) {
       flags.note(
           "without --peer-client-cert-auth or --peer-trusted-ca-file, anyone who reaches "
@@ -139,8 +140,8 @@ final class PeerTlsOptions {
   }
 
   private void checkSelfSigned() throws UsageException {
-    for (Flag check : CHECKS) {
-      if (!flags.changesNothing(check)) {
+    for (Flag check : AUTO_TLS_CONFLICTS) {
+      if (!flags.isNoOp(check)) {
         throw flags.contradiction(Flag.PEER_AUTO_TLS, check, " cannot be used together");
       }
     }
@@ -154,11 +155,11 @@ final class PeerTlsOptions {
         flags.get(Flag.PEER_AUTO_TLS));
   }
 
-  private PeerTlsConfig selfSigned(List<PeerUrl> named, Path directory) throws UsageException {
+  private PeerTlsConfig selfSigned(List<PeerUrl> advertised, Path directory) throws UsageException {
     Path certificates = directory.resolve("fixtures").resolve("peer");
     Path cert = certificates.resolve("cert.pem");
     Path key = certificates.resolve("key.pem");
-    Stream<String> hosts = named.stream().map(PeerUrl::host);
+    Stream<String> hosts = advertised.stream().map(PeerUrl::host);
     return config(
         cert,
         key,
@@ -172,7 +173,7 @@ final class PeerTlsOptions {
   private PeerTlsConfig config(
       Path cert,
       Path key,
-      TlsConfig.@Nullable SelfSigned made,
+      TlsConfig.@Nullable SelfSigned autoTls,
       TlsConfig.Clients members,
       Path callCert,
       Path callKey)
@@ -180,7 +181,7 @@ final class PeerTlsOptions {
     List<String> protocols = TlsOptions.protocols(flags);
     List<String> suites = TlsOptions.suites(flags, protocols);
     return new PeerTlsConfig(
-        new TlsConfig(cert, key, made, members, protocols, suites),
+        new TlsConfig(cert, key, autoTls, members, protocols, suites),
         callCert,
         callKey,
         flags.get(Flag.PEER_CERT_ALLOWED_CN).names(),
@@ -188,9 +189,9 @@ final class PeerTlsOptions {
   }
 
   /** Warns, as etcd does, about TLS flags that are set although there is no https URL. */
-  private void notePlain(PeerUrl listen) throws UsageException {
+  private void warnIfTlsFlagsUnused(PeerUrl listen) throws UsageException {
     for (Flag flag : List.of(Flag.PEER_CERT_FILE, Flag.PEER_CLIENT_CERT_AUTH, Flag.PEER_AUTO_TLS)) {
-      if (!flags.changesNothing(flag)) {
+      if (!flags.isNoOp(flag)) {
         flags.note(
             "this flag has no effect for " + listen + ", only for members with https://",
             flags.get(flag));

@@ -1,11 +1,11 @@
 package dev.rowan.server.config;
 
-import dev.rowan.backup.snapshot.EtcdFolder;
+import dev.rowan.backup.snapshot.EtcdDataDirectory;
 import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.base.etcd.HostPort;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.net.grpc.Limits;
-import dev.rowan.quorum.MemberFolder;
+import dev.rowan.quorum.MemberDirectory;
 import dev.rowan.quorum.PeerUrl;
 import dev.rowan.quorum.QuorumConfig;
 import dev.rowan.quorum.QuorumConfig.Member;
@@ -58,10 +58,10 @@ public final class QuorumOptions {
   private final FlagValue cluster;
 
   /** Whether the data directory already contains the member list. */
-  private final boolean known;
+  private final boolean hasStoredMembers;
 
-  private QuorumOptions(Flags flags, FlagValue cluster, boolean known) {
-    this.known = known;
+  private QuorumOptions(Flags flags, FlagValue cluster, boolean hasStoredMembers) {
+    this.hasStoredMembers = hasStoredMembers;
     this.flags = flags;
     this.cluster = cluster;
   }
@@ -84,14 +84,15 @@ public final class QuorumOptions {
       int restoredMembers)
       throws UsageException {
     FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
-    boolean known =
+    boolean hasStoredMembers =
         endpoint instanceof Endpoint.Sqlite sqlite
-            && (MemberFolder.hasMember(folder(sqlite)) || isRestoredMember(flags, restoredMembers));
-    if (cluster.isEmpty() && !known) {
-      checkAlone(flags, endpoint);
+            && (MemberDirectory.hasMember(dir(sqlite)) || isRestoredMember(flags, restoredMembers));
+    if (cluster.isEmpty() && !hasStoredMembers) {
+      checkStandalone(flags, endpoint);
       return null;
     }
-    return new QuorumOptions(flags, cluster, known).config(endpoint, addresses, limits, timing);
+    return new QuorumOptions(flags, cluster, hasStoredMembers)
+        .config(endpoint, addresses, limits, timing);
   }
 
   /**
@@ -113,10 +114,10 @@ public final class QuorumOptions {
    * names are examined.
    */
   static boolean mayBeRestored(Endpoint endpoint) {
-    if (!(endpoint instanceof Endpoint.Sqlite sqlite) || Files.exists(folder(sqlite))) {
+    if (!(endpoint instanceof Endpoint.Sqlite sqlite) || Files.exists(dir(sqlite))) {
       return false;
     }
-    Path etcd = EtcdFolder.inPlaceOf(directory(sqlite));
+    Path etcd = EtcdDataDirectory.replacedBy(directory(sqlite));
     return etcd != null && RestoredEtcd.mayBeAt(etcd);
   }
 
@@ -130,17 +131,17 @@ public final class QuorumOptions {
       throws UsageException {
     FlagValue cluster = flags.get(Flag.INITIAL_CLUSTER);
     if (cluster.isEmpty()) {
-      checkAlone(flags, endpoint);
+      checkStandalone(flags, endpoint);
       return null;
     }
     if (!(endpoint instanceof Endpoint.Sqlite sqlite)) {
-      throw notPeers(flags, Flag.INITIAL_CLUSTER);
+      throw quorumNeedsFileError(flags, Flag.INITIAL_CLUSTER);
     }
     QuorumOptions options = new QuorumOptions(flags, cluster, false);
     List<Member> members = options.members();
     Member self = options.self(members);
     options.checkAdvertised(self);
-    return new SeededMember(sqlite.file(), folder(sqlite), self.id(), members);
+    return new SeededMember(sqlite.file(), dir(sqlite), self.id(), members);
   }
 
   /**
@@ -148,30 +149,27 @@ public final class QuorumOptions {
    * operators commonly pass them to a single etcd server too. However, flags that ask to join a
    * cluster are rejected, because the server would create its own store instead.
    */
-  private static void checkAlone(Flags flags, Endpoint endpoint) throws UsageException {
+  private static void checkStandalone(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
     boolean hasData = endpoint instanceof Endpoint.Sqlite(Path file) && Files.exists(file);
     if (state.word().equals("existing") && !hasData) {
       throw endpoint instanceof Endpoint.Sqlite
           ? state.error(" needs --initial-cluster: it is for members of a quorum")
-          : notPeers(flags, Flag.INITIAL_CLUSTER_STATE);
+          : quorumNeedsFileError(flags, Flag.INITIAL_CLUSTER_STATE);
     }
     for (Flag flag : Flag.values()) {
       FlagValue given = flags.given(flag);
       // This flag does have an effect on a single server, which shows the URLs in its member list.
       boolean listed =
           flag == Flag.INITIAL_ADVERTISE_PEER_URLS && endpoint instanceof Endpoint.Sqlite;
-      if (given != null
-          && flag.support == Flag.Support.QUORUM
-          && !listed
-          && !flags.changesNothing(flag)) {
-        flags.hasNoEffect(given);
+      if (given != null && flag.support == Flag.Support.QUORUM && !listed && !flags.isNoOp(flag)) {
+        flags.recordIgnored(given);
       }
     }
-    if (endpoint instanceof Endpoint.Sqlite sqlite && Files.exists(folder(sqlite))) {
+    if (endpoint instanceof Endpoint.Sqlite sqlite && Files.exists(dir(sqlite))) {
       throw new UsageException(
-          folder(sqlite)
-              + (MemberFolder.hasMember(folder(sqlite))
+          dir(sqlite)
+              + (MemberDirectory.hasMember(dir(sqlite))
                   ? " belongs to a member of a quorum: delete its data directory, or "
                       + "specify a different one"
                   : " is the log directory of a quorum member, but it does not identify a "
@@ -179,15 +177,15 @@ public final class QuorumOptions {
     }
   }
 
-  private static UsageException notPeers(Flags flags, Flag given) {
+  private static UsageException quorumNeedsFileError(Flags flags, Flag given) {
     return flags.contradiction(
         given,
         Flag.ENDPOINT,
         " cannot be used together: members of a quorum keep their data in files");
   }
 
-  private static Path folder(Endpoint.Sqlite sqlite) {
-    return directory(sqlite).resolve(QuorumConfig.FOLDER);
+  private static Path dir(Endpoint.Sqlite sqlite) {
+    return directory(sqlite).resolve(QuorumConfig.DIRECTORY);
   }
 
   private static Path directory(Endpoint.Sqlite sqlite) {
@@ -199,7 +197,7 @@ public final class QuorumOptions {
   private QuorumConfig config(Endpoint endpoint, Addresses addresses, Limits limits, Timing timing)
       throws UsageException {
     if (!(endpoint instanceof Endpoint.Sqlite sqlite)) {
-      throw notPeers(flags, Flag.INITIAL_CLUSTER);
+      throw quorumNeedsFileError(flags, Flag.INITIAL_CLUSTER);
     }
     if (flags.get(Flag.UNSAFE_NO_FSYNC).bool()) {
       throw flags.contradiction(
@@ -209,14 +207,15 @@ public final class QuorumOptions {
     }
     Start start = start();
     List<PeerUrl> listen = listen(addresses);
-    List<Member> members = known ? laterMembers(listen) : firstMembers(start, listen);
+    List<Member> members =
+        hasStoredMembers ? membersAtRestart(listen) : membersAtFirstStart(start, listen);
     Member self = self(members);
     return new QuorumConfig(
         self.name(),
         members,
         start,
         listen,
-        folder(sqlite),
+        dir(sqlite),
         new RaftConfig.Timing(
             timing.heartbeatInterval(), timing.electionTimeout(), timing.requestTimeout()),
         raftLimits(limits),
@@ -226,7 +225,8 @@ public final class QuorumOptions {
   }
 
   /** Returns the members to use at the first startup. The flags must be consistent. */
-  private List<Member> firstMembers(Start start, List<PeerUrl> listen) throws UsageException {
+  private List<Member> membersAtFirstStart(Start start, List<PeerUrl> listen)
+      throws UsageException {
     List<Member> members = start == Start.JOIN ? addedMembers() : members();
     Member self = self(members);
     if (start == Start.NEW) {
@@ -240,10 +240,10 @@ public final class QuorumOptions {
    * Returns the members to use after a restart. The data directory has the authoritative list by
    * then, so missing or inconsistent flags are tolerated and yield only this member.
    */
-  private List<Member> laterMembers(List<PeerUrl> listen) throws UsageException {
+  private List<Member> membersAtRestart(List<PeerUrl> listen) throws UsageException {
     try {
       if (!cluster.isEmpty()) {
-        return firstMembers(Start.NEW, listen);
+        return membersAtFirstStart(Start.NEW, listen);
       }
     } catch (UsageException e) {
       flags.note(
@@ -291,7 +291,7 @@ public final class QuorumOptions {
     List<Member> members = new ArrayList<>();
     urls.forEach((name, own) -> {
       own.sort(Comparator.comparing(PeerUrl::toString));
-      long id = MemberIds.first(own.stream().map(PeerUrl::toString).toList(), token);
+      long id = MemberIds.initialMemberId(own.stream().map(PeerUrl::toString).toList(), token);
       members.add(new Member(id, name, own));
     });
     checkDuplicates(members);
@@ -339,14 +339,14 @@ public final class QuorumOptions {
       advertised.add(url(given, part));
     }
     for (PeerUrl url : self.peerUrls()) {
-      if (advertised.stream().noneMatch(url::isSamePlace)) {
+      if (advertised.stream().noneMatch(url::isSameEndpoint)) {
         throw cluster.error(
             " has %s=%s but missing from %s=%s"
                 .formatted(self.name(), url, given.label(), given.text()));
       }
     }
     for (PeerUrl url : advertised) {
-      if (self.peerUrls().stream().noneMatch(url::isSamePlace)) {
+      if (self.peerUrls().stream().noneMatch(url::isSameEndpoint)) {
         throw given.error(
             " has %s but missing from %s=%s".formatted(url, cluster.label(), text(List.of(self))));
       }
@@ -418,7 +418,7 @@ public final class QuorumOptions {
     int count = flags.get(Flag.SNAPSHOT_COUNT).count();
     return new RaftConfig.Limits(
         entry,
-        RaftConfig.Limits.DEFAULT.waitingMax(),
+        RaftConfig.Limits.DEFAULT.pendingMax(),
         Math.max(WAITING_BYTES_MAX, 2L * entry),
         count == 0 ? RaftConfig.Limits.DEFAULT.snapshotEntries() : count,
         flags.get(Flag.SNAPSHOT_CATCHUP_ENTRIES).count(),

@@ -3,7 +3,7 @@ package dev.rowan.server.config;
 import dev.rowan.api.access.JwtKey;
 import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.follow.source.FollowConfig;
+import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.net.grpc.Keepalive;
 import dev.rowan.net.grpc.Limits;
 import dev.rowan.net.tls.TlsConfig;
@@ -64,7 +64,7 @@ public record ServerConfig(
     Monitoring monitoring,
     @Nullable QuorumConfig quorum,
     @Nullable DeferredQuorum deferredQuorum,
-    @Nullable FollowConfig follow,
+    @Nullable MirrorConfig follow,
     @Nullable BackupConfig backup,
     boolean endsBackup,
     Kine kine) {
@@ -76,7 +76,7 @@ public record ServerConfig(
    * Returns a copy of this configuration for {@code rowan kine}, which replaces the kine server at
    * the given endpoint.
    */
-  public ServerConfig inPlaceOf(Endpoint kine) {
+  public ServerConfig replacingKine(Endpoint kine) {
     return new ServerConfig(
         switches,
         name,

@@ -15,13 +15,13 @@ public final class Spelling {
   public static @Nullable String closest(String typed, List<String> known, int mistakesMax) {
     return known.stream()
         .filter(word -> Math.abs(word.length() - typed.length()) <= mistakesMax)
-        .filter(word -> lettersOff(word, typed) <= mistakesMax)
-        .min(Comparator.comparingInt(word -> lettersOff(word, typed)))
+        .filter(word -> editDistance(word, typed) <= mistakesMax)
+        .min(Comparator.comparingInt(word -> editDistance(word, typed)))
         .orElse(null);
   }
 
   /** Returns the Levenshtein distance between two strings. */
-  private static int lettersOff(String from, String to) {
+  private static int editDistance(String from, String to) {
     int[] above = new int[to.length() + 1];
     for (int column = 0; column < above.length; column++) {
       above[column] = column;

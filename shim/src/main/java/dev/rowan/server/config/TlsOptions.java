@@ -46,8 +46,8 @@ final class TlsOptions {
     int years = flags.get(Flag.SELF_SIGNED_CERT_VALIDITY).count();
     boolean given = flags.has(Flag.CERT_FILE);
     checkPair(flags, Flag.CERT_FILE, Flag.KEY_FILE);
-    boolean made = flags.get(Flag.AUTO_TLS).bool();
-    if (given && made) {
+    boolean autoTls = flags.get(Flag.AUTO_TLS).bool();
+    if (given && autoTls) {
       flags.note("this flag has no effect: a certificate file is set", flags.get(Flag.AUTO_TLS));
     }
     TlsConfig.Clients clients = clients();
@@ -56,7 +56,7 @@ final class TlsOptions {
     if (secure == null) {
       return null;
     }
-    if (!given && !made) {
+    if (!given && !autoTls) {
       throw new UsageException(
           "TLS key/cert (--cert-file, --key-file) must be provided for "
               + secure
@@ -73,7 +73,7 @@ final class TlsOptions {
         : new TlsConfig(
             certificates.resolve("cert.pem"),
             certificates.resolve("key.pem"),
-            new TlsConfig.SelfSigned(years, hosts(listened().map(TlsOptions::host))),
+            new TlsConfig.SelfSigned(years, hosts(listenUrls().map(TlsOptions::host))),
             clients,
             protocols,
             suites);
@@ -107,7 +107,7 @@ final class TlsOptions {
   private void notePlainUrls() throws UsageException {
     for (Flag flag : List.of(Flag.CERT_FILE, Flag.CLIENT_CERT_AUTH)) {
       boolean asked = flag == Flag.CLIENT_CERT_AUTH ? flags.get(flag).bool() : flags.has(flag);
-      List<URI> plain = listened().filter(url -> !isSecure(url)).toList();
+      List<URI> plain = listenUrls().filter(url -> !isSecure(url)).toList();
       if (asked && !plain.isEmpty()) {
         flags.note(
             "this flag has no effect for " + plain.getFirst() + ": TLS needs https:// or unixs://",
@@ -198,13 +198,13 @@ final class TlsOptions {
     return address == null ? "" : address.host();
   }
 
-  private Stream<URI> listened() {
+  private Stream<URI> listenUrls() {
     return Stream.of(addresses.listen(), addresses.http(), addresses.metrics())
         .flatMap(Collection::stream);
   }
 
   private Stream<URI> secure() {
-    return listened().filter(TlsOptions::isSecure);
+    return listenUrls().filter(TlsOptions::isSecure);
   }
 
   private static boolean isSecure(URI url) {

@@ -26,7 +26,7 @@ sealed interface Finding {
      * import, until the first startup.
      */
     boolean wasServed() {
-      return summary.position() > Head.FILLED_POSITION;
+      return summary.position() > Head.BULK_LOADED_POSITION;
     }
 
     /**

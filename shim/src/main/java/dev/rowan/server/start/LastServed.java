@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner as in {@link KnownState}
  * @param location a hash of the endpoint
  * @param vanished whether the store was missing, or its database unavailable, when it was last used
- * @param stopped whether the server shut down cleanly
+ * @param cleanShutdown whether the server shut down cleanly
  */
 public record LastServed(
     Head head,
@@ -41,7 +41,7 @@ public record LastServed(
     long timeMillis,
     int location,
     boolean vanished,
-    boolean stopped) {
+    boolean cleanShutdown) {
   private static final String PREFIX = "rowan last served";
 
   /**
@@ -106,7 +106,7 @@ public record LastServed(
    * Returns whether the file may be overwritten, which is the case if it is empty or contains a
    * record. A file of zeros also qualifies, because a power failure can leave one.
    */
-  static boolean isOwn(Path file) throws IOException {
+  static boolean mayOverwrite(Path file) throws IOException {
     String content = content(file);
     return content.startsWith(PREFIX) || content.chars().allMatch(each -> each == 0);
   }
@@ -119,7 +119,7 @@ public record LastServed(
     try (var log = (RewindableLog) endpoint.openExisting()) {
       LastServed record = read(file);
       return LostWrites.bump(
-          log, amount, record == null ? null : record.about(endpoint, log.head(), file));
+          log, amount, record == null ? null : record.knownStateFor(endpoint, log.head(), file));
     }
   }
 
@@ -139,7 +139,7 @@ public record LastServed(
             location,
             vanished ? 1 : 0,
             owner ? 1 : 0,
-            stopped ? 1 : 0)
+            cleanShutdown ? 1 : 0)
         .getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -161,7 +161,7 @@ public record LastServed(
    * the server, and may be empty when it recovers.
    */
   LastServed withOutageOf(Endpoint endpoint) {
-    return stopped || location != location(endpoint)
+    return cleanShutdown || location != location(endpoint)
         ? this
         : new LastServed(head, epoch, owner, timeMillis, location, true, false);
   }
@@ -175,7 +175,7 @@ public record LastServed(
    * apply. The record also applies to a store that replaces a vanished one, because revisions that
    * clients have seen must not be reused.
    */
-  public @Nullable KnownState about(Endpoint endpoint, Head store, Path file) {
+  public @Nullable KnownState knownStateFor(Endpoint endpoint, Head store, Path file) {
     String source = "the record in " + file;
     if (store.clusterId() == head.clusterId()) {
       return new KnownState(head.revision(), head, epoch, owner, timeMillis, source);

@@ -5,7 +5,7 @@ import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
-import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.MirrorRows;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -26,7 +26,7 @@ public final class LastServedWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LastServedWriter.class);
 
   /** The minimum interval between two writes. */
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration WRITE_INTERVAL_MIN = Duration.ofMillis(100);
 
   private final Store store;
   private final Clock clock;
@@ -60,7 +60,7 @@ public final class LastServedWriter implements AutoCloseable {
   public LastServedWriter(
       Store store, LostWrites lostWrites, Endpoint endpoint, Path file, Clock clock) {
     this.clock = clock;
-    writtenNanos = clock.nanoTime() - PAUSE.toNanos();
+    writtenNanos = clock.nanoTime() - WRITE_INTERVAL_MIN.toNanos();
     this.store = store;
     this.lostWrites = lostWrites;
     this.endpoint = endpoint;
@@ -72,7 +72,7 @@ public final class LastServedWriter implements AutoCloseable {
 
   private void schedule() {
     if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
-      long delayNanos = writtenNanos + PAUSE.toNanos() - clock.nanoTime();
+      long delayNanos = writtenNanos + WRITE_INTERVAL_MIN.toNanos() - clock.nanoTime();
       try {
         store.scheduler().writeFileAfter(Duration.ofNanos(delayNanos), this::writeScheduled);
       } catch (RejectedExecutionException e) {
@@ -95,7 +95,7 @@ public final class LastServedWriter implements AutoCloseable {
         new LastServed(
             store.head(),
             lostWrites.epoch(),
-            !FollowRows.follows(store.ownership()),
+            !MirrorRows.follows(store.ownership()),
             clock.millis(),
             LastServed.location(endpoint),
             vanished,
@@ -103,7 +103,7 @@ public final class LastServedWriter implements AutoCloseable {
     try {
       if (!checked || vanished) {
         Files.createDirectories(file.toAbsolutePath().getParent());
-        if (!LastServed.isOwn(file)) {
+        if (!LastServed.mayOverwrite(file)) {
           throw new FileAlreadyExistsException(
               file.toString(), null, "the file belongs to another program");
         }

@@ -110,15 +110,15 @@ final class Planner {
       return new DataElsewhere(hidden);
     }
     if (named instanceof RowanStore store) {
-      Refuse doubt = doubt(store);
-      return doubt != null ? doubt : serve(store);
+      Refuse reasonToRefuse = reasonToRefuse(store);
+      return reasonToRefuse != null ? reasonToRefuse : serve(store);
     }
     if (named != null) {
       // Opening the store either recovers it or reports why it is unusable. The plan is checked
       // again afterwards.
       return new Serve(survey.endpoint(), "the flags specify it", List.of());
     }
-    return withoutStore();
+    return planWithoutStore();
   }
 
   /**
@@ -141,9 +141,9 @@ final class Planner {
     if (isOutdatedImport(store)) {
       return new ImportKine(survey.endpoint(), store.location());
     }
-    Refuse doubt = doubt(store);
-    if (doubt != null) {
-      return doubt;
+    Refuse reasonToRefuse = reasonToRefuse(store);
+    if (reasonToRefuse != null) {
+      return reasonToRefuse;
     }
     if (store.location() instanceof Endpoint.Server) {
       return serve(store);
@@ -174,8 +174,8 @@ final class Planner {
   }
 
   /** Returns the reason why the store must not be served, or null if it may be served. */
-  private @Nullable Refuse doubt(RowanStore store) {
-    if (store.summary().ofMember() && !store.wasServed() && !flags.isMember()) {
+  private @Nullable Refuse reasonToRefuse(RowanStore store) {
+    if (store.summary().memberFile() && !store.wasServed() && !flags.isMember()) {
       // Without this check, each member of the quorum would serve a separate store.
       return new NotMember(store);
     }
@@ -196,8 +196,8 @@ final class Planner {
     if (changed != null) {
       return changed;
     }
-    Foreign rival = rival(store);
-    return rival == null ? null : new TwoCandidates(store, rival, Doubt.UNRELATED);
+    Foreign competingData = competingData(store);
+    return competingData == null ? null : new TwoCandidates(store, competingData, Doubt.UNRELATED);
   }
 
   private @Nullable EtcdData unimportedRestore(RowanStore store) {
@@ -235,7 +235,7 @@ final class Planner {
   /**
    * Returns data that etcd or kine may have served instead of this store, or null if there is none.
    */
-  private @Nullable Foreign rival(RowanStore store) {
+  private @Nullable Foreign competingData(RowanStore store) {
     KineData inFile = survey.kineInFile();
     if (store.location().equals(survey.endpoint()) && isUnrelated(inFile)) {
       return inFile;
@@ -290,7 +290,7 @@ final class Planner {
         : "it was imported from " + origin.program() + ", which has no later writes";
   }
 
-  private StartPlan withoutStore() {
+  private StartPlan planWithoutStore() {
     KineData inFile = survey.kineInFile();
     if (inFile != null && inFile.revision() > 0 && !flags.replacesKine()) {
       // An empty store must never be created in kine's own file, regardless of the flags.

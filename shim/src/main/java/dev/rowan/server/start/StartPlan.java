@@ -52,7 +52,7 @@ sealed interface StartPlan {
    */
   record ReplaceKineFile(@Nullable RowanStore store) implements StartPlan {}
 
-  /** Exits with an error message built by {@link Refusals}. */
+  /** Exits with an error message built by {@link StartRefusals}. */
   sealed interface Refuse extends StartPlan {}
 
   /** The store is empty, but other data exists. */

@@ -8,7 +8,7 @@ import dev.rowan.backup.continuous.EmptyStoreRestore;
 import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.backup.transfer.KineImport;
-import dev.rowan.backup.transfer.KineImport.Takeover;
+import dev.rowan.backup.transfer.KineImport.ImportResult;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
@@ -84,7 +84,7 @@ public final class Startup {
   private final ServerConfig config;
   private final @Nullable QuorumConfig member;
   private final StartPages pages;
-  private final CompletableFuture<Void> stopAsked;
+  private final CompletableFuture<Void> stopRequested;
   private final StartFlags flags;
   private final Surveyor surveyor;
 
@@ -97,7 +97,7 @@ public final class Startup {
   /**
    * A description of how the store was loaded during this startup, or null if no data was loaded.
    */
-  private @Nullable String filled;
+  private @Nullable String loadReason;
 
   /** The steps that differ between the modes of a server. */
   public interface Opener {
@@ -123,20 +123,20 @@ public final class Startup {
       ServerConfig config,
       @Nullable QuorumConfig member,
       StartPages pages,
-      CompletableFuture<Void> stopAsked) {
+      CompletableFuture<Void> stopRequested) {
     this.config = config;
     this.member = member;
     this.pages = pages;
-    this.stopAsked = stopAsked;
+    this.stopRequested = stopRequested;
     flags = StartFlags.of(config, member);
     surveyor = new Surveyor(config.endpoint(), config.kine().endpoint(), flags.replacesKine());
     if (FormerStores.isInDefaultDirectory(config) && !config.name().equals("default")) {
-      Path directory = config.endpoint().spoolFolder().resolveSibling("default.rowan");
+      Path directory = config.endpoint().spoolDirectory().resolveSibling("default.rowan");
       surveyor.lookForStoreIn(Endpoint.parse("", directory), member == null);
     }
     lastServed = member == null ? LastServed.read(recordFile(config)) : null;
     if (lastServed != null && lastServed.hasVanishedFrom(config.endpoint())) {
-      surveyor.foundVanished(lastServed);
+      surveyor.recordVanished(lastServed);
     }
   }
 
@@ -155,7 +155,7 @@ public final class Startup {
       RestoredEtcd restored = Planner.pendingRestore(survey, config.isOn(Flag.BEGIN_EMPTY));
       return restored == null ? 0 : restored.members().size();
     } catch (LogException e) {
-      throw new StartException(Refusals.explain(e, config.endpoint()), e);
+      throw new StartException(StartRefusals.explain(e, config.endpoint()), e);
     }
   }
 
@@ -173,11 +173,11 @@ public final class Startup {
       }
       try {
         Store store = attempt(opener, copier);
-        outage.over();
+        outage.succeeded();
         return store;
       } catch (LogException e) {
-        if (!remote || stopAsked.isDone() || !Outages.mayPass(e)) {
-          throw new StartException(Refusals.explain(e, config.endpoint()), e);
+        if (!remote || stopRequested.isDone() || !Outages.isTransient(e)) {
+          throw new StartException(StartRefusals.explain(e, config.endpoint()), e);
         }
         outage.failed(e);
         noteOutage();
@@ -192,7 +192,7 @@ public final class Startup {
       return;
     }
     lastServed = marked;
-    surveyor.foundVanished(marked);
+    surveyor.recordVanished(marked);
     try {
       marked.write(recordFile(config), true);
     } catch (IOException e) {
@@ -228,8 +228,8 @@ public final class Startup {
     return new StartException(refusals(survey).message(refusal));
   }
 
-  private Refusals refusals(Survey survey) {
-    return new Refusals(survey, flags, member, config);
+  private StartRefusals refusals(Survey survey) {
+    return new StartRefusals(survey, flags, member, config);
   }
 
   /**
@@ -240,7 +240,7 @@ public final class Startup {
       throws LogException, StartException {
     checkNames(plan.store());
     if (plan instanceof StartEmpty) {
-      NeighbourMark.clear(survey.endpoint());
+      ForeignDataMarker.clear(survey.endpoint());
     }
     Store store = load(survey, plan, opener);
     Survey locked;
@@ -275,7 +275,7 @@ public final class Startup {
       lostWrites.recover(
           lastServed == null
               ? null
-              : lastServed.about(config.endpoint(), store.head(), recordFile(config)));
+              : lastServed.knownStateFor(config.endpoint(), store.head(), recordFile(config)));
     }
   }
 
@@ -296,7 +296,7 @@ public final class Startup {
       if (etcd == null
           || member == null
           || member.start() != QuorumConfig.Start.JOIN
-          || Files.exists(member.folder())) {
+          || Files.exists(member.directory())) {
         throw e;
       }
       String failure = String.valueOf(e.getMessage());
@@ -322,11 +322,11 @@ public final class Startup {
     if (store instanceof Endpoint.Sqlite(Path file)) {
       // A mirror keeps no marker, because its source may be running in the same directory.
       if (flags.role() == StartFlags.Role.MIRROR) {
-        NeighbourMark.clear(survey.endpoint());
+        ForeignDataMarker.clear(survey.endpoint());
       } else {
         List<Finding> neighbours = new ArrayList<>(survey.watched());
         survey.neighbours().stream().filter(Unreadable.class::isInstance).forEach(neighbours::add);
-        NeighbourMark.set(survey.endpoint(), clusterId, neighbours);
+        ForeignDataMarker.set(survey.endpoint(), clusterId, neighbours);
       }
       try {
         KineGuard.install(file);
@@ -364,10 +364,10 @@ public final class Startup {
     LOG.atInfo()
         .addKeyValue("store", plan.store())
         .addKeyValue("revision", store.head().revision())
-        .addKeyValue("reason", filled != null ? filled : plan.reason())
+        .addKeyValue("reason", loadReason != null ? loadReason : plan.reason())
         .log("serving this store");
     Endpoint denied =
-        plan instanceof StartEmpty || filled != null ? surveyor.deniedDatabase() : null;
+        plan instanceof StartEmpty || loadReason != null ? surveyor.deniedDatabase() : null;
     if (denied != null) {
       LOG.atWarn()
           .addKeyValue("database", denied)
@@ -379,7 +379,7 @@ public final class Startup {
     if (plan instanceof Serve serve) {
       for (Foreign unused : serve.unused()) {
         LOG.atWarn()
-            .addKeyValue("location", Refusals.location(unused))
+            .addKeyValue("location", StartRefusals.location(unused))
             .log(
                 unused instanceof EtcdData etcd && etcd.restored() != null
                     ? "restored etcd data is not used"
@@ -398,7 +398,8 @@ public final class Startup {
           survey.named() instanceof Unreadable file ? file.cause() : survey.moveFailure();
       LOG.atError()
           .addKeyValue("file", survey.endpoint())
-          .addKeyValue("error", cause == null ? "" : Refusals.explain(cause, survey.endpoint()))
+          .addKeyValue(
+              "error", cause == null ? "" : StartRefusals.explain(cause, survey.endpoint()))
           .log(
               "the store cannot be moved into the file that --endpoint names, so backups "
                   + "of that file are outdated");
@@ -432,7 +433,7 @@ public final class Startup {
       case ImportKine(Endpoint kine, Endpoint _) -> importKine(survey, kine, target);
       case ImportEtcd(RestoredEtcd restored, Endpoint _) -> {
         EtcdRestore.complete(restored, (Endpoint.Sqlite) target, member);
-        filled = "it was imported from etcd's restored data in " + restored.folder();
+        loadReason = "it was imported from etcd's restored data in " + restored.directory();
       }
       case RestoreArchive _ -> restore(survey, target);
       case CopySource _ -> {
@@ -440,7 +441,7 @@ public final class Startup {
         while (!requireNonNull(copier).attempt(target)) {
           pause("source");
         }
-        filled = "it was copied from the source of --follow";
+        loadReason = "it was copied from the source of --follow";
       }
     }
   }
@@ -455,24 +456,25 @@ public final class Startup {
    */
   private void importKine(Survey survey, Endpoint kine, Endpoint target)
       throws LogException, StartException {
-    switch (KineImport.takeOver(kine, target, config.limits().requestBytesMax(), stopAsked)) {
-      case Takeover.Imported _ -> {
-        filled = "it was imported from kine's table in " + kine;
+    switch (KineImport.importAtStartup(
+        kine, target, config.limits().requestBytesMax(), stopRequested)) {
+      case ImportResult.Imported _ -> {
+        loadReason = "it was imported from kine's table in " + kine;
         if (!kine.equals(survey.endpoint()) || kine instanceof Endpoint.Server) {
-          LOG.atWarn().addKeyValue("kine", kine).log(KineImport.BACKUPS);
+          LOG.atWarn().addKeyValue("kine", kine).log(KineImport.BACKUP_WARNING);
         }
       }
-      case Takeover.DatabaseFailed(String message, LogException cause) -> {
+      case ImportResult.DatabaseFailed(String message, LogException cause) -> {
         if (target.findStore(List.of()) == null) {
-          if (Outages.mayPass(cause)) {
+          if (Outages.isTransient(cause)) {
             throw cause;
           }
           throw new StartException(message, cause);
         }
       }
-      case Takeover.Rejected(String message) -> {
+      case ImportResult.Rejected(String message) -> {
         StoreSummary found = target.findStore(List.of());
-        if (found == null || found.position() <= Head.FILLED_POSITION) {
+        if (found == null || found.position() <= Head.BULK_LOADED_POSITION) {
           throw new StartException(message);
         }
       }
@@ -487,16 +489,16 @@ public final class Startup {
     pages.reached(Stage.RESTORING);
     // Write a marker without neighbours, so that any other data in the directory is treated as a
     // conflict. The operator hasn't chosen the archive over that data.
-    NeighbourMark.setForNext(survey.endpoint());
-    var restore = new EmptyStoreRestore(requireNonNull(config.backup()), stopAsked::isDone);
+    ForeignDataMarker.setForNewStore(survey.endpoint());
+    var restore = new EmptyStoreRestore(requireNonNull(config.backup()), stopRequested::isDone);
     while (!restore.attempt(target)) {
       pause("archive");
     }
     if (target.findStore(List.of()) == null) {
-      NeighbourMark.clear(survey.endpoint());
-      surveyor.foundArchiveEmpty();
+      ForeignDataMarker.clear(survey.endpoint());
+      surveyor.recordEmptyArchive();
     } else {
-      filled = "it was restored from the archive";
+      loadReason = "it was restored from the archive";
     }
   }
 
@@ -510,11 +512,11 @@ public final class Startup {
       if (file.replace(store != null && store.wasServed(), () -> isPlanned(plan))) {
         LOG.atInfo()
             .addKeyValue("file", config.endpoint())
-            .addKeyValue("kineData", Objects.toString(file.kept(), "none"))
+            .addKeyValue("kineData", Objects.toString(file.preservedFile(), "none"))
             .log("moved the store into the file specified by --endpoint");
       }
     } catch (LogException e) {
-      surveyor.failedToMove(e);
+      surveyor.recordMoveFailure(e);
     }
   }
 
@@ -522,15 +524,15 @@ public final class Startup {
     return new KineFile(((Endpoint.Sqlite) config.endpoint()).file());
   }
 
-  private void pause(String awaited) throws StartException {
+  private void pause(String dependency) throws StartException {
     try {
-      stopAsked.get(RETRY_AFTER.toNanos(), TimeUnit.NANOSECONDS);
-      throw new StartException("asked to stop while waiting for the " + awaited);
+      stopRequested.get(RETRY_AFTER.toNanos(), TimeUnit.NANOSECONDS);
+      throw new StartException("asked to stop while waiting for the " + dependency);
     } catch (TimeoutException e) {
       LOG.trace("the retry delay has elapsed");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new StartException("interrupted while waiting for the " + awaited, e);
+      throw new StartException("interrupted while waiting for the " + dependency, e);
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
     }

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param source the current state of the data that the store was imported from, or another store
  *     that has replaced that data; null if the data no longer exists
  * @param memberDirectory whether a quorum member's log is next to the store
- * @param lastNeighbours the {@link NeighbourMark} from the previous startup; null if there is none
+ * @param lastNeighbours the {@link ForeignDataMarker} from the previous startup; null if there is
+ *     none
  * @param vanished the record of a store that disappeared from the endpoint while it was being
  *     served
  * @param archiveEmpty whether the archive was found to contain no backup during this startup
@@ -95,7 +96,7 @@ record Survey(
   }
 
   /**
-   * Returns the data that a {@link NeighbourMark} tracks. This is the adjacent data, plus the
+   * Returns the data that a {@link ForeignDataMarker} tracks. This is the adjacent data, plus the
    * directory NAME.etcd if an etcd server has run on it.
    */
   List<Foreign> watched() {
@@ -123,7 +124,7 @@ record Survey(
           && origin.program() == Origin.Program.ETCD
           && data.newestPut() > origin.revision();
     }
-    Long before = lastNeighbours.get(NeighbourMark.name(data));
+    Long before = lastNeighbours.get(ForeignDataMarker.name(data));
     // Test the revision, not the latest put, to detect a restore. A compaction can remove the
     // latest put, but never lowers the revision.
     return before == null
@@ -139,9 +140,9 @@ record Survey(
     Path directory =
         switch (data) {
           case EtcdData etcd -> etcd.directory();
-          case KineData kine -> kine.location().spoolFolder();
+          case KineData kine -> kine.location().spoolDirectory();
         };
     return !data.equals(kineInFile())
-        && directory.normalize().equals(endpoint.spoolFolder().normalize());
+        && directory.normalize().equals(endpoint.spoolDirectory().normalize());
   }
 }

@@ -3,7 +3,7 @@ package dev.rowan.server.start;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.backup.snapshot.EtcdFolder;
+import dev.rowan.backup.snapshot.EtcdDataDirectory;
 import dev.rowan.backup.snapshot.RestoredEtcd;
 import dev.rowan.backup.transfer.EtcdRestore;
 import dev.rowan.dialects.Head;
@@ -22,7 +22,7 @@ import dev.rowan.server.start.Finding.KineData;
 import dev.rowan.server.start.Finding.RowanStore;
 import dev.rowan.server.start.Finding.Unreadable;
 import dev.rowan.store.Store;
-import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.model.Origin;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
 final class Surveyor {
   private static final Logger LOG = LoggerFactory.getLogger(Surveyor.class);
 
-  private static final List<String> BUCKETS = List.of(Origin.BUCKET, FollowRows.BUCKET);
+  private static final List<String> BUCKETS = List.of(Origin.BUCKET, MirrorRows.BUCKET);
 
   private final Endpoint endpoint;
   private final Endpoint kine;
@@ -57,8 +57,8 @@ final class Surveyor {
   private final Endpoint.@Nullable Server formerDatabase;
 
   private @Nullable LastServed vanished;
-  private @Nullable Endpoint unnamed;
-  private boolean unnamedIfServed;
+  private @Nullable Endpoint defaultLocation;
+  private boolean includeServedDefault;
   private boolean archiveEmpty;
   private @Nullable LogException moveFailure;
 
@@ -98,19 +98,19 @@ final class Surveyor {
    *     if this server has no store of its own
    */
   void lookForStoreIn(Endpoint location, boolean served) {
-    unnamed = location;
-    unnamedIfServed = served;
+    defaultLocation = location;
+    includeServedDefault = served;
   }
 
-  void foundVanished(LastServed record) {
+  void recordVanished(LastServed record) {
     vanished = record;
   }
 
-  void foundArchiveEmpty() {
+  void recordEmptyArchive() {
     archiveEmpty = true;
   }
 
-  void failedToMove(LogException failure) {
+  void recordMoveFailure(LogException failure) {
     moveFailure = failure;
   }
 
@@ -149,9 +149,9 @@ final class Surveyor {
             head.token(),
             head.clusterId(),
             known == null ? ByteString.EMPTY : known.firstKey(),
-            known != null && known.ofMember(),
+            known != null && known.memberFile(),
             List.of());
-    return new RowanStore(location, summary, opened.origin(), FollowRows.owns(opened.ownership()));
+    return new RowanStore(location, summary, opened.origin(), MirrorRows.owns(opened.ownership()));
   }
 
   private Survey survey(@Nullable Finding named, @Nullable Finding displaced) throws LogException {
@@ -173,8 +173,8 @@ final class Surveyor {
         neighbours,
         store == null || origin == null ? null : source(store, origin, neighbours),
         endpoint instanceof Endpoint.Sqlite
-            && Files.exists(endpoint.spoolFolder().resolve(QuorumConfig.FOLDER)),
-        store == null ? null : NeighbourMark.read(endpoint, store),
+            && Files.exists(endpoint.spoolDirectory().resolve(QuorumConfig.DIRECTORY)),
+        store == null ? null : ForeignDataMarker.read(endpoint, store),
         vanished,
         archiveEmpty,
         moveFailure);
@@ -204,8 +204,8 @@ final class Surveyor {
       ByteString content = requireNonNull(row.blob());
       if (row.bucket().equals(Origin.BUCKET)) {
         origin = Origin.decode(content);
-      } else if (row.id().equals(FollowRows.OWNERSHIP)) {
-        owner = FollowRows.owns(FollowRows.ownership(content));
+      } else if (row.id().equals(MirrorRows.OWNERSHIP)) {
+        owner = MirrorRows.owns(MirrorRows.ownership(content));
       }
     }
     return new RowanStore(location, summary, origin, owner);
@@ -219,19 +219,19 @@ final class Surveyor {
         && (isElsewhere(endpoint) || isElsewhere(formerDatabase))) {
       return null;
     }
-    if (location instanceof Endpoint.Server && Outages.mayPass(cause)) {
+    if (location instanceof Endpoint.Server && Outages.isTransient(cause)) {
       throw cause;
     }
     return new Unreadable(location, cause);
   }
 
   private static boolean isElsewhere(@Nullable Endpoint location) {
-    return location instanceof Endpoint.Server server && server.isElsewhere();
+    return location instanceof Endpoint.Server server && server.isInAlternativeLocation();
   }
 
   private List<Finding> neighbours(Endpoint.Sqlite own, boolean empty) throws LogException {
     List<Finding> found = new ArrayList<>();
-    Path etcd = EtcdFolder.inPlaceOf(own.spoolFolder());
+    Path etcd = EtcdDataDirectory.replacedBy(own.spoolDirectory());
     if (etcd != null) {
       found.add(etcd(etcd, own.file()));
     }
@@ -246,14 +246,14 @@ final class Surveyor {
         }
       }
     }
-    if (unnamed != null
-        && store(unnamed) instanceof RowanStore store
-        && (!store.wasServed() || (empty && unnamedIfServed))) {
+    if (defaultLocation != null
+        && store(defaultLocation) instanceof RowanStore store
+        && (!store.wasServed() || (empty && includeServedDefault))) {
       found.add(store);
     }
     if (empty) {
       addImported(found, own.file());
-      addRemains(found, own.file());
+      addTracesOfFormerStore(found, own.file());
     }
     return found;
   }
@@ -274,9 +274,9 @@ final class Surveyor {
   }
 
   /** Looks for evidence that the file used to contain a store. */
-  private void addRemains(List<Finding> found, Path file) throws LogException {
+  private void addTracesOfFormerStore(List<Finding> found, Path file) throws LogException {
     var kineFile = new KineFile(file);
-    Path kept = kineFile.kept();
+    Path kept = kineFile.preservedFile();
     if (kineFile.isLinked()) {
       String cause =
           ("it is a link to %s, which no longer has a store. A backup may have saved only "
@@ -287,7 +287,7 @@ final class Surveyor {
       found.add(new Unreadable(link, new LogException.Corrupt(cause, null)));
     } else if (Files.isRegularFile(file)
         && file.toFile().length() == 0
-        && NeighbourMark.namesStore(endpoint)) {
+        && ForeignDataMarker.namesStore(endpoint)) {
       String cause =
           "the file is empty, although it once contained a store. Restore a backup, or "
               + "delete the file";
@@ -324,7 +324,7 @@ final class Surveyor {
   private List<Finding> neighboursOnServer(boolean empty, @Nullable Origin origin)
       throws LogException {
     List<Finding> found = new ArrayList<>();
-    if (empty || replacesKine || (origin != null && origin.place().isEmpty())) {
+    if (empty || replacesKine || (origin != null && origin.location().isEmpty())) {
       Finding table = kine(kine);
       // Rowan's user may have no access to a database that only kine would use.
       if (!(table instanceof Unreadable) || kine.equals(endpoint)) {
@@ -363,7 +363,7 @@ final class Surveyor {
     RestoredEtcd restored = RestoredEtcd.at(directory);
     boolean again = restored != null && store != null && EtcdRestore.isRepeated(restored, store);
     try {
-      EtcdFolder.Revisions revisions = EtcdFolder.revisions(directory);
+      EtcdDataDirectory.Revisions revisions = EtcdDataDirectory.revisions(directory);
       return new EtcdData(directory, revisions.newest(), revisions.newestPut(), restored, again);
     } catch (IOException e) {
       LOG.debug("etcd's data cannot be read", e);
@@ -381,8 +381,8 @@ final class Surveyor {
     try {
       source =
           switch (origin.program()) {
-            case ETCD -> etcdSource(Path.of(origin.place()), neighbours);
-            case KINE -> kineSource(Path.of(origin.place()), neighbours);
+            case ETCD -> etcdSource(Path.of(origin.location()), neighbours);
+            case KINE -> kineSource(Path.of(origin.location()), neighbours);
           };
     } catch (InvalidPathException e) {
       // The recorded path may be invalid here if it was written on a host with a different locale.
@@ -402,7 +402,7 @@ final class Surveyor {
         return etcd;
       }
     }
-    return EtcdFolder.isAt(directory) ? etcd(directory, null) : null;
+    return EtcdDataDirectory.isAt(directory) ? etcd(directory, null) : null;
   }
 
   /**

@@ -36,9 +36,9 @@ import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
 import dev.rowan.store.model.AlarmRows;
-import dev.rowan.store.model.Expiries;
-import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
@@ -62,15 +62,15 @@ public final class Applier {
   private final PendingBatch pending;
   private final Lessor leases;
   private final TxnApplier txns;
-  private final FollowApplier follower;
+  private final MirrorApplier follower;
   private final MetaState meta;
   private final CommandAccess access;
   private final AuthAdmin auth;
   private final Identity identity;
   private final Renewals renewals;
   private final @Nullable FairQuota quota;
-  private final List<Consumer<Metrics>> counts = new ArrayList<>();
-  private Expiries expiries = Expiries.NONE;
+  private final List<Consumer<Metrics>> metricUpdates = new ArrayList<>();
+  private LeaseExpiries expiries = LeaseExpiries.NONE;
 
   /**
    * How other instances learn of a lease renewal. They need to know because each instance expires
@@ -96,7 +96,7 @@ public final class Applier {
     this.pending = pending;
     this.leases = pending.leases();
     this.txns = new TxnApplier(pending, identity, quota);
-    this.follower = new FollowApplier(pending);
+    this.follower = new MirrorApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
     this.auth = new AuthAdmin(pending.auth(), pending::setMeta, pending.position());
@@ -131,7 +131,7 @@ public final class Applier {
           case Command.Alarm(var request) -> alarm(request);
           case Command.Downgrade change -> downgrade(change.action(), change.target());
           case Command.Auth<?> change -> auth.apply(change.command(), caller, header());
-          case Command.OfFollower<?> step -> follower.apply(step);
+          case Command.OfMirror<?> step -> follower.apply(step);
           case Command.PutMeta(var row) -> putMeta(row);
           case Command.BeginTerm(var term) -> beginTerm(term);
         };
@@ -140,20 +140,20 @@ public final class Applier {
 
   /** Updates the metrics for the applied commands. Called once the batch is committed. */
   public void count(Metrics metrics) {
-    counts.forEach(count -> count.accept(metrics));
+    metricUpdates.forEach(count -> count.accept(metrics));
   }
 
   /**
    * Returns the batch's latest range of revisions created by lease expiry rather than by a client.
    */
-  public Expiries expiries() {
+  public LeaseExpiries expiries() {
     return expiries;
   }
 
   private TxnResponse txn(TxnRequest request) throws LogException {
     TxnResponse response = txns.txn(request);
     if (response.getResponsesCount() > 1) {
-      counts.add(Metrics::multiOpTxn);
+      metricUpdates.add(Metrics::multiOpTxn);
     }
     return response;
   }
@@ -185,7 +185,7 @@ public final class Applier {
     }
     leases.grant(request.getID(), request.getTTL(), 0);
     store(request.getID(), request.getTTL());
-    counts.add(metrics -> metrics.leaseGranted(request.getTTL()));
+    metricUpdates.add(metrics -> metrics.leaseGranted(request.getTTL()));
     return LeaseGrantResponse.newBuilder()
         .setHeader(header())
         .setID(request.getID())
@@ -202,8 +202,8 @@ public final class Applier {
     if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
     }
-    end(lease);
-    counts.add(Metrics::leaseRevoked);
+    revokeLease(lease);
+    metricUpdates.add(Metrics::leaseRevoked);
     return LeaseRevokeResponse.newBuilder().setHeader(header()).build();
   }
 
@@ -211,7 +211,7 @@ public final class Applier {
    * Deletes a lease's keys in key order under one revision (L-2, L-3), and then deletes the lease.
    * If the keys don't fit into one revision, several revisions are used.
    */
-  private void end(Lease lease) {
+  private void revokeLease(Lease lease) {
     List<ByteString> keys = new ArrayList<>(lease.keys());
     keys.sort(ByteString.unsignedLexicographicalComparator());
     for (List<ByteString> part : parts(keys)) {
@@ -244,14 +244,14 @@ public final class Applier {
     if (lease == null) {
       return response.build();
     }
-    if (leases.ended(lease)) {
-      if (leasesEnd()) {
-        end(lease);
+    if (leases.expired(lease)) {
+      if (mayRevokeExpiredLeases()) {
+        revokeLease(lease);
       }
       return response.build();
     }
     leases.renew(lease);
-    counts.add(Metrics::leaseRenewed);
+    metricUpdates.add(Metrics::leaseRenewed);
     switch (renewals) {
       case PRIVATE -> {}
       case ROW -> store(lease.id(), lease.ttlSeconds());
@@ -264,7 +264,7 @@ public final class Applier {
     LeaseTimeToLiveResponse.Builder response =
         LeaseTimeToLiveResponse.newBuilder().setHeader(header()).setID(request.getID());
     @Nullable Lease lease = leases.find(request.getID());
-    if (lease == null || leases.ended(lease)) {
+    if (lease == null || leases.expired(lease)) {
       return response.setTTL(-1).build();
     }
     response.setTTL(leases.remainingSeconds(lease)).setGrantedTTL(lease.ttlSeconds());
@@ -286,21 +286,21 @@ public final class Applier {
     if (expire.newLeader()) {
       leases.renewAll();
     }
-    List<Lease> ended = leases.ended(expire.leasesMax(), expire.overdue());
+    List<Lease> ended = leases.expired(expire.leasesMax(), expire.overdue());
     if (!follower.owns()) {
       // A mirror's leases expire at the source, and a frozen store's leases don't expire at all.
       ended.forEach(leases::renew);
       return 0;
     }
     long before = pending.revision();
-    ended.forEach(this::end);
-    expiries = expiries.plus(new Expiries(before, pending.revision()));
-    counts.add(metrics -> metrics.leasesExpired(ended.size()));
+    ended.forEach(this::revokeLease);
+    expiries = expiries.plus(new LeaseExpiries(before, pending.revision()));
+    metricUpdates.add(metrics -> metrics.leasesExpired(ended.size()));
     return ended.size();
   }
 
   private MetaRow putMeta(MetaRow row) {
-    if (row.bucket().equals(FollowRows.BUCKET)) {
+    if (row.bucket().equals(MirrorRows.BUCKET)) {
       follower.store(row);
     } else {
       pending.setMeta(row.bucket(), row.id(), row.blob());
@@ -325,7 +325,7 @@ public final class Applier {
     if (alarms.raised(AlarmType.CORRUPT) && writes(command)) {
       throw EtcdError.CORRUPT.exception();
     }
-    if (alarms.raised(AlarmType.NOSPACE) && grows(command)) {
+    if (alarms.raised(AlarmType.NOSPACE) && consumesSpace(command)) {
       throw EtcdError.NO_SPACE.exception();
     }
   }
@@ -360,11 +360,11 @@ public final class Applier {
   }
 
   /** Returns whether expired leases may be revoked (M-12). */
-  private boolean leasesEnd() {
+  private boolean mayRevokeExpiredLeases() {
     return !meta.alarms().current().raised(AlarmType.CORRUPT);
   }
 
-  private static boolean grows(Command<?> command) {
+  private static boolean consumesSpace(Command<?> command) {
     return switch (command) {
       case Command.Put _ -> true;
       case Command.Txn txn -> WriteCost.of(txn.request()) > 0;

@@ -38,7 +38,7 @@ final class CommandAccess {
     if (!state.enabled() || caller.equals(Caller.INTERNAL)) {
       return;
     }
-    auth.requireProof(caller);
+    auth.requireValidToken(caller);
     switch (command) {
       case Command.Put put -> put(state, caller, put.request());
       case Command.DeleteRange deletion -> deleteRange(state, caller, deletion.request());
@@ -51,10 +51,7 @@ final class CommandAccess {
       case Command.LeaseTimeToLive timeToLive -> timeToLive(state, caller, timeToLive.request());
       case Command.LeaseLeases _ -> allLeases(state, caller);
       case Command.Auth<?> _ -> {} // Auth commands have their own permission checks.
-      case Command.ExpireLeases _,
-          Command.BeginTerm _,
-          Command.PutMeta _,
-          Command.OfFollower<?> _ ->
+      case Command.ExpireLeases _, Command.BeginTerm _, Command.PutMeta _, Command.OfMirror<?> _ ->
           state.requireRoot(caller);
     }
   }

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Compares {
   /** The number of values that a compare over a range reads in one query. */
-  private static final int VALUES_AT_ONCE = 1_000;
+  private static final int VALUES_PER_QUERY = 1_000;
 
   private final ReadView state;
   private final BitSet branches = new BitSet();
@@ -65,20 +65,20 @@ final class Compares {
   private boolean holds(Compare compare) throws LogException {
     KeyRange range = KeyRange.of(compare.getKey(), compare.getRangeEnd());
     if (range.single()) {
-      return holdsFor(compare, state.live(range.from()));
+      return matchesEntry(compare, state.live(range.from()));
     }
     List<KeyEntry> entries = state.live(range);
     if (entries.isEmpty()) {
-      return holdsFor(compare, null);
+      return matchesEntry(compare, null);
     }
     return compare.getTarget() == CompareTarget.VALUE
-        ? valuesHold(compare, entries)
-        : allHold(compare, entries);
+        ? allValuesMatch(compare, entries)
+        : allEntriesMatch(compare, entries);
   }
 
-  private boolean allHold(Compare compare, List<KeyEntry> entries) throws LogException {
+  private boolean allEntriesMatch(Compare compare, List<KeyEntry> entries) throws LogException {
     for (KeyEntry entry : entries) {
-      if (!holdsFor(compare, entry)) {
+      if (!matchesEntry(compare, entry)) {
         return false;
       }
     }
@@ -89,9 +89,10 @@ final class Compares {
    * Evaluates a value compare over several keys. The values are read in blocks, because one query
    * per value would delay all other writes.
    */
-  private boolean valuesHold(Compare compare, List<KeyEntry> entries) throws LogException {
-    for (int from = 0; from < entries.size(); from += VALUES_AT_ONCE) {
-      List<KeyEntry> block = entries.subList(from, Math.min(entries.size(), from + VALUES_AT_ONCE));
+  private boolean allValuesMatch(Compare compare, List<KeyEntry> entries) throws LogException {
+    for (int from = 0; from < entries.size(); from += VALUES_PER_QUERY) {
+      List<KeyEntry> block =
+          entries.subList(from, Math.min(entries.size(), from + VALUES_PER_QUERY));
       for (ByteString value : values(block)) {
         if (!holds(compare, compareBytes(value, compare.getValue()))) {
           return false;
@@ -105,7 +106,7 @@ final class Compares {
    * Evaluates a compare for one key (KV-50, KV-51). If the compare has no value for its target, the
    * operand defaults to 0, as in the generated protobuf getters.
    */
-  private boolean holdsFor(Compare compare, @Nullable KeyEntry entry) throws LogException {
+  private boolean matchesEntry(Compare compare, @Nullable KeyEntry entry) throws LogException {
     int order;
     CompareTarget target = compare.getTarget();
     if (target == CompareTarget.VALUE) {

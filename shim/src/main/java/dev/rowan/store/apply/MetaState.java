@@ -8,8 +8,8 @@ import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthStore;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.model.AlarmRows;
-import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.quota.Baseline;
 import java.time.Duration;
 import java.util.List;
@@ -49,7 +49,7 @@ public record MetaState(
    * Replaces the entire state with the given rows from the log. Each lease is reset to its full
    * TTL, as at startup.
    */
-  public void replaceBy(List<MetaRow> rows) {
+  public void replaceWith(List<MetaRow> rows) {
     leases.clear();
     alarms.clear();
     downgrade.set(null);
@@ -69,19 +69,19 @@ public record MetaState(
         ByteString blob = row.blob();
         downgrade.set(blob == null ? null : blob.toStringUtf8());
       }
-      case FollowRows.BUCKET -> applyFollow(row);
+      case MirrorRows.BUCKET -> applyFollow(row);
       case Baseline.BUCKET -> baseline.set(row.blob());
       default -> auth.apply(row);
     }
   }
 
   /**
-   * Applies one of the {@link FollowRows}. When the store becomes the owner, each lease is reset to
+   * Applies one of the {@link MirrorRows}. When the store becomes the owner, each lease is reset to
    * its full TTL, because the mirror didn't see the renewals.
    */
   private void applyFollow(MetaRow row) {
     ownership.apply(row);
-    if (row.id().equals(FollowRows.OWNERSHIP) && FollowRows.owns(ownership.current())) {
+    if (row.id().equals(MirrorRows.OWNERSHIP) && MirrorRows.owns(ownership.current())) {
       leases.renewAll();
     }
   }

@@ -3,12 +3,12 @@ package dev.rowan.store.apply;
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.proto.rowanpb.Ownership;
-import dev.rowan.store.model.FollowRows;
+import dev.rowan.store.model.MirrorRows;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The {@link FollowRows} of a store. Only the sequencer's thread may use this class, except for
+ * The {@link MirrorRows} of a store. Only the sequencer's thread may use this class, except for
  * {@link #committed}.
  *
  * <p>{@link #rollback} undoes the changes since the last {@link #commit}.
@@ -53,9 +53,9 @@ public final class OwnershipStore {
       all.remove(row.id());
     } else {
       all.put(row.id(), blob);
-      ownership = row.id().equals(FollowRows.OWNERSHIP) ? FollowRows.ownership(blob) : ownership;
+      ownership = row.id().equals(MirrorRows.OWNERSHIP) ? MirrorRows.ownership(blob) : ownership;
     }
-    if (ownerOnly && !FollowRows.owns(ownership)) {
+    if (ownerOnly && !MirrorRows.owns(ownership)) {
       throw new IllegalStateException(
           "another instance has frozen the store, or turned it into a mirror. Start this "
               + "instance with --follow");

@@ -226,7 +226,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
     @Nullable KeyValue[] found = new KeyValue[ids.length];
     for (int i = 0; i < ids.length; i++) {
       if (RowId.revision(ids[i]) > head.revision()) {
-        found[i] = own(ids[i]);
+        found[i] = pendingRow(ids[i]);
       }
     }
     rows.read(ids, found);
@@ -248,7 +248,7 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
    * Returns the pending row with the given id, using a binary search because the ids are in
    * ascending order.
    */
-  private KeyValue own(long id) {
+  private KeyValue pendingRow(long id) {
     int low = 0;
     int high = changes.size() - 1;
     while (low < high) {

@@ -12,10 +12,10 @@ import dev.rowan.proto.etcdserverpb.RangeRequest.SortTarget;
  *     traversed
  * @param rowsMax the number of rows after which the traversal stops, for requests whose limit
  *     applies before sorting (KV-6, KV-7)
- * @param keysSuffice whether the response can be built from the index alone, because it contains
- *     only keys and isn't sorted by value (KV-12)
+ * @param indexOnly whether the response can be built from the index alone, because it contains only
+ *     keys and isn't sorted by value (KV-12)
  */
-public record RangePlan(boolean filtered, boolean keyOrder, long rowsMax, boolean keysSuffice) {
+public record RangePlan(boolean filtered, boolean keyOrder, long rowsMax, boolean indexOnly) {
   public static RangePlan of(RangeRequest request) {
     boolean filtered =
         request.getMinModRevision() != 0

@@ -29,7 +29,7 @@ final class RecentValues {
    * The time since its last write after which a chunk is reused. Reuse keeps the cache small when
    * there are few writes.
    */
-  static final Duration KEPT = Duration.ofSeconds(5);
+  static final Duration RETENTION = Duration.ofSeconds(5);
 
   private static final int CHUNKS_MAX = 128;
 
@@ -53,13 +53,13 @@ final class RecentValues {
    */
   private final List<Chunk> spare = new ArrayList<>();
 
-  private final SequencedMap<Long, Place> places = new LinkedHashMap<>();
+  private final SequencedMap<Long, Slot> locations = new LinkedHashMap<>();
   private long firstPosition;
   private long endPosition;
   private long hits;
   private long misses;
 
-  private record Place(long position, int length) {}
+  private record Slot(long position, int length) {}
 
   private static final class Chunk {
     final ByteBuffer bytes;
@@ -88,7 +88,7 @@ final class RecentValues {
 
   private synchronized void append(long id, byte[] row) {
     long now = nanoTime.getAsLong();
-    Place place = new Place(endPosition, row.length);
+    Slot location = new Slot(endPosition, row.length);
     for (int done = 0, length; done < row.length; done += length) {
       int offset = (int) (endPosition % chunkBytes);
       if (offset == 0) {
@@ -99,21 +99,21 @@ final class RecentValues {
       chunks.getLast().writtenNanos = now;
       endPosition += length;
     }
-    places.remove(id);
-    places.put(id, place);
-    if (places.size() > rowsMax) {
-      places.pollFirstEntry();
+    locations.remove(id);
+    locations.put(id, location);
+    if (locations.size() > rowsMax) {
+      locations.pollFirstEntry();
     }
   }
 
   /** Appends a chunk. Reuses an old chunk if its rows have expired or the cache is full. */
   private void addChunk(long now) {
     while (chunks.size() == CHUNKS_MAX
-        || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > KEPT.toNanos())) {
+        || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > RETENTION.toNanos())) {
       spare.add(chunks.removeFirst());
       firstPosition += chunkBytes;
     }
-    Iterator<Place> oldest = places.values().iterator();
+    Iterator<Slot> oldest = locations.values().iterator();
     while (oldest.hasNext() && oldest.next().position < firstPosition) {
       oldest.remove();
     }
@@ -135,15 +135,15 @@ final class RecentValues {
   }
 
   private synchronized byte @Nullable [] copy(long id) {
-    Place place = places.get(id);
-    if (place == null) {
+    Slot location = locations.get(id);
+    if (location == null) {
       misses++;
       return null;
     }
     hits++;
-    byte[] row = new byte[place.length];
+    byte[] row = new byte[location.length];
     for (int done = 0, length; done < row.length; done += length) {
-      long at = place.position + done - firstPosition;
+      long at = location.position + done - firstPosition;
       int offset = (int) (at % chunkBytes);
       length = Math.min(row.length - done, chunkBytes - offset);
       chunks.get((int) (at / chunkBytes)).bytes.get(offset, row, done, length);
@@ -152,7 +152,7 @@ final class RecentValues {
   }
 
   synchronized void clear() {
-    places.clear();
+    locations.clear();
   }
 
   synchronized long hits() {

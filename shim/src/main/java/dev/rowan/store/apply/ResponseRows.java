@@ -36,7 +36,7 @@ public final class ResponseRows implements AutoCloseable {
    * Defines a small response, as one of at most 1/64 of the memory limit. Small responses are
    * allowed even when large ones have used up the memory.
    */
-  private static final int SMALL_PART = 64;
+  private static final int SMALL_RESPONSE_DIVISOR = 64;
 
   private final ValueCache values;
   private final Runnable progress;
@@ -137,7 +137,7 @@ public final class ResponseRows implements AutoCloseable {
           "grpc: trying to send message larger than max (" + bytes + " vs. " + bytesMax + ")";
       throw new NoMemory(Status.RESOURCE_EXHAUSTED.withDescription(text), false);
     }
-    if (held > bytesMax && bytes > bytesMax / SMALL_PART) {
+    if (held > bytesMax && bytes > bytesMax / SMALL_RESPONSE_DIVISOR) {
       throw new NoMemory(EtcdError.TOO_MANY_REQUESTS.status(), true);
     }
   }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The rows that match a range request, and the total number of matching keys. Both come from the
- * index, without database access. {@link #answer} builds the response once the rows' values have
- * been read.
+ * index, without database access. {@link #buildResponse} builds the response once the rows' values
+ * have been read.
  *
  * <p>For example, a page of 500 out of 100,000 keys selects 500 row ids, sets more = true, and
  * takes the count from the subtree counts of the index. Only those 500 values are fetched.
@@ -81,7 +81,7 @@ public final class Selection {
     } else {
       view.forEachAt(range.from(), range.to(), revision, rows::visit);
     }
-    long count = rows.cut ? count(range, view, newest ? -1 : revision) : rows.n;
+    long count = rows.truncated ? count(range, view, newest ? -1 : revision) : rows.n;
     long[] ids = Arrays.copyOf(rows.ids, rows.kept());
     return new Selection(request, plan, ids, rows.fromIndex, count);
   }
@@ -96,24 +96,24 @@ public final class Selection {
   private static final class Collector {
     private final RangeRequest request;
     private final long max;
-    private final boolean answeredByIndex;
+    private final boolean servedFromIndex;
     private final List<KeyValue> fromIndex = new ArrayList<>();
     private long[] ids = new long[16];
     private int n;
-    private boolean cut;
+    private boolean truncated;
 
     Collector(RangeRequest request, RangePlan plan, boolean newest) {
       this.request = request;
       this.max = plan.rowsMax();
-      this.answeredByIndex = newest && plan.keysSuffice();
+      this.servedFromIndex = newest && plan.indexOnly();
     }
 
     boolean visit(KeyEntry entry, long id) {
       if (n == max) {
-        cut = true;
+        truncated = true;
         return false;
       }
-      if (answeredByIndex) {
+      if (servedFromIndex) {
         if (passes(request, entry.modRevision(), entry.createRevision())) {
           fromIndex.add(withoutValue(entry));
         }
@@ -128,7 +128,7 @@ public final class Selection {
     }
 
     int kept() {
-      return answeredByIndex ? 0 : n;
+      return servedFromIndex ? 0 : n;
     }
 
     private static KeyValue withoutValue(KeyEntry entry) {
@@ -141,7 +141,7 @@ public final class Selection {
     }
   }
 
-  /** Returns the ids of the rows whose values {@link #answer} needs, in key order. */
+  /** Returns the ids of the rows whose values {@link #buildResponse} needs, in key order. */
   public long[] ids() {
     return ids;
   }
@@ -153,7 +153,7 @@ public final class Selection {
    * @throws dev.rowan.base.etcd.EtcdException if a row is missing because it was compacted after
    *     the selection
    */
-  public RangeResponse.Builder answer(@Nullable KeyValue[] values) {
+  public RangeResponse.Builder buildResponse(@Nullable KeyValue[] values) {
     RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count);
     if (request.getCountOnly()) {
       return response;
@@ -170,9 +170,9 @@ public final class Selection {
     }
     rows = sorted(kept(rows));
     long limit = request.getLimit();
-    boolean cut = limit > 0 && rows.size() > limit;
-    boolean more = cut || (limit > 0 && !plan.filtered() && rows.size() < count);
-    rows = cut ? rows.subList(0, (int) limit) : rows;
+    boolean truncated = limit > 0 && rows.size() > limit;
+    boolean more = truncated || (limit > 0 && !plan.filtered() && rows.size() < count);
+    rows = truncated ? rows.subList(0, (int) limit) : rows;
     return response.addAllKvs(request.getKeysOnly() ? keysOf(rows) : rows).setMore(more);
   }
 
@@ -228,7 +228,7 @@ public final class Selection {
     List<KeyValue> keys = new ArrayList<>(rows.size());
     for (KeyValue kv : rows) {
       KeyValue.Builder key = kv.toBuilder().clearValue();
-      keys.add(plan.keysSuffice() ? key.clearLease().build() : key.build());
+      keys.add(plan.indexOnly() ? key.clearLease().build() : key.build());
     }
     return keys;
   }

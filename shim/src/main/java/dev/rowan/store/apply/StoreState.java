@@ -154,7 +154,7 @@ public final class StoreState {
    * Sets the listener that is notified of published changes. Must be called before the first
    * commit.
    */
-  public void publishTo(CommitListener receiver) {
+  public void setListener(CommitListener receiver) {
     listener = receiver;
   }
 
@@ -175,14 +175,14 @@ public final class StoreState {
   }
 
   /** Replaces the index with another index that was loaded separately. */
-  public void replaceBy(KeyIndex loaded, Head newest) {
+  public void replaceWith(KeyIndex loaded, Head newest) {
     index.replaceBy(loaded);
     head = newest;
     reloads.incrementAndGet();
     listener.reloaded(index.view());
   }
 
-  /** Returns a counter that is incremented by each call of {@link #replaceBy}. */
+  /** Returns a counter that is incremented by each call of {@link #replaceWith}. */
   public int reloads() {
     return reloads.get();
   }

@@ -70,7 +70,7 @@ public final class TxnApplier {
       throws LogException {
     Selection selection =
         Selection.of(request, state.view(), state.revision(), state.compactRevision());
-    return selection.answer(state.values(selection.ids()));
+    return selection.buildResponse(state.values(selection.ids()));
   }
 
   private static ResponseHeader revision(long revision) {
@@ -80,7 +80,7 @@ public final class TxnApplier {
   PutResponse put(PutRequest request) throws LogException {
     pending.begin();
     checkLease(request);
-    checkKept(request);
+    checkKeyExistsIfIgnored(request);
     admit(List.of(request));
     PutResponse.Builder response = apply(request);
     return response.setHeader(identity.header(pending.end())).build();
@@ -88,7 +88,7 @@ public final class TxnApplier {
 
   DeleteRangeResponse deleteRange(DeleteRangeRequest request) throws LogException {
     pending.begin();
-    checkSubs(subsOf(request));
+    checkChangeCount(deletionCount(request));
     DeleteRangeResponse.Builder response = apply(request);
     return response.setHeader(identity.header(pending.end())).build();
   }
@@ -97,7 +97,7 @@ public final class TxnApplier {
     pending.begin();
     BitSet branches = Compares.decide(request, pending);
     Path path = new Path(branches);
-    checkSubs(path.check(request));
+    checkChangeCount(path.check(request));
     admit(path.puts);
     TxnResponse.Builder response = new Path(branches).apply(request);
     return response.setHeader(identity.header(pending.end())).build();
@@ -109,7 +109,7 @@ public final class TxnApplier {
     }
   }
 
-  private void checkSubs(long changes) {
+  private void checkChangeCount(long changes) {
     if (changes > RowId.SUB_MAX) {
       throw EtcdError.TOO_MANY_OPS.exception();
     }
@@ -122,14 +122,14 @@ public final class TxnApplier {
     /** The puts that have passed {@link #check}. */
     private final List<PutRequest> puts = new ArrayList<>();
 
-    private int met;
+    private int nextBranch;
 
     Path(BitSet branches) {
       this.branches = branches;
     }
 
     private List<RequestOp> enter(TxnRequest txn) {
-      return branches.get(met++) ? txn.getSuccessList() : txn.getFailureList();
+      return branches.get(nextBranch++) ? txn.getSuccessList() : txn.getFailureList();
     }
 
     /** Checks every operation (KV-56), and returns an upper bound on the number of changes. */
@@ -140,11 +140,11 @@ public final class TxnApplier {
           case REQUEST_RANGE -> checkRevision(op.getRequestRange(), pending);
           case REQUEST_PUT -> {
             checkLease(op.getRequestPut());
-            checkKept(op.getRequestPut());
+            checkKeyExistsIfIgnored(op.getRequestPut());
             puts.add(op.getRequestPut());
             changes++;
           }
-          case REQUEST_DELETE_RANGE -> changes += subsOf(op.getRequestDeleteRange());
+          case REQUEST_DELETE_RANGE -> changes += deletionCount(op.getRequestDeleteRange());
           case REQUEST_TXN -> changes += check(op.getRequestTxn());
           case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
         }
@@ -153,7 +153,7 @@ public final class TxnApplier {
     }
 
     TxnResponse.Builder apply(TxnRequest txn) throws LogException {
-      boolean success = branches.get(met);
+      boolean success = branches.get(nextBranch);
       TxnResponse.Builder response = TxnResponse.newBuilder().setSucceeded(success);
       for (RequestOp op : enter(txn)) {
         response.addResponses(apply(op));
@@ -165,7 +165,7 @@ public final class TxnApplier {
       ResponseOp.Builder response = ResponseOp.newBuilder();
       switch (op.getRequestCase()) {
         case REQUEST_RANGE -> {
-          RangeResponse.Builder range = range(op.getRequestRange(), new Within(pending));
+          RangeResponse.Builder range = range(op.getRequestRange(), new TransactionView(pending));
           response.setResponseRange(range.setHeader(revision(revisionSoFar())));
         }
         case REQUEST_PUT -> {
@@ -193,7 +193,7 @@ public final class TxnApplier {
    * The pending batch as seen by an operation inside a transaction, including the transaction's
    * earlier writes.
    */
-  private record Within(PendingBatch pending) implements ReadView {
+  private record TransactionView(PendingBatch pending) implements ReadView {
     @Override
     public long revision() {
       return pending.changed() ? pending.nextRevision() : pending.revision();
@@ -226,14 +226,14 @@ public final class TxnApplier {
     }
   }
 
-  private void checkKept(PutRequest request) {
+  private void checkKeyExistsIfIgnored(PutRequest request) {
     if ((request.getIgnoreValue() || request.getIgnoreLease())
         && pending.live(request.getKey().toByteArray()) == null) {
       throw EtcdError.KEY_NOT_FOUND.exception();
     }
   }
 
-  private long subsOf(DeleteRangeRequest request) {
+  private long deletionCount(DeleteRangeRequest request) {
     KeyRange range = KeyRange.of(request.getKey(), request.getRangeEnd());
     return range.empty() ? 0 : pending.view().count(range.from(), range.to());
   }
@@ -275,15 +275,15 @@ public final class TxnApplier {
       throws LogException {
     long[] ids = entries.stream().mapToLong(KeyEntry::id).toArray();
     for (@Nullable KeyValue kv : pending.values(ids)) {
-      response.addPrevKvs(present(kv));
+      response.addPrevKvs(requirePresent(kv));
     }
   }
 
   private KeyValue rowOf(KeyEntry entry) throws LogException {
-    return present(pending.values(new long[] {entry.id()})[0]);
+    return requirePresent(pending.values(new long[] {entry.id()})[0]);
   }
 
-  private static KeyValue present(@Nullable KeyValue kv) {
+  private static KeyValue requirePresent(@Nullable KeyValue kv) {
     if (kv == null) {
       throw new IllegalStateException("the latest row of a live key is missing from the log");
     }

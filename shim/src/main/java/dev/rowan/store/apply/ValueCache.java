@@ -192,12 +192,12 @@ public final class ValueCache {
   private boolean read(
       long[] ids, @Nullable KeyValue[] found, long bytesMax, BiConsumer<Long, KeyValue> cache)
       throws LogException {
-    int[] places = new int[ids.length];
+    int[] slots = new int[ids.length];
     long[] missing = new long[ids.length];
     int n = 0;
     for (int i = 0; i < ids.length; i++) {
       if (found[i] == null && (found[i] = cached(ids[i])) == null) {
-        places[n] = i;
+        slots[n] = i;
         missing[n++] = ids[i];
       }
     }
@@ -210,11 +210,11 @@ public final class ValueCache {
     }
     int next = 0;
     for (@Nullable LogRow row : rows) {
-      int place = places[next++];
+      int slot = slots[next++];
       if (row != null) {
         KeyValue kv = Change.keyValue(row);
-        found[place] = kv;
-        cache.accept(ids[place], kv);
+        found[slot] = kv;
+        cache.accept(ids[slot], kv);
       }
     }
     return true;

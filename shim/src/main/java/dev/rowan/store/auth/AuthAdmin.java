@@ -69,7 +69,7 @@ public final class AuthAdmin {
       }
       case AuthCommand.Login login -> login(login, header);
       case AuthCommand.RenewToken renew -> renew(renew.digest());
-      case AuthCommand.EndTokens _ -> endTokens();
+      case AuthCommand.ExpireTokens _ -> removeExpiredTokens();
     };
   }
 
@@ -138,7 +138,7 @@ public final class AuthAdmin {
     if (store.working().user(request.getName()) != null) {
       throw EtcdError.USER_EXISTS.exception();
     }
-    ByteString name = storable(request.getName());
+    ByteString name = encodeName(request.getName());
     UserAddOptions options = request.getOptions();
     User.Builder user = User.newBuilder().setName(name).setOptions(options);
     if (!options.getNoPassword()) {
@@ -153,7 +153,7 @@ public final class AuthAdmin {
    * Encodes the name of a new user or role, and rejects a name that is too long for a database to
    * store.
    */
-  static ByteString storable(String name) {
+  static ByteString encodeName(String name) {
     ByteString bytes = ByteString.copyFromUtf8(name);
     if (bytes.size() > NAME_BYTES_MAX) {
       throw EtcdError.NAME_TOO_LONG.exception();
@@ -175,7 +175,7 @@ public final class AuthAdmin {
    */
   private AuthUserGetResponse userGet(
       AuthUserGetRequest request, Caller caller, ResponseHeader header) {
-    String name = caller instanceof Caller.Named named ? named.name() : "";
+    String name = caller instanceof Caller.AuthenticatedUser named ? named.name() : "";
     if (!request.getName().equals(name)) {
       store.working().requireRoot(caller);
     }
@@ -283,13 +283,13 @@ public final class AuthAdmin {
     if (!user.getPassword().equals(login.hash())) {
       return new AuthCommand.LoggedIn(header, true, state.revision(), "");
     }
-    if (login.letters().isEmpty()) {
+    if (login.tokenPrefix().isEmpty()) {
       return new AuthCommand.LoggedIn(header, false, state.revision(), "");
     }
     if (store.tokens().size() >= SimpleTokens.TOKENS_MAX) {
       throw EtcdError.TOO_MANY_REQUESTS.exception();
     }
-    String token = login.letters() + "." + position;
+    String token = login.tokenPrefix() + "." + position;
     store.addToken(SimpleTokens.digest(token), login.user(), rows);
     return new AuthCommand.LoggedIn(header, false, state.revision(), token);
   }
@@ -302,9 +302,9 @@ public final class AuthAdmin {
     return user != null;
   }
 
-  private Integer endTokens() {
-    List<ByteString> ended = store.tokens().ended();
-    store.removeTokens(ended, rows);
-    return ended.size();
+  private Integer removeExpiredTokens() {
+    List<ByteString> expired = store.tokens().expired();
+    store.removeTokens(expired, rows);
+    return expired.size();
   }
 }

@@ -123,7 +123,7 @@ public final class AuthState {
    */
   public void requireRevision(Caller caller) {
     if (enabled
-        && caller instanceof Caller.Named(_, long of, Caller.Proof proof)
+        && caller instanceof Caller.AuthenticatedUser(_, long of, Caller.Proof proof)
         && proof.equals(Caller.Proof.SIGNED)
         && of < revision) {
       throw EtcdError.AUTH_OLD_REVISION.exception();
@@ -138,15 +138,15 @@ public final class AuthState {
     switch (caller) {
       case Caller.Unnamed.INTERNAL -> {}
       case Caller.Unnamed.NOBODY -> throw EtcdError.USER_EMPTY.exception();
-      case Caller.Named(String name, _, _) -> {
+      case Caller.AuthenticatedUser(String name, _, _) -> {
         if (!users.containsKey(name)) {
-          throw absent(name).exception();
+          throw missingUserError(name).exception();
         }
       }
     }
   }
 
-  private static EtcdError absent(String name) {
+  private static EtcdError missingUserError(String name) {
     return name.isEmpty() ? EtcdError.USER_EMPTY : EtcdError.USER_NOT_FOUND;
   }
 
@@ -170,10 +170,10 @@ public final class AuthState {
     return switch (caller) {
       case Caller.Unnamed.INTERNAL -> null;
       case Caller.Unnamed.NOBODY -> EtcdError.USER_EMPTY;
-      case Caller.Named(String name, _, _) -> {
+      case Caller.AuthenticatedUser(String name, _, _) -> {
         User user = users.get(name);
         if (user == null) {
-          yield absent(name);
+          yield missingUserError(name);
         }
         yield hasRoot(user) ? null : EtcdError.PERMISSION_DENIED;
       }
@@ -186,7 +186,8 @@ public final class AuthState {
 
   /** Returns whether the caller has been granted the role. */
   boolean hasRole(Caller caller, String role) {
-    User user = caller instanceof Caller.Named(String name, _, _) ? users.get(name) : null;
+    User user =
+        caller instanceof Caller.AuthenticatedUser(String name, _, _) ? users.get(name) : null;
     return user != null && user.getRolesList().contains(role);
   }
 
@@ -217,7 +218,7 @@ public final class AuthState {
     switch (caller) {
       case Caller.Unnamed.INTERNAL -> {}
       case Caller.Unnamed.NOBODY -> throw EtcdError.USER_EMPTY.exception();
-      case Caller.Named(String name, long authRevision, _) -> {
+      case Caller.AuthenticatedUser(String name, long authRevision, _) -> {
         if (authRevision < revision) {
           throw EtcdError.AUTH_OLD_REVISION.exception();
         }

@@ -69,9 +69,9 @@ public final class AuthStore {
    * the password was changed, or the token has an older auth revision. Must be called on the
    * sequencer's thread.
    */
-  public void requireProof(Caller caller) {
+  public void requireValidToken(Caller caller) {
     working.requireRevision(caller);
-    if (caller instanceof Caller.Named(_, _, Caller.Proof.Token(ByteString digest))
+    if (caller instanceof Caller.AuthenticatedUser(_, _, Caller.Proof.Token(ByteString digest))
         && tokens.userOf(digest) == null) {
       throw EtcdError.INVALID_AUTH_TOKEN.exception();
     }

@@ -67,7 +67,7 @@ final class KeyIntervals {
    * has no keys; as in etcd, it is considered covered if its start key is covered.
    */
   boolean covers(KeyRange range) {
-    Interval at = lastFrom(range.from());
+    Interval at = lastStartingAtOrBefore(range.from());
     if (at == null) {
       return false;
     }
@@ -81,7 +81,7 @@ final class KeyIntervals {
   }
 
   /** Finds the last interval that starts at or before the key. */
-  private @Nullable Interval lastFrom(byte[] key) {
+  private @Nullable Interval lastStartingAtOrBefore(byte[] key) {
     int low = 0;
     int high = intervals.size();
     while (low < high) {

@@ -61,7 +61,7 @@ final class RoleAdmin {
     if (store.working().role(request.getName()) != null) {
       throw EtcdError.ROLE_EXISTS.exception();
     }
-    store.put(Role.newBuilder().setName(AuthAdmin.storable(request.getName())).build(), rows);
+    store.put(Role.newBuilder().setName(AuthAdmin.encodeName(request.getName())).build(), rows);
     store.advanceRevision(rows);
     return AuthRoleAddResponse.newBuilder().setHeader(header).build();
   }

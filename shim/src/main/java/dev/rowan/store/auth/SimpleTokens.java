@@ -46,7 +46,7 @@ public final class SimpleTokens {
   static final int TOKENS_MAX = 1_000_000;
 
   private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
-  private static final int LETTERS_OF_TOKEN = 16;
+  private static final int PREFIX_LENGTH = 16;
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private final long ttlNanos;
@@ -70,32 +70,32 @@ public final class SimpleTokens {
   private static final class Token {
     private final String user;
     private final AtomicLong writtenNanos;
-    private volatile long endNanos;
+    private volatile long expiryNanos;
 
-    Token(String user, long now, long endNanos) {
+    Token(String user, long now, long expiryNanos) {
       this.user = user;
       this.writtenNanos = new AtomicLong(now);
-      this.endNanos = endNanos;
+      this.expiryNanos = expiryNanos;
     }
 
     /**
      * Extends the token's lifetime. If two threads race, either expiry time is acceptable, because
      * they are only nanoseconds apart.
      */
-    void endNotBefore(long nanos) {
-      if (nanos - endNanos > 0) {
-        endNanos = nanos;
+    void extendUntil(long nanos) {
+      if (nanos - expiryNanos > 0) {
+        expiryNanos = nanos;
       }
     }
   }
 
   /** Generates the random letters of a new token. */
-  public static String letters() {
-    StringBuilder letters = new StringBuilder(LETTERS_OF_TOKEN);
-    for (int i = 0; i < LETTERS_OF_TOKEN; i++) {
-      letters.append(LETTERS.charAt(RANDOM.nextInt(LETTERS.length())));
+  public static String randomPrefix() {
+    StringBuilder randomPrefix = new StringBuilder(PREFIX_LENGTH);
+    for (int i = 0; i < PREFIX_LENGTH; i++) {
+      randomPrefix.append(LETTERS.charAt(RANDOM.nextInt(LETTERS.length())));
     }
-    return letters.toString();
+    return randomPrefix.toString();
   }
 
   /** Returns the log position encoded in a token's suffix, or -1 if the string isn't a token. */
@@ -136,10 +136,10 @@ public final class SimpleTokens {
   public @Nullable String use(ByteString digest) {
     Token token = tokens.get(digest);
     long now = nanoTime.getAsLong();
-    if (token == null || token.endNanos - now <= 0) {
+    if (token == null || token.expiryNanos - now <= 0) {
       return null;
     }
-    token.endNotBefore(now + ttlNanos);
+    token.extendUntil(now + ttlNanos);
     return token.user;
   }
 
@@ -157,7 +157,7 @@ public final class SimpleTokens {
     if (now - written <= ttlNanos / 2 || !token.writtenNanos.compareAndSet(written, now)) {
       return false;
     }
-    token.endNotBefore(now + lastsNanos());
+    token.extendUntil(now + lifetimeNanos());
     return true;
   }
 
@@ -173,7 +173,7 @@ public final class SimpleTokens {
    * Returns how long a token remains valid after its row is written. Using the token on this
    * instance can extend that time.
    */
-  private long lastsNanos() {
+  private long lifetimeNanos() {
     return shared ? ttlNanos + ttlNanos / 2 : ttlNanos;
   }
 
@@ -189,7 +189,7 @@ public final class SimpleTokens {
    */
   void add(ByteString digest, String user) {
     long now = nanoTime.getAsLong();
-    Token before = tokens.put(digest, new Token(user, now, now + lastsNanos()));
+    Token before = tokens.put(digest, new Token(user, now, now + lifetimeNanos()));
     undo.push(() -> restore(digest, before));
   }
 
@@ -223,11 +223,11 @@ public final class SimpleTokens {
   }
 
   /** Returns the expired tokens. May be called from any thread. */
-  public List<ByteString> ended() {
+  public List<ByteString> expired() {
     List<ByteString> found = new ArrayList<>();
     long now = nanoTime.getAsLong();
     tokens.forEach((digest, token) -> {
-      if (token.endNanos - now <= 0) {
+      if (token.expiryNanos - now <= 0) {
         found.add(digest);
       }
     });

@@ -3,7 +3,7 @@ package dev.rowan.store.commit;
 import com.google.common.base.Stopwatch;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.store.request.FairQueue;
-import dev.rowan.store.request.Queued;
+import dev.rowan.store.request.QueuedWork;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +51,7 @@ final class Backlog {
   private static final long DELAY_STEP_NANOS = 100_000;
 
   /** The fraction of the previous batch's clients that the next batch waits for. */
-  private static final double AWAITED_SHARE = 0.9;
+  private static final double RETURNING_CLIENT_FRACTION = 0.9;
 
   /** The number of batches for which the delay is skipped after it has proved ineffective. */
   private static final int UNDELAYED_BATCHES = 32;
@@ -60,12 +60,12 @@ final class Backlog {
   private final Condition added = lock.newCondition();
 
   @GuardedBy("lock")
-  private final FairQueue<Queued> queue;
+  private final FairQueue<QueuedWork> queue;
 
   // These fields are used by the sequencer's thread.
-  private int wanted;
+  private int targetQueueSize;
   private long delayNanos;
-  private int undelayed;
+  private int undelayedBatchesLeft;
 
   Backlog(long bytesMax, boolean fair) {
     queue = new FairQueue<>(COMMANDS_MAX, bytesMax, fair);
@@ -84,7 +84,7 @@ final class Backlog {
    * Adds work to the queue. Returns the items evicted for lack of room, which don't necessarily
    * include the new item.
    */
-  List<Queued> offer(Queued queued) {
+  List<QueuedWork> offer(QueuedWork queued) {
     return locked(() -> {
       added.signal();
       return queue.offer(queued);
@@ -92,12 +92,12 @@ final class Backlog {
   }
 
   /** Removes work from the queue. Returns false if it has already been dequeued. */
-  boolean remove(Queued queued) {
+  boolean remove(QueuedWork queued) {
     return locked(() -> queue.removeIf(queued::equals));
   }
 
   /** Waits for work and dequeues it. Returns null if none arrives within the timeout. */
-  @Nullable Queued poll(Duration atMost) throws InterruptedException {
+  @Nullable QueuedWork poll(Duration atMost) throws InterruptedException {
     lock.lockInterruptibly();
     try {
       long leftNanos = atMost.toNanos();
@@ -111,7 +111,7 @@ final class Backlog {
   }
 
   /** Waits for work like {@link #poll}, but without a timeout. */
-  Queued take() throws InterruptedException {
+  QueuedWork take() throws InterruptedException {
     lock.lockInterruptibly();
     try {
       while (queue.size() == 0) {
@@ -128,15 +128,15 @@ final class Backlog {
    * batch.
    */
   void awaitMore() {
-    if (wanted == 0) {
+    if (targetQueueSize == 0) {
       return;
     }
     Stopwatch stopwatch = Stopwatch.createStarted();
-    while (size() < wanted && stopwatch.elapsed().toNanos() < delayNanos) {
+    while (size() < targetQueueSize && stopwatch.elapsed().toNanos() < delayNanos) {
       LockSupport.parkNanos(this, DELAY_STEP_NANOS);
     }
-    if (size() < wanted / 2) {
-      undelayed = UNDELAYED_BATCHES;
+    if (size() < targetQueueSize / 2) {
+      undelayedBatchesLeft = UNDELAYED_BATCHES;
     }
   }
 
@@ -145,12 +145,12 @@ final class Backlog {
    *
    * @param first the work that {@link #poll} returned, or null if there was none
    */
-  List<Queued> gather(@Nullable Queued first) {
+  List<QueuedWork> gather(@Nullable QueuedWork first) {
     return locked(() -> {
       long bytesMax = queue.isContended() ? CONTENDED_BATCH_BYTES_MAX : BatchCommit.BATCH_BYTES_MAX;
-      List<Queued> batch = new ArrayList<>();
+      List<QueuedWork> batch = new ArrayList<>();
       long gathered = 0;
-      Queued next = first == null ? queue.poll() : first;
+      QueuedWork next = first == null ? queue.poll() : first;
       while (next != null) {
         gathered += next.sizeBytes();
         if (!next.closed()) {
@@ -169,21 +169,24 @@ final class Backlog {
    */
   void committed(int commands, long nanos) {
     int waiting = size();
-    undelayed = Math.max(0, undelayed - 1);
-    wanted = waiting == 0 || undelayed > 0 ? 0 : waiting - 1 + (int) (commands * AWAITED_SHARE);
+    undelayedBatchesLeft = Math.max(0, undelayedBatchesLeft - 1);
+    targetQueueSize =
+        waiting == 0 || undelayedBatchesLeft > 0
+            ? 0
+            : waiting - 1 + (int) (commands * RETURNING_CLIENT_FRACTION);
     delayNanos = Math.min(DELAY_MAX.toNanos(), nanos / 2);
   }
 
   /** Returns how many additional commands a batch should wait for, or 0 if it shouldn't wait. */
-  int wanted() {
-    return wanted;
+  int targetQueueSize() {
+    return targetQueueSize;
   }
 
-  List<Queued> drain() {
+  List<QueuedWork> drain() {
     return locked(queue::drain);
   }
 
-  List<Queued> waiting() {
+  List<QueuedWork> waiting() {
     return locked(queue::toList);
   }
 

@@ -10,14 +10,14 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.apply.Applier;
-import dev.rowan.store.apply.FollowApplier;
+import dev.rowan.store.apply.MirrorApplier;
 import dev.rowan.store.apply.PendingBatch;
 import dev.rowan.store.apply.ResponseRows;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.failover.Failover;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
-import dev.rowan.store.model.Expiries;
+import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Forwarding;
@@ -65,7 +65,7 @@ final class BatchCommit {
   private final OutageLog outage;
   private final AtomicBoolean foundNoSpace = new AtomicBoolean();
   private volatile Forwarding forwarding = Forwarding.NONE;
-  private volatile Expiries expiries;
+  private volatile LeaseExpiries expiries;
   private volatile boolean stopping;
 
   /**
@@ -94,16 +94,16 @@ final class BatchCommit {
     this.hostClock = host.clock();
     this.clock = new CommitClock(hostClock::millis, hostClock::nanoTime);
     this.outage = new OutageLog("writes", hostClock::nanoTime);
-    this.expiries = Expiries.in(state.backupNotes());
+    this.expiries = LeaseExpiries.in(state.backupNotes());
   }
 
   /** Enables timestamps on batches, which the history requires. */
-  void storeTimes() {
+  void enableTimestamps() {
     clock.switchOn();
   }
 
   /** May be called from any thread. */
-  Expiries expiries() {
+  LeaseExpiries expiries() {
     return expiries;
   }
 
@@ -139,19 +139,19 @@ final class BatchCommit {
    * longer.
    */
   void commit(List<QueuedCommand<?>> batch) throws LogException, InterruptedException {
-    boolean overtaken = false;
+    boolean conflicted = false;
     boolean oneByOne = false;
     while (!batch.isEmpty()) {
       try {
         reader.recoverIfDue();
-        reader.readTurn();
-        if (overtaken) {
+        reader.readUnderWriteLock();
+        if (conflicted) {
           reader.sync(true);
-          overtaken = false;
+          conflicted = false;
         }
         attempt(batch, oneByOne);
       } catch (LogException.Conflict | LogException.Pruned e) {
-        overtaken = true;
+        conflicted = true;
         state.rollback();
         reader.noteContention();
         metrics.commitConflicted();
@@ -161,7 +161,7 @@ final class BatchCommit {
       } catch (LogException.Full e) {
         rejectForSpace(batch, e);
       } catch (LogException.Rejected e) {
-        oneByOne = searchRejected(batch, oneByOne, e);
+        oneByOne = isolateRejectedCommand(batch, oneByOne, e);
       } catch (LogException.Unavailable | LogException.UnknownOutcome e) {
         awaitLog(batch, e);
       }
@@ -174,9 +174,9 @@ final class BatchCommit {
    */
   private void rejectForSpace(List<QueuedCommand<?>> batch, LogException.Full e) {
     state.rollback();
-    noSpace(e);
-    if (!reject(batch, command -> !Command.repeatable(command))
-        && !reject(batch, Command::renews)) {
+    recordNoSpace(e);
+    if (!reject(batch, command -> !Command.isIdempotent(command))
+        && !reject(batch, Command::isRenewal)) {
       reject(batch, command -> true);
     }
   }
@@ -186,7 +186,7 @@ final class BatchCommit {
     return foundNoSpace.getAndSet(false);
   }
 
-  private void noSpace(LogException.Full e) {
+  private void recordNoSpace(LogException.Full e) {
     foundNoSpace.set(true);
     failingSinceNanos = null;
     grace.failed();
@@ -208,7 +208,7 @@ final class BatchCommit {
    * @param oneByOne whether the batch's first command was attempted on its own
    * @return whether to attempt the commands one at a time until the offending command is found
    */
-  private boolean searchRejected(
+  private boolean isolateRejectedCommand(
       List<QueuedCommand<?>> batch, boolean oneByOne, LogException.Rejected e) {
     state.rollback();
     if (!oneByOne && batch.size() > 1) {
@@ -225,7 +225,7 @@ final class BatchCommit {
    */
   private void awaitLog(List<QueuedCommand<?>> batch, LogException e) throws InterruptedException {
     state.rollback();
-    forwarding.takeBack(batch);
+    forwarding.forwardUnappended(batch);
     if (!batch.isEmpty()) {
       pauseAfter(e);
       batch.removeIf(QueuedCommand::closed);
@@ -248,7 +248,7 @@ final class BatchCommit {
         return;
       }
       List<QueuedCommand<?>> applied = batch.subList(0, responses.size());
-      Expiries expired = expiries.plus(applier.expiries());
+      LeaseExpiries expired = expiries.plus(applier.expiries());
       if (!expired.equals(expiries) && !state.backupNotes().isEmpty()) {
         // Persist the range of lease expiries, so that the backup can tell them from client writes
         // even after a crash.
@@ -299,7 +299,7 @@ final class BatchCommit {
             queued,
             e.temporary() ? EtcdError.TOO_MANY_REQUESTS : EtcdError.REQUEST_TOO_LARGE);
         return null;
-      } catch (FollowApplier.Mismatch e) {
+      } catch (MirrorApplier.Mismatch e) {
         log.atError()
             .addKeyValue("error", e.getMessage())
             .log("the mirror differs from its source");
@@ -337,7 +337,7 @@ final class BatchCommit {
     Batch batch = pending.batch(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE), time);
     Stopwatch stopwatch = Stopwatch.createStarted();
     boolean published = appendUntilKnown(batch, applied);
-    outage.over();
+    outage.succeeded();
     failingSinceNanos = null;
     grace.committed();
     metrics.committed(stopwatch.elapsed().toNanos(), applied.size(), batch.rows().size());
@@ -463,7 +463,7 @@ final class BatchCommit {
         return;
       }
     }
-    proveCurrent(applied);
+    requireCurrentView(applied);
     state.meta().commit();
   }
 
@@ -477,7 +477,7 @@ final class BatchCommit {
       append(pending, applied);
       return true;
     } catch (LogException.Full e) {
-      noSpace(e);
+      recordNoSpace(e);
       return false;
     }
   }
@@ -495,7 +495,7 @@ final class BatchCommit {
    * Checks that this instance's view is current, because the responses for a batch without changes
    * are computed from that view.
    */
-  private void proveCurrent(List<QueuedCommand<?>> batch) throws LogException {
+  private void requireCurrentView(List<QueuedCommand<?>> batch) throws LogException {
     boolean answersClients =
         batch.stream().anyMatch(queued -> !(queued.command() instanceof Command.ExpireLeases));
     if (answersClients && reader.isOutdated()) {

@@ -23,7 +23,7 @@ public final class LeaseExpiry {
   private final Consumer<Command<?>> submit;
 
   /** The last term in which this member was the leader. */
-  private long ledTerm = -1;
+  private long lastLeaderTerm = -1;
 
   /**
    * Creates the lease expiry task for one instance.
@@ -47,7 +47,7 @@ public final class LeaseExpiry {
    *     sequencer
    */
   public void expire(boolean leases) {
-    boolean leads = leadership.leads();
+    boolean leads = leadership.isLeader();
     if (electedTerm == null) {
       Duration overdue = leads ? Duration.ZERO : FOLLOWER_DELAY;
       if (leases) {
@@ -55,8 +55,8 @@ public final class LeaseExpiry {
       }
     } else if (leads) {
       long term = electedTerm.getAsLong();
-      boolean newLeader = term != ledTerm;
-      ledTerm = term;
+      boolean newLeader = term != lastLeaderTerm;
+      lastLeaderTerm = term;
       if (leases || newLeader) {
         submit.accept(new Command.ExpireLeases(LEASES_MAX, Duration.ZERO, newLeader));
       }

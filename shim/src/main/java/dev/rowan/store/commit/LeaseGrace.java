@@ -27,13 +27,13 @@ final class LeaseGrace {
   private final LongSupplier nanoTime;
 
   /** When the current round of work started. */
-  private long workNanos;
+  private long workStartNanos;
 
   /** When the current outage started, or 0 if there is none. */
-  private long outageNanos;
+  private long outageStartNanos;
 
   /** When the oldest unanswered query for the head was sent, or 0 if the log has responded. */
-  private volatile long silentSinceNanos;
+  private volatile long unresponsiveSinceNanos;
 
   /** The point in time up to which leases have been extended. */
   private long extendedUntilNanos;
@@ -41,13 +41,13 @@ final class LeaseGrace {
   LeaseGrace(Lessor leases, LongSupplier nanoTime) {
     this.leases = leases;
     this.nanoTime = nanoTime;
-    workNanos = nanoTime.getAsLong();
-    extendedUntilNanos = workNanos;
+    workStartNanos = nanoTime.getAsLong();
+    extendedUntilNanos = workStartNanos;
   }
 
   /** Records that the sequencer is starting a round of work. */
   void workBegins() {
-    workNanos = nanoTime.getAsLong();
+    workStartNanos = nanoTime.getAsLong();
   }
 
   void workEnds() {
@@ -59,20 +59,20 @@ final class LeaseGrace {
    * query doesn't count, because any response from the log ends that condition.
    */
   boolean inOutage() {
-    return outageNanos != 0;
+    return outageStartNanos != 0;
   }
 
   /** Records that an append failed. */
   void failed() {
-    beginOutage(workNanos);
+    beginOutage(workStartNanos);
   }
 
   /** Records that an append succeeded. */
   void committed() {
     extendLeases();
-    outageNanos = 0;
+    outageStartNanos = 0;
     headReceived();
-    workNanos = nanoTime.getAsLong();
+    workStartNanos = nanoTime.getAsLong();
   }
 
   /**
@@ -81,21 +81,21 @@ final class LeaseGrace {
    * first resets every lease to its full TTL.
    */
   void notAppending() {
-    outageNanos = 0;
+    outageStartNanos = 0;
   }
 
   /**
    * Records that a query for the head was sent. Call {@link #headReceived} when the log responds.
    */
   void headRequested() {
-    if (silentSinceNanos == 0) {
-      silentSinceNanos = nanoTime.getAsLong();
+    if (unresponsiveSinceNanos == 0) {
+      unresponsiveSinceNanos = nanoTime.getAsLong();
     }
   }
 
   /** Records that the log has responded or sent a notification. */
   void headReceived() {
-    silentSinceNanos = 0;
+    unresponsiveSinceNanos = 0;
   }
 
   /**
@@ -115,9 +115,9 @@ final class LeaseGrace {
   void extendLeases() {
     long now = nanoTime.getAsLong();
     noticeLongWork(now);
-    long silent = silentSinceNanos;
+    long silent = unresponsiveSinceNanos;
     boolean silence = silent != 0 && now - silent > STALLED.toNanos();
-    long since = outageNanos == 0 && silence ? silent : outageNanos;
+    long since = outageStartNanos == 0 && silence ? silent : outageStartNanos;
     if (since != 0) {
       leases.extendAll(now - later(since, extendedUntilNanos));
       extendedUntilNanos = now;
@@ -125,8 +125,8 @@ final class LeaseGrace {
   }
 
   private void noticeLongWork(long now) {
-    if (now - workNanos > STALLED.toNanos()) {
-      beginOutage(workNanos);
+    if (now - workStartNanos > STALLED.toNanos()) {
+      beginOutage(workStartNanos);
     }
   }
 
@@ -135,8 +135,8 @@ final class LeaseGrace {
   }
 
   private void beginOutage(long nanos) {
-    if (outageNanos == 0 || nanos - outageNanos < 0) {
-      outageNanos = nanos;
+    if (outageStartNanos == 0 || nanos - outageStartNanos < 0) {
+      outageStartNanos = nanos;
     }
   }
 }

@@ -49,8 +49,8 @@ public final class LogPoller implements AutoCloseable {
   private long foundNanos;
   private long notifiedNanos;
   private volatile long notified;
-  private final AtomicBoolean following = new AtomicBoolean();
-  private CompletableFuture<Long> polled = CompletableFuture.completedFuture(0L);
+  private final AtomicBoolean catchingUp = new AtomicBoolean();
+  private CompletableFuture<Long> pendingSync = CompletableFuture.completedFuture(0L);
   private volatile boolean stopping;
 
   /**
@@ -82,7 +82,7 @@ public final class LogPoller implements AutoCloseable {
           sequencer.grace().headReceived();
           notifiedNanos = clock.nanoTime();
           notified = position;
-          follow();
+          startCatchUp();
         }
       }
     } catch (InterruptedException e) {
@@ -108,8 +108,8 @@ public final class LogPoller implements AutoCloseable {
       if (position > index.view().position()) {
         // Queue at most one sync. Otherwise, syncs would pile up ahead of the writes during a long
         // recovery.
-        if (polled.isDone()) {
-          polled = sequencer.sync(position, true);
+        if (pendingSync.isDone()) {
+          pendingSync = sequencer.sync(position, true);
         }
         long now = clock.nanoTime();
         if (now - notifiedNanos > PAUSE_MAX.toNanos()) {
@@ -127,18 +127,18 @@ public final class LogPoller implements AutoCloseable {
    * another catch-up starts afterwards. Any database client can send a notification, so its
    * position is only a hint.
    */
-  private void follow() {
+  private void startCatchUp() {
     long position = notified;
-    if (position <= index.view().position() || !following.compareAndSet(false, true)) {
+    if (position <= index.view().position() || !catchingUp.compareAndSet(false, true)) {
       return;
     }
     var _ =
         sequencer
             .sync(position, false)
             .whenComplete((reached, rejection) -> {
-              following.set(false);
+              catchingUp.set(false);
               if (rejection == null && notified != position) {
-                follow();
+                startCatchUp();
               }
             });
   }

@@ -81,11 +81,11 @@ final class LogReader {
 
   /**
    * Acquires the write lock if other instances are also appending. Returns whether the caller must
-   * call {@link #endTurn}.
+   * call {@link #releaseWriteLock}.
    */
-  boolean takeTurn() {
+  boolean acquireWriteLock() {
     if (shared != null && host.clock().nanoTime() - contendedNanos <= CONTENDED.toNanos()) {
-      unread = shared.takeTurn(state.head(), SYNC_ROWS_MAX);
+      unread = shared.acquireWriteLock(state.head(), SYNC_ROWS_MAX);
     }
     return unread != null;
   }
@@ -93,7 +93,7 @@ final class LogReader {
   /**
    * Applies the changes that other instances appended before this instance acquired the write lock.
    */
-  void readTurn() throws LogException {
+  void readUnderWriteLock() throws LogException {
     CommitLog.Changes changes = unread;
     unread = null;
     if (changes != null && changes.head().position() != state.head().position()) {
@@ -102,9 +102,9 @@ final class LogReader {
     }
   }
 
-  void endTurn() {
+  void releaseWriteLock() {
     unread = null;
-    Objects.requireNonNull(shared).endTurn();
+    Objects.requireNonNull(shared).releaseWriteLock();
   }
 
   /**
@@ -125,7 +125,7 @@ final class LogReader {
       throw failure;
     }
     disrupted = true;
-    failover.require();
+    failover.requestRecovery();
   }
 
   /**
@@ -137,7 +137,7 @@ final class LogReader {
       return;
     }
     if (shared != null) {
-      endTurn();
+      releaseWriteLock();
     }
     // A switch in progress counts as ownership, because its final step may be among the lost
     // writes.
@@ -154,7 +154,7 @@ final class LogReader {
   }
 
   /** Fails if a shared log has lost writes. */
-  void checkContinues() throws LogException {
+  void checkNotRewound() throws LogException {
     if (shared != null) {
       sync(false);
     }
@@ -164,13 +164,13 @@ final class LogReader {
    * Reads and publishes the batches that other instances appended. If those batches have been
    * pruned, reloads the whole log instead.
    *
-   * @param certain whether the log is known to contain new batches. A recovery may have read them
-   *     in the meantime
+   * @param changesExpected whether the log is known to contain new batches. A recovery may have
+   *     read them in the meantime
    */
-  void sync(boolean certain) throws LogException {
+  void sync(boolean changesExpected) throws LogException {
     long before = state.head().position();
     catchUp();
-    if (certain && !disrupted && state.head().position() == before) {
+    if (changesExpected && !disrupted && state.head().position() == before) {
       throw new LogException.Corrupt("an expected row is missing from the log", null);
     }
   }
@@ -201,10 +201,10 @@ final class LogReader {
     if (failover != null) {
       failover.reloaded(read, metaRows);
     }
-    state.meta().replaceBy(metaRows);
+    state.meta().replaceWith(metaRows);
     StoreState.attach(loaded.index().view(), state.meta().leases());
     state.meta().commit();
-    state.replaceBy(loaded.index(), read);
+    state.replaceWith(loaded.index(), read);
     state.meta().auth().setBehind(false);
     unattached.clear();
     log.atInfo().addKeyValue("revision", read.revision()).log("reloaded the store from the log");

@@ -2,7 +2,7 @@ package dev.rowan.store.commit;
 
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.host.Host;
 import java.time.Duration;
@@ -119,13 +119,13 @@ public final class PruningRepair {
   private void attempt() throws LogException, InterruptedException {
     int changes = serverChanges.getAsInt();
     int reloads = state.reloads();
-    var rows = new ForgottenRows(state.index().view(), removal::keeps);
+    var rows = new UnindexedRows(state.index().view(), removal::keeps);
     if (state.head().compactRevision() > 0) {
       var _ = log.load(rows);
     }
     for (int done = 0; done < rows.size(); ) {
       int from = done;
-      int to = Math.min(rows.size(), from + LogUpkeep.PRUNE_ROWS_MAX);
+      int to = Math.min(rows.size(), from + LogMaintenance.PRUNE_ROWS_MAX);
       // Skip the removal if there has been another failover, because the rows may be live again.
       int removed =
           steps.run(() ->

@@ -3,12 +3,12 @@ package dev.rowan.store.commit;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.store.request.Command;
-import dev.rowan.store.request.Queued;
+import dev.rowan.store.request.QueuedWork;
 import dev.rowan.telemetry.tracing.CallTrace;
 import java.util.concurrent.CompletableFuture;
 
 /** A queued task that runs between two batches. */
-final class QueuedTask<R> extends Queued {
+final class QueuedTask<R> extends QueuedWork {
   private final Sequencer.Task<R> task;
   private final CompletableFuture<R> result = new CompletableFuture<>();
 
@@ -39,7 +39,7 @@ final class QueuedTask<R> extends Queued {
   }
 
   @Override
-  protected void answerError(EtcdException error) {
+  protected void respondWithError(EtcdException error) {
     result.completeExceptionally(error);
   }
 }

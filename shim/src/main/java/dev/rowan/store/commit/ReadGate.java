@@ -46,7 +46,7 @@ public final class ReadGate implements AutoCloseable {
    * The number of reads per query at which batching starts. The next query then waits for a
    * slightly larger group of reads.
    */
-  private static final int GATHER_FROM = 4;
+  private static final int GATHER_MIN_READS = 4;
 
   private final KeyIndex index;
   private final Sequencer sequencer;
@@ -59,7 +59,7 @@ public final class ReadGate implements AutoCloseable {
   private final Condition arrived = lock.newCondition();
   private List<WaitingRead> waiting = new ArrayList<>();
   private List<WaitingRead> serving = List.of();
-  private int wanted = 1;
+  private int targetReadCount = 1;
   private volatile boolean stopping;
 
   /**
@@ -94,7 +94,7 @@ public final class ReadGate implements AutoCloseable {
     try {
       if (!stopping) {
         waiting.add(read);
-        if (waiting.size() >= wanted) {
+        if (waiting.size() >= targetReadCount) {
           arrived.signal();
         }
       }
@@ -141,12 +141,12 @@ public final class ReadGate implements AutoCloseable {
       waiting.removeIf(WaitingRead::claimed);
       int shared = serving.size();
       serving = List.of();
-      wanted = 1;
+      targetReadCount = 1;
       while (waiting.isEmpty()) {
         arrived.await();
       }
-      if (shared >= GATHER_FROM) {
-        gather(shared + shared / GATHER_FROM);
+      if (shared >= GATHER_MIN_READS) {
+        gather(shared + shared / GATHER_MIN_READS);
       }
       serving = waiting;
       waiting = new ArrayList<>();
@@ -157,9 +157,9 @@ public final class ReadGate implements AutoCloseable {
   }
 
   private void gather(int reads) throws InterruptedException {
-    wanted = reads;
+    targetReadCount = reads;
     long left = GATHER_NANOS;
-    while (waiting.size() < wanted && left > 0) {
+    while (waiting.size() < targetReadCount && left > 0) {
       left = arrived.awaitNanos(left);
     }
   }
@@ -172,9 +172,9 @@ public final class ReadGate implements AutoCloseable {
   private void serve(List<WaitingRead> reads) throws InterruptedException {
     try {
       awaitPosition(sequencer.positionToReach());
-      sequencer.reads().over();
+      sequencer.readOutageLog().succeeded();
     } catch (LogException e) {
-      sequencer.reads().failed(e);
+      sequencer.readOutageLog().failed(e);
       retryLater(reads);
       return;
     } catch (ExecutionException | TimeoutException e) {
@@ -182,7 +182,7 @@ public final class ReadGate implements AutoCloseable {
       retryLater(reads);
       return;
     }
-    reads.stream().collect(groupingBy(WaitingRead::home)).forEach(this::runOnLoop);
+    reads.stream().collect(groupingBy(WaitingRead::eventLoop)).forEach(this::runOnLoop);
   }
 
   private void runOnLoop(Executor home, List<WaitingRead> reads) {

@@ -3,7 +3,7 @@ package dev.rowan.store.commit;
 import com.google.common.base.Stopwatch;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.store.apply.StoreState;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * between batches.
  */
 final class RowRemoval {
-  private final LogUpkeep revisionLog;
+  private final LogMaintenance revisionLog;
   private final StoreState state;
   private final Metrics metrics;
 
@@ -25,7 +25,7 @@ final class RowRemoval {
 
   private volatile Predicate<byte[]> keptKeys = _ -> false;
 
-  RowRemoval(LogUpkeep revisionLog, StoreState state, Metrics metrics) {
+  RowRemoval(LogMaintenance revisionLog, StoreState state, Metrics metrics) {
     this.revisionLog = revisionLog;
     this.state = state;
     this.metrics = metrics;
@@ -34,7 +34,7 @@ final class RowRemoval {
   /**
    * Sets the history that receives pruned rows, and the filter that selects which keys to retain.
    */
-  void keepIn(History kept, Predicate<byte[]> keys) {
+  void retainInHistory(History kept, Predicate<byte[]> keys) {
     history = kept;
     keptKeys = keys;
   }

@@ -18,15 +18,15 @@ import dev.rowan.store.host.Host;
 import dev.rowan.store.host.Threads;
 import dev.rowan.store.host.TimedCall;
 import dev.rowan.store.index.Garbage;
-import dev.rowan.store.model.Expiries;
+import dev.rowan.store.model.LeaseExpiries;
 import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Caller;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.CommandQueue;
 import dev.rowan.store.request.Forwarding;
-import dev.rowan.store.request.Postponed;
-import dev.rowan.store.request.Queued;
+import dev.rowan.store.request.PostponedCommands;
 import dev.rowan.store.request.QueuedCommand;
+import dev.rowan.store.request.QueuedWork;
 import dev.rowan.telemetry.logging.OutageLog;
 import dev.rowan.telemetry.metrics.Registrar;
 import dev.rowan.telemetry.tracing.CallTrace;
@@ -71,7 +71,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * How long shutdown waits for the database, which may be in the middle of rewriting gigabytes of
    * data.
    */
-  private static final Duration STOP_MAX = Duration.ofSeconds(1);
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
 
   private final RevisionLog revisionLog;
   private final StoreState state;
@@ -82,7 +82,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final RowRemoval removal;
   private final IntSupplier serverChanges;
   private final PruningRepair repair;
-  private final OutageLog reads;
+  private final OutageLog readOutageLog;
   private final Host host;
   private final long requestTimeoutNanos;
 
@@ -91,8 +91,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private final QueuedCommand.Sender.Local local;
   private final Thread thread;
   private final AtomicLong rounds = new AtomicLong();
-  private final ProgressWatch progress;
-  private volatile List<Queued> inFlight = List.of();
+  private final StallWatchdog progress;
+  private volatile List<QueuedWork> inFlight = List.of();
   private volatile boolean stopping;
   private volatile Forwarding forwarding = Forwarding.NONE;
 
@@ -141,17 +141,17 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     this.repair =
         new PruningRepair(revisionLog, state, removal, serverChanges, this::repairStep, host);
     this.host = host;
-    this.reads = new OutageLog("reads", host.clock()::nanoTime);
+    this.readOutageLog = new OutageLog("reads", host.clock()::nanoTime);
     this.requestTimeoutNanos = requestTimeout.toNanos();
     this.fair = quota != null;
     this.backlog = new Backlog(host.memory().queueBytes(), fair);
     this.local =
         new QueuedCommand.Sender.Local(
-            new Postponed(host.memory().queueBytes(), requestTimeout, host.clock()),
+            new PostponedCommands(host.memory().queueBytes(), requestTimeout, host.clock()),
             quota == null ? _ -> {} : quota::noteRefusal);
     this.thread = host.named("rowan-sequencer", this::run);
     this.progress =
-        new ProgressWatch(
+        new StallWatchdog(
             host.clock(),
             requestTimeout,
             rounds::get,
@@ -161,9 +161,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
 
   /** Starts the periodic checks that {@link #isStalled} relies on. */
   public void watchProgress(Threads threads) {
-    threads.every(ProgressWatch.PERIOD, progress::check);
+    threads.every(StallWatchdog.PERIOD, progress::check);
     if (!(revisionLog instanceof SharedLog)) {
-      threads.every(ProgressWatch.PERIOD, this::probeFailingFile);
+      threads.every(StallWatchdog.PERIOD, this::probeFailingFile);
     }
   }
 
@@ -205,9 +205,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * Retains pruned rows in the history, and enables timestamps on batches. Must be called before
    * the sequencer starts.
    */
-  public void keepIn(History history, Predicate<byte[]> keys) {
-    removal.keepIn(history, keys);
-    commits.storeTimes();
+  public void retainInHistory(History history, Predicate<byte[]> keys) {
+    removal.retainInHistory(history, keys);
+    commits.enableTimestamps();
   }
 
   /** Registers the metrics for queued requests. Called once. */
@@ -218,7 +218,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     register.gauge(
         "Requests waiting for the sequencer. On a follower, includes requests waiting for the"
             + " leader.",
-        () -> backlog.size() + forwarding.waiting(),
+        () -> backlog.size() + forwarding.pendingCount(),
         "etcd_server_proposals_pending");
   }
 
@@ -266,13 +266,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   private void route(QueuedCommand<?> queued) {
-    if (stopping || !forwarding.take(queued)) {
+    if (stopping || !forwarding.tryForward(queued)) {
       queue(queued);
     }
   }
 
   @Override
-  public <R> void submitHere(
+  public <R> void submitLocally(
       Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost) {
     long deadlineNanos = host.clock().nanoTime() + atMost.toNanos();
     queue(
@@ -290,13 +290,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     offer(queued);
   }
 
-  private void offer(Queued queued) {
+  private void offer(QueuedWork queued) {
     if (stopping) {
       queued.fail(EtcdError.STOPPED.exception());
       return;
     }
     queued.trace().enter(CallTrace.Stage.WAIT_FOR_BATCH);
-    for (Queued rejected : backlog.offer(queued)) {
+    for (QueuedWork rejected : backlog.offer(queued)) {
       rejected.fail(EtcdError.TOO_MANY_REQUESTS.exception());
     }
     if (stopping && backlog.remove(queued)) {
@@ -342,7 +342,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    *
    * @throws EtcdException if the sequencer could not run the step
    */
-  public <R> R runUpkeep(Task<R> step, Duration atMost) throws LogException, InterruptedException {
+  public <R> R runMaintenance(Task<R> step, Duration atMost)
+      throws LogException, InterruptedException {
     return revisionLog instanceof SharedLog ? step.run() : runAndAwait(step, atMost);
   }
 
@@ -370,9 +371,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     }
   }
 
-  /** Calls {@link #runUpkeep(Task, Duration)} with the request timeout. */
-  public <R> R runUpkeep(Task<R> step) throws LogException, InterruptedException {
-    return runUpkeep(step, Duration.ofNanos(requestTimeoutNanos));
+  /** Calls {@link #runMaintenance(Task, Duration)} with the request timeout. */
+  public <R> R runMaintenance(Task<R> step) throws LogException, InterruptedException {
+    return runMaintenance(step, Duration.ofNanos(requestTimeoutNanos));
   }
 
   /** Calls {@link #runBetweenBatches(Task, Duration)} with the request timeout. */
@@ -393,9 +394,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
           if (state.head().position() < position) {
             try {
               reader.sync(certain);
-              reads.over();
+              readOutageLog.succeeded();
             } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
-              reads.failed(e);
+              readOutageLog.failed(e);
               throw e;
             }
           }
@@ -418,7 +419,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return runBetweenBatches(() -> {
       try {
         // If the database was restored from a backup, the garbage rows may be live again.
-        reader.checkContinues();
+        reader.checkNotRewound();
         return reloads != reloads() || repair.isDue()
             ? Pruned.OUTDATED
             : removal.prune(garbage, from, to, compactRevision);
@@ -432,7 +433,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   private int repairStep(Task<Integer> step) throws InterruptedException {
     return runAndAwait(
         () -> {
-          reader.checkContinues();
+          reader.checkNotRewound();
           return step.run();
         },
         Duration.ofNanos(requestTimeoutNanos));
@@ -467,7 +468,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     try {
       long position = LogPoller.positionToReach(head(), revisionLog.head());
       if (failover != null && position != Long.MAX_VALUE) {
-        failover.answered();
+        failover.recordResponse();
       }
       return position;
     } catch (LogException.ServerChanged e) {
@@ -485,8 +486,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /** Returns the logger for database outages that affect reads. */
-  OutageLog reads() {
-    return reads;
+  OutageLog readOutageLog() {
+    return readOutageLog;
   }
 
   LeaseGrace grace() {
@@ -498,7 +499,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return state.head();
   }
 
-  public Expiries expiries() {
+  public LeaseExpiries expiries() {
     return commits.expiries();
   }
 
@@ -531,13 +532,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     try {
       while (!stopping) {
         repair.startIfDue();
-        Queued first = awaitWork();
+        QueuedWork first = awaitWork();
         grace.workBegins();
         backlog.awaitMore();
         workInTurn(backlog.gather(first));
         grace.workEnds();
         rounds.incrementAndGet();
-        if (!forwarding.appendsHere()) {
+        if (!forwarding.appendsLocally()) {
           grace.notAppending();
         }
         forwarding.published(state.head().position());
@@ -551,7 +552,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     } finally {
       stopping = true;
       forwarding.close();
-      for (List<Queued> left : List.of(inFlight, backlog.drain())) {
+      for (List<QueuedWork> left : List.of(inFlight, backlog.drain())) {
         left.forEach(queued -> queued.fail(EtcdError.STOPPED.exception()));
       }
       QueuedCommand.failAll(local.postponed().take(), EtcdError.STOPPED);
@@ -562,13 +563,13 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * Waits for work, letting the log run its maintenance while the sequencer is idle. Once
    * maintenance is complete, only new work wakes the thread.
    */
-  private Queued awaitWork() throws LogException, InterruptedException {
+  private QueuedWork awaitWork() throws LogException, InterruptedException {
     do {
-      Queued first = backlog.poll(IDLE_AFTER);
+      QueuedWork first = backlog.poll(IDLE_AFTER);
       if (first != null) {
         return first;
       }
-    } while (doUpkeep() && !stopping);
+    } while (doMaintenance() && !stopping);
     if (stopping) {
       // The log may have consumed the interrupt.
       throw new InterruptedException();
@@ -577,7 +578,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /** Runs one step of the log's maintenance, and returns whether more remains. */
-  private boolean doUpkeep() throws LogException {
+  private boolean doMaintenance() throws LogException {
     try {
       return revisionLog.idle();
     } catch (LogException.Unavailable | LogException.Full e) {
@@ -590,31 +591,31 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
    * Processes the work, first acquiring the write lock if other instances are also writing.
    * Commands that arrive while it waits for the lock join the batch.
    */
-  private void workInTurn(List<Queued> gathered) throws LogException, InterruptedException {
+  private void workInTurn(List<QueuedWork> gathered) throws LogException, InterruptedException {
     inFlight = gathered;
-    if (gathered.stream().noneMatch(Sequencer::mayAppend) || !reader.takeTurn()) {
+    if (gathered.stream().noneMatch(Sequencer::mayAppend) || !reader.acquireWriteLock()) {
       work(gathered);
       return;
     }
     try {
-      List<Queued> all = new ArrayList<>(gathered);
+      List<QueuedWork> all = new ArrayList<>(gathered);
       all.addAll(backlog.gather(null));
       work(all);
     } finally {
-      reader.endTurn();
+      reader.releaseWriteLock();
     }
   }
 
-  private static boolean mayAppend(Queued queued) {
+  private static boolean mayAppend(QueuedWork queued) {
     return queued instanceof QueuedCommand<?> waiting
         && !(waiting.command() instanceof Command.ExpireLeases);
   }
 
   /** Commits the commands, then runs the tasks. */
-  private void work(List<Queued> gathered) throws LogException, InterruptedException {
+  private void work(List<QueuedWork> gathered) throws LogException, InterruptedException {
     List<QueuedCommand<?>> batch = new ArrayList<>(gathered.size());
     List<QueuedTask<?>> tasks = new ArrayList<>();
-    for (Queued queued : gathered) {
+    for (QueuedWork queued : gathered) {
       if (queued instanceof QueuedCommand<?> command) {
         batch.add(command);
       } else {
@@ -657,7 +658,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     try {
       reader.recoverIfDue();
     } catch (LogException.Full | LogException.Unavailable | LogException.UnknownOutcome e) {
-      reads.failed(e);
+      readOutageLog.failed(e);
       noteFailure(e);
       grace.failed();
       throw e;
@@ -677,7 +678,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     forwarding.close();
     thread.interrupt();
     try {
-      thread.join(STOP_MAX.toMillis());
+      thread.join(SHUTDOWN_TIMEOUT.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

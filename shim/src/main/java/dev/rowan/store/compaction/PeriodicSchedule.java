@@ -23,8 +23,8 @@ final class PeriodicSchedule implements Schedule {
 
   private final Duration step;
   private final long intervalNanos;
-  private final int notesMax;
-  private final Deque<Long> notes = new ArrayDeque<>();
+  private final int samplesMax;
+  private final Deque<Long> samples = new ArrayDeque<>();
 
   /**
    * The time from the last compaction to the next. Before the first compaction, this is the whole
@@ -45,10 +45,10 @@ final class PeriodicSchedule implements Schedule {
     Duration interval = period.compareTo(INTERVAL_MAX) < 0 ? period : INTERVAL_MAX;
     this.step = interval.dividedBy(STEPS);
     this.intervalNanos = interval.toNanos();
-    this.notesMax = Math.toIntExact(period.dividedBy(step)) + 1;
+    this.samplesMax = Math.toIntExact(period.dividedBy(step)) + 1;
     this.waitNanos = period.toNanos();
     this.compactedNanos = nanos;
-    notes.add(revision);
+    samples.add(revision);
   }
 
   @Override
@@ -58,10 +58,10 @@ final class PeriodicSchedule implements Schedule {
 
   @Override
   public long dueRevision(long revision, long nanos) {
-    long oldest = notes.getFirst();
-    notes.addLast(revision);
-    if (notes.size() > notesMax) {
-      notes.removeFirst();
+    long oldest = samples.getFirst();
+    samples.addLast(revision);
+    if (samples.size() > samplesMax) {
+      samples.removeFirst();
     }
     if (nanos - compactedNanos < waitNanos || oldest == compactedRevision) {
       return NONE;

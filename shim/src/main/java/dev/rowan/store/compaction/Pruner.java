@@ -5,7 +5,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.base.etcd.Replies;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.index.Garbage;
 import dev.rowan.store.index.KeyIndex;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * between. It resumes after a restart, because the index still lists the remaining rows.
  *
  * <p>The pruner's thread finds the rows for each step, and the sequencer deletes them. The {@link
- * Pace} determines the pauses between steps.
+ * PruningPace} determines the pauses between steps.
  */
 public final class Pruner {
   private static final Logger log = LoggerFactory.getLogger(Pruner.class);
@@ -41,19 +41,19 @@ public final class Pruner {
    * The maximum number of rows to collect at a time. Their IDs occupy 8 MB, and are sorted in
    * database order.
    */
-  private static final int FOUND_MAX = 1_000_000;
+  private static final int COLLECTED_ROWS_MAX = 1_000_000;
 
   /**
    * The maximum number of rows to collect at a time when history is enabled, because each row then
    * needs four times as much memory.
    */
-  private static final int FOUND_KEPT_MAX = FOUND_MAX / 4;
+  private static final int COLLECTED_ROWS_WITH_HISTORY_MAX = COLLECTED_ROWS_MAX / 4;
 
   /**
    * The maximum number of keys to drop from the index in one step after their rows have been moved.
    * This takes about 3 ms.
    */
-  private static final int FORGOTTEN_MAX = 5_000;
+  private static final int DROPPED_KEYS_MAX = 5_000;
 
   /** Pause before a failed step is retried. */
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -65,7 +65,7 @@ public final class Pruner {
   private final Sequencer sequencer;
   private final ScheduledExecutorService thread;
   private final StepSize size;
-  private final Pace pace;
+  private final PruningPace pace;
   private final Delay delay;
   private final LongSupplier prunableTo;
   private final @Nullable Predicate<byte[]> kept;
@@ -80,7 +80,7 @@ public final class Pruner {
   private long pruningTo = -1;
 
   /** The compact revision of the most recently started run. */
-  private long begunTo = -1;
+  private long startedTo = -1;
 
   /** The sequencer's reload count, read just before the current garbage was collected. */
   private volatile int reloads;
@@ -109,14 +109,14 @@ public final class Pruner {
       Sequencer sequencer,
       ScheduledExecutorService thread,
       int rowsMax,
-      Pace pace,
+      PruningPace pace,
       Delay delay,
       LongSupplier prunableTo,
       @Nullable Predicate<byte[]> kept) {
     this.index = index;
     this.sequencer = sequencer;
     this.thread = thread;
-    this.size = new StepSize(Math.min(rowsMax, LogUpkeep.PRUNE_ROWS_MAX));
+    this.size = new StepSize(Math.min(rowsMax, LogMaintenance.PRUNE_ROWS_MAX));
     this.pace = pace;
     this.delay = delay;
     this.prunableTo = prunableTo;
@@ -132,7 +132,7 @@ public final class Pruner {
     if (pruningTo < 0 && to > prunedTo) {
       pruningTo = to;
       long target = to;
-      schedule(() -> begin(target), delay.of(isAwaited()));
+      schedule(() -> begin(target), delay.of(hasWaitingClients()));
     }
   }
 
@@ -141,8 +141,8 @@ public final class Pruner {
    * with later runs, and the index would then drop rows that are still stored.
    */
   private synchronized void begin(long to) {
-    if (to > begunTo) {
-      begunTo = to;
+    if (to > startedTo) {
+      startedTo = to;
       schedule(() -> pruneAfter(null), Duration.ZERO);
     }
   }
@@ -229,7 +229,7 @@ public final class Pruner {
             && isHeld()
             && revision < index.view().compactRevision()) {
           urgent = true;
-          endAfter(URGENT_MAX);
+          expireAfter(URGENT_MAX);
           whenUrgent.run();
         }
       }
@@ -237,13 +237,13 @@ public final class Pruner {
 
     private void renew() {
       urgent = false;
-      endAfter(atMost);
+      expireAfter(atMost);
       if (!waiting.isEmpty()) {
         shorten();
       }
     }
 
-    private void endAfter(Duration time) {
+    private void expireAfter(Duration time) {
       cancelTimeout();
       try {
         timeout = thread.schedule(this::timeOut, time.toNanos(), TimeUnit.NANOSECONDS);
@@ -296,7 +296,7 @@ public final class Pruner {
 
   /** Prunes the keys that follow the given key, or all keys if it is null. */
   private void pruneAfter(byte @Nullable [] after) {
-    int most = kept == null ? FOUND_MAX : FOUND_KEPT_MAX;
+    int most = kept == null ? COLLECTED_ROWS_MAX : COLLECTED_ROWS_WITH_HISTORY_MAX;
     reloads = sequencer.reloads();
     Garbage garbage = index.view().garbage(pruningTo(), after, most, kept);
     if (garbage.keys().length == 0) {
@@ -315,7 +315,7 @@ public final class Pruner {
    */
   private void prepare(Garbage garbage, int from, long dueNanos) {
     int rows = garbage.ids().length;
-    int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : FORGOTTEN_MAX));
+    int to = Math.min(garbage.units(), from + (from < rows ? size.rows() : DROPPED_KEYS_MAX));
     if (pace.hasWriters()) {
       try {
         sequencer.readAhead(garbage.ids(from, to));
@@ -346,9 +346,9 @@ public final class Pruner {
   private void continueAfter(Garbage garbage, int from, Sequencer.Pruned pruned) {
     byte[] next = garbage.next();
     int removed = Math.max(0, Math.min(pruned.to(), garbage.ids().length) - from);
-    size.took(removed, pruned.took());
+    size.recordStep(removed, pruned.took());
     boolean behind = prunableTo.getAsLong() > pruningTo();
-    Duration pause = pace.pauseAfter(removed, pruned.took(), behind || isAwaited());
+    Duration pause = pace.pauseAfter(removed, pruned.took(), behind || hasWaitingClients());
     if (pruned.to() < garbage.units()) {
       long dueNanos = sequencer.clock().nanoTime() + pause.toNanos();
       schedule(() -> prepare(garbage, pruned.to(), dueNanos), Duration.ZERO);
@@ -359,7 +359,7 @@ public final class Pruner {
     }
   }
 
-  private synchronized boolean isAwaited() {
+  private synchronized boolean hasWaitingClients() {
     return !waiting.isEmpty();
   }
 
@@ -374,7 +374,7 @@ public final class Pruner {
       pruningTo = -1;
       waiting.removeIf(w -> w.compactRevision <= prunedTo && done.add(w));
     }
-    done.forEach(Pruner::answer);
+    done.forEach(Pruner::respond);
     compacted();
   }
 
@@ -382,7 +382,7 @@ public final class Pruner {
    * Responds to a waiting client. An exception must not propagate to the step, because retrying the
    * step would start a second run.
    */
-  private static void answer(Waiting client) {
+  private static void respond(Waiting client) {
     try {
       client.done.run();
     } catch (RuntimeException e) {
@@ -393,7 +393,7 @@ public final class Pruner {
   /** Delays the reply to a compaction until all its garbage is deleted (KV-61). */
   public <R> StreamObserver<R> afterPruning(StreamObserver<R> reply) {
     return Replies.of(
-        response -> whenPruned(() -> Replies.answer(reply, response)),
+        response -> whenPruned(() -> Replies.respond(reply, response)),
         t -> {
           if (t instanceof EtcdException rejection && rejection.error() == EtcdError.COMPACTED) {
             whenPruned(() -> reply.onError(t));
@@ -414,7 +414,7 @@ public final class Pruner {
         waiting.add(new Waiting(compactRevision, done));
         holds.forEach(Hold::shorten);
         long scheduledTo = pruningTo;
-        if (scheduledTo > begunTo) {
+        if (scheduledTo > startedTo) {
           schedule(() -> begin(scheduledTo), delay.of(true));
         }
         compacted();

@@ -48,7 +48,7 @@ final class StepSize {
    *
    * @param removed the number of rows that the step removed. A step that removed none is ignored
    */
-  void took(int removed, Duration time) {
+  void recordStep(int removed, Duration time) {
     if (removed > 0) {
       long nanos = Math.max(1, time.toNanos());
       shortestNanos = Math.min(shortestNanos, nanos);

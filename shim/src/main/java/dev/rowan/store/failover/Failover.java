@@ -1,6 +1,5 @@
 package dev.rowan.store.failover;
 
-import dev.rowan.store.host.Clock;
 import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
@@ -8,13 +7,14 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.Outages;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.Primary;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.dialects.failover.RewindableLog.Inspected;
-import dev.rowan.dialects.failover.Span;
 import dev.rowan.dialects.failover.Timeline;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.FailoverConfig;
 import dev.rowan.store.model.KnownState;
 import dev.rowan.store.model.RevisionSkip;
@@ -42,7 +42,7 @@ public final class Failover {
    * The age at which the stored timestamp is refreshed. A stale timestamp is harmless, because it
    * only increases the number of skipped revisions.
    */
-  private static final Duration TIME_PERIOD = Duration.ofMinutes(10);
+  private static final Duration TIMESTAMP_REFRESH_PERIOD = Duration.ofMinutes(10);
 
   /** The maximum number of keys listed in the log message about lost writes. */
   private static final int LOGGED_KEYS = 20;
@@ -83,7 +83,7 @@ public final class Failover {
   private boolean due = true;
 
   /** When the server last responded. Accessed from any thread. */
-  private volatile long contactNanos;
+  private volatile long lastResponseNanos;
 
   private volatile Runnable recovered = () -> {};
   private volatile boolean missing;
@@ -118,7 +118,7 @@ public final class Failover {
     this.log = log;
     this.config = config;
     this.peers = peers;
-    contactNanos = config.clock().nanoTime();
+    lastResponseNanos = config.clock().nanoTime();
     this.keepsHistory = keepsHistory;
     buffer = isShared() && config.replays() ? new ReplayBuffer(bufferBytes, config.gapMax()) : null;
     Inspected state = log.inspect();
@@ -158,7 +158,8 @@ public final class Failover {
     long number =
         Math.max(rows.epochNumber(), recorded == null ? 0 : recorded.epoch()) + BUMPED_EPOCHS;
     Epoch epoch = log instanceof FailoverLog ? new Epoch(number, state.primary().timeline()) : null;
-    return Recovery.skip(log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch, Clock.SYSTEM.millis());
+    return Recovery.skip(
+        log, state, newest + amount, RevisionSkip.Cause.COMMAND, epoch, Clock.SYSTEM.millis());
   }
 
   /**
@@ -206,7 +207,7 @@ public final class Failover {
       }
     }
     long millis = config.clock().millis();
-    if (Math.abs(millis - rows.timeMillis()) > TIME_PERIOD.toMillis()) {
+    if (Math.abs(millis - rows.timeMillis()) > TIMESTAMP_REFRESH_PERIOD.toMillis()) {
       added.add(FailoverRows.time(millis));
     }
     return added;
@@ -221,7 +222,7 @@ public final class Failover {
   public void appended(Head before, Batch batch) {
     apply(batch.meta());
     if (buffer != null) {
-      buffer.add(Span.of(before, batch), contactNanos, config.clock().millis());
+      buffer.add(BatchRange.of(before, batch), lastResponseNanos, config.clock().millis());
     }
   }
 
@@ -229,7 +230,7 @@ public final class Failover {
   public void read(Head before, CommitLog.Changes page) {
     apply(page.meta());
     if (buffer != null) {
-      buffer.add(before, page, contactNanos, config.clock().millis());
+      buffer.add(before, page, lastResponseNanos, config.clock().millis());
     }
   }
 
@@ -239,7 +240,7 @@ public final class Failover {
       rows = changed;
       epoch = changed.epochNumber();
     }
-    answered();
+    recordResponse();
   }
 
   /** Records that the whole log was reloaded. */
@@ -251,8 +252,8 @@ public final class Failover {
   }
 
   /** Records a response from the current database server. May be called from any thread. */
-  public void answered() {
-    contactNanos = config.clock().nanoTime();
+  public void recordResponse() {
+    lastResponseNanos = config.clock().nanoTime();
     setMissing(false);
   }
 
@@ -260,7 +261,7 @@ public final class Failover {
   public void failed(LogException failure) {
     // Treat an unavailable database as missing, because it may come back empty, possibly after this
     // process has restarted.
-    if (Outages.isStoreMissing(failure) || (isShared() && Outages.mayPass(failure))) {
+    if (Outages.isStoreMissing(failure) || (isShared() && Outages.isTransient(failure))) {
       setMissing(true);
     }
   }
@@ -290,14 +291,14 @@ public final class Failover {
   }
 
   /** Requests a recovery before the log is used again. */
-  public void require() {
+  public void requestRecovery() {
     due = true;
   }
 
   /**
    * Requests a recovery that also compares the log with the state recorded outside the database.
    */
-  public void require(KnownState state) {
+  public void requestRecovery(KnownState state) {
     recorded = state;
     epoch = Math.max(epoch, state.epoch());
     due = true;
@@ -454,9 +455,9 @@ public final class Failover {
     ReplayBuffer.Entry next = buffer == null ? null : buffer.after(state.head());
     return next != null
             && !startsEpochOn(next.span(), state.primary())
-            && !state.primary().timeline().hasServerOf(primary.timeline())
-            && config.clock().nanoTime() - contactNanos <= config.outageMax().toNanos()
-            && contactNanos - next.nanos() <= config.gapMax().toNanos()
+            && !state.primary().timeline().isOnSameServerAs(primary.timeline())
+            && config.clock().nanoTime() - lastResponseNanos <= config.outageMax().toNanos()
+            && lastResponseNanos - next.nanos() <= config.gapMax().toNanos()
         ? next
         : null;
   }
@@ -466,11 +467,11 @@ public final class Failover {
    * standbys can get the same timeline ID. Replaying one standby's epoch on the other would then
    * end the recovery prematurely.
    */
-  private static boolean startsEpochOn(Span span, Primary server) {
+  private static boolean startsEpochOn(BatchRange span, Primary server) {
     Epoch started =
-        Epoch.in(
+        Epoch.findIn(
             span.meta().stream().filter(row -> row.bucket().equals(RewindableLog.BUCKET)).toList());
-    return started != null && started.timeline().hasServerOf(server.timeline());
+    return started != null && started.timeline().isOnSameServerAs(server.timeline());
   }
 
   long timeOf(ReplayBuffer.Entry batches) {

@@ -85,7 +85,7 @@ final class FailoverRows {
   }
 
   @Nullable Epoch epoch() {
-    return Epoch.in(rows.values());
+    return Epoch.findIn(rows.values());
   }
 
   /** Returns the epoch number, or 0 if the store has no epoch yet. */
@@ -141,7 +141,7 @@ final class FailoverRows {
   /**
    * Returns the meta rows for the final batch of a recovery. These rows also delete all reports.
    */
-  List<MetaRow> ending(@Nullable Epoch next, long nowMillis) {
+  List<MetaRow> completionRows(@Nullable Epoch next, long nowMillis) {
     List<MetaRow> changes = new ArrayList<>();
     instances(REPORT).forEach(instanceId -> changes.add(row(id(REPORT, instanceId), null)));
     if (next != null) {

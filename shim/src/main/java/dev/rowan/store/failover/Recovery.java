@@ -8,11 +8,11 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
+import dev.rowan.dialects.failover.BatchRange;
 import dev.rowan.dialects.failover.Epoch;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.failover.RewindableLog;
 import dev.rowan.dialects.failover.RewindableLog.Inspected;
-import dev.rowan.dialects.failover.Span;
 import dev.rowan.dialects.failover.Timeline;
 import dev.rowan.store.failover.FailoverRows.Report;
 import dev.rowan.store.model.FailoverConfig;
@@ -69,14 +69,14 @@ final class Recovery {
 
   private final RewindableLog log;
   private final FailoverConfig config;
-  private final Failover self;
+  private final Failover failover;
   private final Head known;
   private final boolean owner;
-  private final long beganNanos;
+  private final long startNanos;
   private final Throttle loggedWait = new Throttle(Duration.ofSeconds(10));
 
   /** The result of the last inspection. */
-  private Inspected now;
+  private Inspected inspected;
 
   private FailoverRows rows;
 
@@ -92,16 +92,16 @@ final class Recovery {
    * @param known the latest head that this instance has published
    * @param owner false while the store is a mirror, which must preserve its source's revisions
    */
-  Recovery(RewindableLog log, FailoverConfig config, Failover self, Head known, boolean owner)
+  Recovery(RewindableLog log, FailoverConfig config, Failover failover, Head known, boolean owner)
       throws LogException {
     this.log = log;
     this.config = config;
-    this.self = self;
+    this.failover = failover;
     this.known = known;
-    beganNanos = config.clock().nanoTime();
-    progressNanos = beganNanos;
-    now = log.inspect();
-    rows = FailoverRows.of(now.rows());
+    startNanos = config.clock().nanoTime();
+    progressNanos = startNanos;
+    inspected = log.inspect();
+    rows = FailoverRows.of(inspected.rows());
     this.owner = owner || hasLostOwnership();
   }
 
@@ -110,7 +110,7 @@ final class Recovery {
    * revisions of its own.
    */
   private boolean hasLostOwnership() throws LogException {
-    KnownState recorded = self.recorded();
+    KnownState recorded = failover.recorded();
     return recorded != null && recorded.owner() && !isAccountedFor(report(recorded));
   }
 
@@ -124,7 +124,7 @@ final class Recovery {
     while (true) {
       try {
         if (step()) {
-          return now;
+          return inspected;
         }
       } catch (LogException.Conflict | LogException.Rewound e) {
         LOG.atDebug().addKeyValue("error", e.getMessage()).log("another instance appended first");
@@ -139,32 +139,32 @@ final class Recovery {
   }
 
   private void inspect() throws LogException {
-    Inspected before = now;
+    Inspected before = inspected;
     int reports = rows.reports().size();
-    now = log.inspect();
-    rows = FailoverRows.of(now.rows());
+    inspected = log.inspect();
+    rows = FailoverRows.of(inspected.rows());
     long awaited = rows.reports().values().stream().mapToLong(Report::position).max().orElse(0);
     // Batches beyond the reported heads must come from the replica's relay log, unless an older
     // Rowan instance could have written them.
     boolean applying =
         !applyWait().isZero()
-            && !self.sharesWithEarlierVersion()
-            && config.clock().nanoTime() - beganNanos < APPLYING_MAX.toNanos();
-    if (!now.primary().equals(before.primary())
+            && !failover.sharesWithEarlierVersion()
+            && config.clock().nanoTime() - startNanos < APPLYING_MAX.toNanos();
+    if (!inspected.primary().equals(before.primary())
         || rows.reports().size() > reports
-        || (now.head().position() > before.head().position()
-            && (applying || now.head().position() <= awaited))) {
+        || (inspected.head().position() > before.head().position()
+            && (applying || inspected.head().position() <= awaited))) {
       progressNanos = config.clock().nanoTime();
     }
   }
 
   /** Performs one step of the recovery. Returns true if the recovery is complete. */
   private boolean step() throws LogException, InterruptedException {
-    ChangesPage.checkSameStore(known, now.head());
+    ChangesPage.checkSameStore(known, inspected.head());
     Timeline before = previousTimeline();
-    boolean changed = !before.equals(now.primary().timeline());
+    boolean changed = !before.equals(inspected.primary().timeline());
     if (!owner) {
-      return stepOfMirror(changed);
+      return mirrorStep(changed);
     }
     Report own = ownReport();
     rejectFormerPrimary(changed, own);
@@ -174,13 +174,16 @@ final class Recovery {
         missing.add(report);
       }
     }
-    if (!changed && missing.isEmpty() && !self.hasReportedElsewhere(now.primary(), rows)) {
+    if (!changed
+        && missing.isEmpty()
+        && !failover.hasReportedElsewhere(inspected.primary(), rows)) {
       return true;
     }
-    if (log instanceof FailoverLog shared && !own.equals(rows.reports().get(self.instanceId()))) {
-      self.reporting(now.primary(), rows);
-      shared.report(own.row(self.instanceId()));
-    } else if (changed && missing.isEmpty() && silent().isEmpty() && hasWitnesses()) {
+    if (log instanceof FailoverLog shared
+        && !own.equals(rows.reports().get(failover.instanceId()))) {
+      failover.reporting(inspected.primary(), rows);
+      shared.report(own.row(failover.instanceId()));
+    } else if (changed && missing.isEmpty() && unreportedInstances().isEmpty() && hasWitnesses()) {
       checkRestoreIsComplete(before);
       startEpoch();
     } else if (changed && mayStillRecover(before, missing)) {
@@ -198,18 +201,18 @@ final class Recovery {
    */
   private Timeline previousTimeline() {
     Epoch epoch = rows.epoch();
-    return epoch == null ? self.timeline() : epoch.timeline();
+    return epoch == null ? failover.timeline() : epoch.timeline();
   }
 
   /**
    * Performs one recovery step for a mirror. If writes have been lost, the mirror stops, and copies
    * them from its source at the next startup.
    */
-  private boolean stepOfMirror(boolean changed) throws LogException {
-    if (!has(report(known))) {
+  private boolean mirrorStep(boolean changed) throws LogException {
+    if (!logContains(report(known))) {
       throw new LogException.Corrupt(
           "the database went backwards: it was at revision %d, and is now at revision %d"
-              .formatted(known.revision(), now.head().revision()),
+              .formatted(known.revision(), inspected.head().revision()),
           null);
     }
     if (changed) {
@@ -220,7 +223,7 @@ final class Recovery {
 
   private Report report(Head head) {
     return new Report(
-        now.primary().fingerprint(),
+        inspected.primary().fingerprint(),
         rows.epochNumber(),
         head.position(),
         head.token(),
@@ -237,23 +240,23 @@ final class Recovery {
    * externally recorded state, reports that state instead.
    */
   private Report ownReport() throws LogException {
-    KnownState recorded = self.recorded();
+    KnownState recorded = failover.recorded();
     return recorded == null || isAccountedFor(report(recorded)) ? report(known) : report(recorded);
   }
 
   private boolean isAccountedFor(Report report) throws LogException {
-    return rows.skippedPast(report.revision()) || has(report);
+    return rows.skippedPast(report.revision()) || logContains(report);
   }
 
-  private boolean has(Report report) throws LogException {
-    Head head = now.head();
+  private boolean logContains(Report report) throws LogException {
+    Head head = inspected.head();
     if (report.position() > head.position() || report.revision() > head.revision()) {
       return false;
     }
     if (report.position() == head.position()) {
       return report.token() == head.token();
     }
-    Long token = log.tokenAt(report.position(), now.primary());
+    Long token = log.tokenAt(report.position(), inspected.primary());
     return token == null || token == report.token();
   }
 
@@ -263,25 +266,25 @@ final class Recovery {
   private void rejectFormerPrimary(boolean changed, Report own) throws LogException {
     if (!changed
         && rows.epoch() != null
-        && rows.epochNumber() < self.epoch()
+        && rows.epochNumber() < failover.epoch()
         && !rows.skippedPast(own.revision())) {
       String message =
           ("the server on timeline %s is a former primary: the store has moved on to "
                   + "another one. Stop it, and point the endpoint at the current primary. If it is "
                   + "a backup that you have restored, run rowan bump")
-              .formatted(now.primary().timeline());
+              .formatted(inspected.primary().timeline());
       throw new LogException.ServerChanged(message);
     }
   }
 
   /** Returns the registered instances that have not reported to this server. */
-  private List<Long> silent() {
+  private List<Long> unreportedInstances() {
     Map<Long, Report> reports = rows.reports();
     return rows.registered().stream()
         .filter(instanceId -> {
           Report report = reports.get(instanceId);
           return report == null
-              || report.fingerprint() != now.primary().fingerprint()
+              || report.fingerprint() != inspected.primary().fingerprint()
               || report.epoch() != rows.epochNumber();
         })
         .toList();
@@ -293,13 +296,13 @@ final class Recovery {
    * assumed while an earlier version is running, because it never registers.
    */
   private boolean hasWitnesses() {
-    return !rows.registered().isEmpty() && !self.sharesWithEarlierVersion();
+    return !rows.registered().isEmpty() && !failover.sharesWithEarlierVersion();
   }
 
   private boolean mayStillRecover(Timeline before, List<Report> missing) {
     // Compare revisions too, because during a multi-page read an instance's revision advances
     // before its position does.
-    Head head = now.head();
+    Head head = inspected.head();
     boolean ahead =
         missing.stream()
             .allMatch(
@@ -309,11 +312,13 @@ final class Recovery {
             ? ahead && (config.replays() || missing.isEmpty())
             : missing.isEmpty() && hasWitnesses();
     Duration limit = config.reportWait().plus(missing.isEmpty() ? Duration.ZERO : applyWait());
-    return (awaited && !hasStoodStill(limit)) || (ahead && !hasStoodStill(applyWait()));
+    return (awaited && !hasMadeNoProgressFor(limit))
+        || (ahead && !hasMadeNoProgressFor(applyWait()));
   }
 
   private boolean isPromotion(Timeline before) {
-    return now.primary().timeline().mayBePromotedFrom(before) && !now.primary().restored();
+    return inspected.primary().timeline().mayBePromotedFrom(before)
+        && !inspected.primary().restored();
   }
 
   /**
@@ -326,20 +331,20 @@ final class Recovery {
         : Duration.ZERO;
   }
 
-  private boolean hasStoodStill(Duration time) {
+  private boolean hasMadeNoProgressFor(Duration time) {
     return config.clock().nanoTime() - progressNanos >= time.toNanos();
   }
 
   private void replayOrWait(Timeline before) throws LogException, InterruptedException {
     ReplayBuffer.Entry next =
-        isPromotion(before) && (replaying || hasStoodStill(applyWait()))
-            ? self.replayable(now)
+        isPromotion(before) && (replaying || hasMadeNoProgressFor(applyWait()))
+            ? failover.replayable(inspected)
             : null;
     if (next == null) {
-      if (loggedWait.passes()) {
+      if (loggedWait.tryAcquire()) {
         LOG.atInfo()
-            .addKeyValue("silentInstances", silent().size())
-            .addKeyValue("position", now.head().position())
+            .addKeyValue("silentInstances", unreportedInstances().size())
+            .addKeyValue("position", inspected.head().position())
             .log(
                 "writes are blocked until the other instances have reported and the log has "
                     + "stopped advancing");
@@ -348,7 +353,7 @@ final class Recovery {
       return;
     }
     try {
-      if (((FailoverLog) log).append(next.span(), self.timeOf(next), now.primary())) {
+      if (((FailoverLog) log).append(next.span(), failover.timeOf(next), inspected.primary())) {
         replayed += next.span().heads().size();
       }
       replaying = true;
@@ -356,7 +361,7 @@ final class Recovery {
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
           .log("the new primary rejected a replayed batch");
-      self.forgetBatches();
+      failover.forgetBatches();
     }
   }
 
@@ -370,7 +375,7 @@ final class Recovery {
       return;
     }
     if (log instanceof FailoverLog shared) {
-      shared.bind(now.primary());
+      shared.bind(inspected.primary());
       try {
         var _ = log.load(IGNORED);
       } finally {
@@ -380,18 +385,19 @@ final class Recovery {
   }
 
   private Epoch nextEpoch() {
-    return new Epoch(Math.max(rows.epochNumber(), self.epoch()) + 1, now.primary().timeline());
+    return new Epoch(
+        Math.max(rows.epochNumber(), failover.epoch()) + 1, inspected.primary().timeline());
   }
 
   private void startEpoch() throws LogException {
-    Head head = now.head();
-    List<MetaRow> meta = rows.ending(nextEpoch(), config.clock().millis());
+    Head head = inspected.head();
+    List<MetaRow> meta = rows.completionRows(nextEpoch(), config.clock().millis());
     Batch batch = batch(head, head.revision(), head.compactRevision(), meta);
-    var _ = ((FailoverLog) log).append(Span.of(head, batch), 0, now.primary());
+    var _ = ((FailoverLog) log).append(BatchRange.of(head, batch), 0, inspected.primary());
   }
 
   private void skip(Timeline before, List<Report> missing) throws LogException {
-    boolean changed = !before.equals(now.primary().timeline());
+    boolean changed = !before.equals(inspected.primary().timeline());
     String evidence = evidence(before, missing);
     if (config.stops()) {
       throw new LogException.Corrupt(
@@ -401,7 +407,7 @@ final class Recovery {
               .formatted(evidence),
           null);
     }
-    long newest = Math.max(known.revision(), now.head().revision());
+    long newest = Math.max(known.revision(), inspected.head().revision());
     for (Report report : missing) {
       newest = Math.max(newest, report.revision());
     }
@@ -409,13 +415,20 @@ final class Recovery {
     // numbers.
     long amount = Math.min(RevisionSkip.amount(age()), (RowId.REVISION_MAX - newest) / 16);
     Cause cause = changed && isPromotion(before) ? Cause.FAILOVER : Cause.RESTORE;
-    var _ = skip(log, now, newest + amount, cause, changed ? nextEpoch() : rows.epoch(), config.clock().millis());
+    var _ =
+        skip(
+            log,
+            inspected,
+            newest + amount,
+            cause,
+            changed ? nextEpoch() : rows.epoch(),
+            config.clock().millis());
     LOG.atWarn().addKeyValue("reason", evidence).log("raised the revision and compacted the store");
   }
 
   /** Returns an upper bound on the time span of the lost revisions. */
   private Duration age() {
-    KnownState recorded = self.recorded();
+    KnownState recorded = failover.recorded();
     long since =
         rows.timeMillis() != 0 || recorded == null ? rows.timeMillis() : recorded.timeMillis();
     return since == 0 ? Duration.ZERO : Duration.ofMillis(config.clock().millis() - since);
@@ -423,22 +436,22 @@ final class Recovery {
 
   private String evidence(Timeline before, List<Report> missing) throws LogException {
     if (!missing.isEmpty()) {
-      KnownState recorded = self.recorded();
+      KnownState recorded = failover.recorded();
       boolean ofRecord = recorded != null && !ownReport().equals(report(known));
       return "it went backwards to revision %d, but %s has seen revision %d"
           .formatted(
-              now.head().revision(),
+              inspected.head().revision(),
               recorded != null && ofRecord ? recorded.source() : "an instance",
               missing.stream().mapToLong(Report::revision).max().orElseThrow());
     }
     return "it is at revision %d on timeline %s instead of %s, and %s"
         .formatted(
-            now.head().revision(),
-            now.primary().timeline(),
+            inspected.head().revision(),
+            inspected.primary().timeline(),
             before,
-            silent().isEmpty()
+            unreportedInstances().isEmpty()
                 ? "no running instance can confirm that it is complete"
-                : silent().size()
+                : unreportedInstances().size()
                     + " of the registered instances did not report their latest revision");
   }
 
@@ -448,9 +461,15 @@ final class Recovery {
    * @param epoch the epoch to store, or null if the log is a local file
    */
   static RevisionSkip skip(
-      RewindableLog log, Inspected state, long revision, Cause cause, @Nullable Epoch epoch, long millis) throws LogException {
+      RewindableLog log,
+      Inspected state,
+      long revision,
+      Cause cause,
+      @Nullable Epoch epoch,
+      long millis)
+      throws LogException {
     var skip = new RevisionSkip(state.head().revision(), revision, millis, cause);
-    List<MetaRow> meta = FailoverRows.of(state.rows()).ending(epoch, millis);
+    List<MetaRow> meta = FailoverRows.of(state.rows()).completionRows(epoch, millis);
     meta.add(skip.row());
     log.skip(batch(state.head(), revision, revision, meta), state.primary());
     return skip;

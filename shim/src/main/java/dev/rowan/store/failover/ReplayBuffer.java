@@ -6,7 +6,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.failover.Span;
+import dev.rowan.dialects.failover.BatchRange;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,7 +45,7 @@ final class ReplayBuffer {
    *
    * @param millis the time in milliseconds since 1970, which the history needs
    */
-  record Entry(Span span, long bytes, long nanos, long millis) {}
+  record Entry(BatchRange span, long bytes, long nanos, long millis) {}
 
   ReplayBuffer(long bytesMax, Duration ageMax) {
     this.bytesMax = bytesMax;
@@ -55,7 +55,7 @@ final class ReplayBuffer {
   /**
    * Adds batches. If they don't directly follow the buffered batches, the buffer is cleared first.
    */
-  void add(Span span, long nanos, long millis) {
+  void add(BatchRange span, long nanos, long millis) {
     if (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(span.from())) {
       clear();
     }
@@ -93,7 +93,7 @@ final class ReplayBuffer {
     paged.clear();
     long batches = page.head().position() - from.position();
     if (batches > 0 && page.heads().size() == batches && from.token() == before.token()) {
-      add(new Span(from, page.heads(), rows, page.meta()), nanos, millis);
+      add(new BatchRange(from, page.heads(), rows, page.meta()), nanos, millis);
     }
   }
 
@@ -132,7 +132,7 @@ final class ReplayBuffer {
    * or is older than all buffered batches.
    */
   @Nullable Entry after(Head head) {
-    List<Span> spans = new ArrayList<>();
+    List<BatchRange> spans = new ArrayList<>();
     Entry first = null;
     long size = 0;
     for (Entry entry : entries) {
@@ -141,14 +141,16 @@ final class ReplayBuffer {
               || entry.nanos - first.nanos >= History.TIME_PRECISION.toNanos())) {
         break;
       }
-      Span span = first == null ? entry.span.after(head) : entry.span;
+      BatchRange span = first == null ? entry.span.after(head) : entry.span;
       if (span != null) {
         first = first == null ? entry : first;
         spans.add(span);
         size += entry.bytes;
       }
     }
-    return first == null ? null : new Entry(Span.join(spans), size, first.nanos, first.millis);
+    return first == null
+        ? null
+        : new Entry(BatchRange.join(spans), size, first.nanos, first.millis);
   }
 
   /** Returns the first keys that changed after the given revision, among the buffered batches. */

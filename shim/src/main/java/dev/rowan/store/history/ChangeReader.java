@@ -39,7 +39,7 @@ final class ChangeReader {
    * @param afterId the exclusive lower bound of the row IDs
    * @param beforeId the exclusive upper bound of the row IDs
    */
-  record Query(KeysWanted wanted, long afterId, long beforeId, boolean deletionsOnly) {
+  record Query(RequestedKeys wanted, long afterId, long beforeId, boolean deletionsOnly) {
     private Query between(long after, long before) {
       return new Query(wanted, after, before, deletionsOnly);
     }
@@ -59,24 +59,24 @@ final class ChangeReader {
    * @param search the time limit for searching the history, which is searched after the index
    */
   HistoryPage read(KeyIndexView view, Query query, int rowsMax, Duration search)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     History history = log.history();
-    NavigableMap<Long, Change> found = indexed(view, query, rowsMax + 1);
+    NavigableMap<Long, Change> found = changesInIndex(view, query, rowsMax + 1);
     // If the index alone overfills the page, older history rows needn't be read.
     long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
-    History.Place last =
+    History.Cursor last =
         history == null
             ? null
-            : addMoved(history, query.between(after, query.beforeId), found, rowsMax, search);
+            : addFromHistory(history, query.between(after, query.beforeId), found, rowsMax, search);
     // The history scan may have stopped before the end of the query's range, so the rows from the
     // index are truncated at the same point.
     List<Change> newest =
         List.copyOf(found.tailMap(last == null ? after : last.id(), true).reversed().values());
     if (newest.size() > rowsMax) {
       newest = newest.subList(0, rowsMax);
-      last = new History.Place(newest.getLast().id, newest.getLast().key);
+      last = new History.Cursor(newest.getLast().id, newest.getLast().key);
     }
-    return new HistoryPage(complete(view, newest, history), last);
+    return new HistoryPage(withContents(view, newest, history), last);
   }
 
   /**
@@ -85,7 +85,7 @@ final class ChangeReader {
    * @param found the changes found so far, by row ID
    * @return the last row that was scanned, or null if there are no more rows
    */
-  private static History.@Nullable Place addMoved(
+  private static History.@Nullable Cursor addFromHistory(
       History history, Query query, NavigableMap<Long, Change> found, int rowsMax, Duration search)
       throws LogException {
     TimeLimit time = TimeLimit.of(search);
@@ -98,7 +98,7 @@ final class ChangeReader {
           found.putIfAbsent(row.id(), new Change(row.id(), row.key(), row.deleted(), 0, row));
         }
       }
-      History.Place last = moved.last();
+      History.Cursor last = moved.last();
       if (last == null || found.tailMap(last.id()).size() > rowsMax || time.over()) {
         return last;
       }
@@ -113,11 +113,11 @@ final class ChangeReader {
   long idOf(KeyIndexView view, ByteString key, long revision) throws LogException {
     Query query =
         new Query(
-            KeysWanted.all(KeyRange.of(key, ByteString.EMPTY)),
+            RequestedKeys.all(KeyRange.of(key, ByteString.EMPTY)),
             RowId.first(revision) - 1,
             RowId.last(revision) + 1,
             false);
-    NavigableMap<Long, Change> found = indexed(view, query, 1);
+    NavigableMap<Long, Change> found = changesInIndex(view, query, 1);
     if (!found.isEmpty()) {
       return found.firstKey();
     }
@@ -135,7 +135,8 @@ final class ChangeReader {
    * Finds the most recent changes in the index. Because the index is ordered by key, the search
    * starts with a small window of the latest revisions and widens it progressively.
    */
-  private static NavigableMap<Long, Change> indexed(KeyIndexView view, Query query, int rowsMax) {
+  private static NavigableMap<Long, Change> changesInIndex(
+      KeyIndexView view, Query query, int rowsMax) {
     NavigableMap<Long, Change> newest = new TreeMap<>();
     KeyIndexView.ChangeVisitor visitor =
         (entry, id, deletion, previousId) -> {
@@ -169,21 +170,22 @@ final class ChangeReader {
    * Loads the content of each change, skipping rows that have been pruned. The index may still list
    * such rows for keys that are excluded from the history.
    */
-  private List<HistoryPage.Found> complete(
+  private List<HistoryPage.Found> withContents(
       KeyIndexView view, List<Change> changes, @Nullable History history)
-      throws LogException, HistoryRows.GoneException {
-    long[] ids = changes.stream().mapToLong(ChangeReader::toRead).filter(id -> id != 0).toArray();
+      throws LogException, HistoryRows.RowDeletedException {
+    long[] ids =
+        changes.stream().mapToLong(ChangeReader::contentRowId).filter(id -> id != 0).toArray();
     Iterator<@Nullable BareRow> read = rows.bare(ids).iterator();
     Map<Long, BareRow> deleted = deleted(changes, history);
     HistoryExclusions exclusions = HistoryExclusions.of(history);
     List<HistoryPage.Found> found = new ArrayList<>(changes.size());
     for (Change change : changes) {
-      boolean inLog = toRead(change) != 0;
+      boolean inLog = contentRowId(change) != 0;
       BareRow content = inLog ? read.next() : change.deleted ? deleted.get(change.id) : change.row;
       boolean gone = inLog && content == null;
       boolean compacted = RowId.revision(change.id) <= view.compactRevision();
-      if (gone && (!compacted || exclusions.keeps(change.key.toByteArray()))) {
-        throw new HistoryRows.GoneException();
+      if (gone && (!compacted || exclusions.retains(change.key.toByteArray()))) {
+        throw new HistoryRows.RowDeletedException();
       }
       if (!gone || change.deleted) {
         found.add(new HistoryPage.Found(change.id, change.key, change.deleted, content));
@@ -195,7 +197,7 @@ final class ChangeReader {
   /**
    * Returns the ID of the row to read for an indexed change's content, or 0 if that row is unknown.
    */
-  private static long toRead(Change change) {
+  private static long contentRowId(Change change) {
     return change.deleted ? change.previousId : change.row == null ? change.id : 0;
   }
 

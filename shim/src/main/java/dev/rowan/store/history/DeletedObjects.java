@@ -32,7 +32,7 @@ final class DeletedObjects {
    * Creates a chooser for the deletions after revision {@code since}, up to and including {@code
    * until}.
    */
-  DeletedObjects(HistoryStore store, KeysWanted wanted, long since, long until) {
+  DeletedObjects(HistoryStore store, RequestedKeys wanted, long since, long until) {
     this.store = store;
     this.namespaces =
         new NamespaceDeletions(
@@ -57,7 +57,7 @@ final class DeletedObjects {
    * deletion.
    */
   @Nullable Choice choose(HistoryPage.Found deletion, KeyIndexView view)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     NamespaceDeletions.Deletion whole = namespaces.last(deletion.key(), until, view);
     long revision = deletion.revision();
     if (whole == null || whole.end() <= since || revision > whole.end()) {

@@ -4,7 +4,7 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.SharedLog;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.store.host.PacedJob;
@@ -40,7 +40,7 @@ public final class HistoryExpiry {
    * The limits for an existing history when this instance was started without the history option.
    * They give the operator one day to restart with the option.
    */
-  private static final HistoryConfig LEFT_BEHIND =
+  private static final HistoryConfig DISABLED_LIMITS =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
 
   /** The number of rows that a non-urgent step deletes, which takes a few milliseconds. */
@@ -49,7 +49,7 @@ public final class HistoryExpiry {
   /** The pause between non-urgent steps. */
   private static final Duration PAUSE = Duration.ofMillis(20);
 
-  private final LogUpkeep revisionLog;
+  private final LogMaintenance revisionLog;
   private final @Nullable HistoryConfig config;
   private final Sequencer sequencer;
   private final BooleanSupplier responsible;
@@ -61,10 +61,10 @@ public final class HistoryExpiry {
   private final Throttle clockWarning = new Throttle(Duration.ofHours(1));
 
   /** Whether this instance has already warned that history recording is disabled. */
-  private boolean warnedOfLeftBehind;
+  private boolean warnedOfDisabledHistory;
 
   /** The most recently completed deletion. */
-  private volatile @Nullable Due done;
+  private volatile @Nullable Plan done;
 
   private volatile long bytes;
 
@@ -72,7 +72,7 @@ public final class HistoryExpiry {
    * The history's target size while it is being shrunk to free space for writes. The quota still
    * applies if it is lower.
    */
-  private volatile long makingRoomTo = Long.MAX_VALUE;
+  private volatile long shrinkTargetBytes = Long.MAX_VALUE;
 
   /**
    * Describes the rows to delete.
@@ -83,7 +83,7 @@ public final class HistoryExpiry {
    *     many rows as pruning moves in one step, so that the history can't grow faster than it
    *     shrinks
    */
-  private record Due(long through, History.State state, boolean urgent) {
+  private record Plan(long through, History.State state, boolean urgent) {
     int rowsMax() {
       return urgent ? History.ROWS_MAX : ROWS_MAX;
     }
@@ -99,7 +99,7 @@ public final class HistoryExpiry {
    * @param readers an executor whose threads may block on the database
    */
   public HistoryExpiry(
-      LogUpkeep revisionLog,
+      LogMaintenance revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier responsible,
@@ -116,7 +116,7 @@ public final class HistoryExpiry {
   }
 
   HistoryExpiry(
-      LogUpkeep revisionLog,
+      LogMaintenance revisionLog,
       @Nullable HistoryConfig config,
       Sequencer sequencer,
       BooleanSupplier responsible,
@@ -143,7 +143,7 @@ public final class HistoryExpiry {
 
   private @Nullable Duration step() {
     try {
-      Due due = due();
+      Plan due = due();
       if (due == null) {
         return null;
       }
@@ -160,17 +160,17 @@ public final class HistoryExpiry {
   }
 
   /** Deletes some rows, and returns how many were deleted. */
-  private int delete(Due due) throws LogException, InterruptedException {
+  private int delete(Plan due) throws LogException, InterruptedException {
     Sequencer.Task<Integer> expire =
         () -> {
           History history = revisionLog.history();
           return history == null ? 0 : history.expire(due.through, due.rowsMax());
         };
-    return sequencer.runUpkeep(expire);
+    return sequencer.runMaintenance(expire);
   }
 
   /** Returns the rows to delete, or null if there are none. */
-  private @Nullable Due due() throws LogException {
+  private @Nullable Plan due() throws LogException {
     History history = revisionLog.history();
     if (history == null) {
       return null;
@@ -182,28 +182,28 @@ public final class HistoryExpiry {
     if (nothingToExpire || !responsible.getAsBoolean()) {
       return null;
     }
-    HistoryConfig limits = config == null ? leftBehind() : config;
+    HistoryConfig limits = config == null ? disabledLimits() : config;
     if (isTooLarge(history, limits)) {
-      return new Due(sequencer.head().revision(), state, true);
+      return new Plan(sequencer.head().revision(), state, true);
     }
     if (now == null) {
       return null;
     }
-    Due due = new Due(history.revisionAt(now.minus(limits.retention())), state, false);
+    Plan due = new Plan(history.revisionAt(now.minus(limits.retention())), state, false);
     return due.equals(done) && !timesAreWrong(history, now) ? null : due;
   }
 
   private boolean isTooLarge(History history, HistoryConfig limits) throws LogException {
     // On a database server, the log can't reuse the space that the history frees.
     boolean found = sequencer.foundNoSpace() && !(revisionLog instanceof SharedLog);
-    if (found && makingRoomTo == Long.MAX_VALUE) {
-      makingRoomTo = bytes - (bytes + 9) / 10;
+    if (found && shrinkTargetBytes == Long.MAX_VALUE) {
+      shrinkTargetBytes = bytes - (bytes + 9) / 10;
     }
-    if (bytes > makingRoomTo || (bytes > 0 && history.lacksSpace())) {
+    if (bytes > shrinkTargetBytes || (bytes > 0 && history.isLowOnSpace())) {
       warnOfSpace();
       return true;
     }
-    makingRoomTo = Long.MAX_VALUE;
+    shrinkTargetBytes = Long.MAX_VALUE;
     if (bytes > limits.quotaBytes()) {
       warnOfQuota(limits);
       return true;
@@ -217,8 +217,8 @@ public final class HistoryExpiry {
    */
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];
-    boolean wrong = newest > now.plus(History.CLOCKS_DIFFER_MAX).toEpochMilli();
-    if (wrong && clockWarning.passes()) {
+    boolean wrong = newest > now.plus(History.CLOCK_SKEW_MAX).toEpochMilli();
+    if (wrong && clockWarning.tryAcquire()) {
       log.atWarn()
           .addKeyValue("time", Instant.ofEpochMilli(newest))
           .log(
@@ -228,18 +228,18 @@ public final class HistoryExpiry {
     return wrong;
   }
 
-  private HistoryConfig leftBehind() {
-    if (!warnedOfLeftBehind) {
-      warnedOfLeftBehind = true;
+  private HistoryConfig disabledLimits() {
+    if (!warnedOfDisabledHistory) {
+      warnedOfDisabledHistory = true;
       log.warn(
           "the store has a history, but this instance runs without --history-retention: "
               + "no new history is recorded, and the existing history is deleted after a day");
     }
-    return LEFT_BEHIND;
+    return DISABLED_LIMITS;
   }
 
   private void warnOfSpace() {
-    if (spaceWarning.passes()) {
+    if (spaceWarning.tryAcquire()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .log("little or no disk space is left: deleting the oldest part of the history early");
@@ -247,7 +247,7 @@ public final class HistoryExpiry {
   }
 
   private void warnOfQuota(HistoryConfig limits) {
-    if (quotaWarning.passes()) {
+    if (quotaWarning.tryAcquire()) {
       log.atWarn()
           .addKeyValue("bytes", bytes)
           .addKeyValue("quota", limits.quotaBytes())
@@ -260,7 +260,7 @@ public final class HistoryExpiry {
   private void warnOfFailure(Throwable failure) {
     boolean stops =
         failure instanceof EtcdException rejection && rejection.error() == EtcdError.STOPPED;
-    if (!stops && failureWarning.passes()) {
+    if (!stops && failureWarning.tryAcquire()) {
       log.atWarn()
           .addKeyValue("error", failure.getMessage())
           .log("cannot delete old history rows; will retry");

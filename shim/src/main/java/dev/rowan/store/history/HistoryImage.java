@@ -62,7 +62,7 @@ public final class HistoryImage {
           page.forEach(found -> load(found, index));
           return page.size();
         };
-    KeysWanted left = KeysWanted.all(KeyRange.all());
+    RequestedKeys left = RequestedKeys.all(KeyRange.all());
     while (left != null) {
       left = historyStore.page(left, revision, loading);
     }
@@ -89,7 +89,7 @@ public final class HistoryImage {
   }
 
   /** Returns a meta row that recreates an expired lease with a TTL of one minute. */
-  public static MetaRow endedLease(long lease) {
+  public static MetaRow recreatedLease(long lease) {
     return new MetaRow(LeaseRows.BUCKET, LeaseRows.id(lease), LeaseRows.blob(lease, LEASE_SECONDS));
   }
 
@@ -98,13 +98,13 @@ public final class HistoryImage {
     Set<Long> leases = leases();
     MetaRows meta = new MetaRows();
     log.scan(0, new Settings(visitor, meta, leases));
-    leases.forEach(lease -> meta.apply(endedLease(lease)));
+    leases.forEach(lease -> meta.apply(recreatedLease(lease)));
     meta.all().forEach(visitor::meta);
     long[] ids = view.liveRows().sorted().toArray();
     boolean pruned = false;
     for (int from = 0; from < ids.length; from += ROWS_PER_READ) {
       long[] part = Arrays.copyOfRange(ids, from, Math.min(ids.length, from + ROWS_PER_READ));
-      for (@Nullable LogRow row : rows.wholeOrGone(part)) {
+      for (@Nullable LogRow row : rows.readWithValuesOrNull(part)) {
         if (row == null) {
           pruned = true;
         } else {

@@ -62,7 +62,7 @@ public final class HistoryManifests {
   private static final long NOW = Long.MAX_VALUE;
 
   private final HistoryStore store;
-  private final KeysWanted wanted;
+  private final RequestedKeys wanted;
   private final HistoryManifestsRequest request;
   private final Predicate<ByteString> readable;
   private final Semaphore memory;
@@ -83,7 +83,7 @@ public final class HistoryManifests {
   private final List<Dependent> dependents = new ArrayList<>();
 
   private @Nullable Step next = this::first;
-  private int takenKib;
+  private int reservedKib;
 
   /** The memory used by {@link #dependents} and {@link #related}, in bytes. */
   private long trackedBytes;
@@ -126,13 +126,13 @@ public final class HistoryManifests {
 
   /** Returns the manifests as a single file. Call this after all pages have been read. */
   public ManifestFile file() {
-    return new ManifestFile(manifests.iterator(), store.decoding(), this::takeMemory);
+    return new ManifestFile(manifests.iterator(), store.decoding(), this::reserveMemory);
   }
 
   /** Releases the reserved memory. The documents must not be read afterwards. */
   public void close() {
-    memory.release(takenKib);
-    takenKib = 0;
+    memory.release(reservedKib);
+    reservedKib = 0;
   }
 
   private Step first() throws LogException {
@@ -141,11 +141,11 @@ public final class HistoryManifests {
     }
     long revision = store.revision(request.getAt());
     if (!request.hasDeletedSince()) {
-      nameLostKeys(revision);
+      reportExcludedPrefixes(revision);
       return state(wanted, revision);
     }
     long since = store.since(request.getDeletedSince());
-    nameLostKeys(since);
+    reportExcludedPrefixes(since);
     return deletions(new DeletedObjects(store, wanted, since, revision), RowId.last(revision) + 1);
   }
 
@@ -153,7 +153,7 @@ public final class HistoryManifests {
    * Reports the prefixes that are excluded from the history, so that their objects aren't omitted
    * silently.
    */
-  private void nameLostKeys(long since) throws LogException {
+  private void reportExcludedPrefixes(long since) throws LogException {
     for (ByteString prefix :
         request.getOwnership() ? List.<ByteString>of() : store.lostPrefixes(since)) {
       if (wanted.range().contains(prefix.toByteArray()) || request.getKey().startsWith(prefix)) {
@@ -174,9 +174,9 @@ public final class HistoryManifests {
     };
   }
 
-  private Step state(KeysWanted keys, long revision) {
+  private Step state(RequestedKeys keys, long revision) {
     return () -> {
-      KeysWanted left =
+      RequestedKeys left =
           store.page(
               keys,
               revision,
@@ -188,13 +188,13 @@ public final class HistoryManifests {
   private @Nullable Step owners() {
     return related.isEmpty()
         ? orphans()
-        : owners(new KeysWanted(KeyRange.all(), this::mayBeRelated, ByteString.EMPTY));
+        : owners(new RequestedKeys(KeyRange.all(), this::mayBeRelated, ByteString.EMPTY));
   }
 
-  private Step owners(KeysWanted keys) {
+  private Step owners(RequestedKeys keys) {
     Consumer<KubernetesObject> target = missingOnly ? manifests::addExisting : manifests::addOwner;
     return () -> {
-      KeysWanted left = store.page(keys, NOW, (page, _) -> readObjects(page, target));
+      RequestedKeys left = store.page(keys, NOW, (page, _) -> readObjects(page, target));
       return left == null ? orphans() : owners(left);
     };
   }
@@ -211,7 +211,7 @@ public final class HistoryManifests {
     }
     trackedBytes -= DEPENDENT_BYTES * dependents.size();
     dependents.clear();
-    takeMemory(0);
+    reserveMemory(0);
     return orphans(rows);
   }
 
@@ -224,7 +224,7 @@ public final class HistoryManifests {
       try {
         int taken = readObjects(rows.subList(0, page), object -> manifests.add(object, 0));
         return orphans(rows.subList(taken, rows.size()));
-      } catch (HistoryRows.GoneException e) {
+      } catch (HistoryRows.RowDeletedException e) {
         throw EtcdError.COMPACTED.exception();
       }
     };
@@ -246,15 +246,15 @@ public final class HistoryManifests {
   /** Maps each row of a page to the row to read, or to null if it should be skipped. */
   private interface Chooser {
     DeletedObjects.@Nullable Choice choose(HistoryPage.Found row, KeyIndexView now)
-        throws LogException, HistoryRows.GoneException;
+        throws LogException, HistoryRows.RowDeletedException;
   }
 
   /** Adds the objects of a page. If a key occurs twice, its first row is used. */
   private int add(List<HistoryPage.Found> page, KeyIndexView now, Chooser chooser)
-      throws LogException, HistoryRows.GoneException {
-    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+      throws LogException, HistoryRows.RowDeletedException {
+    TimeLimit time = TimeLimit.of(DecodeLock.PAGE_TIME_MAX);
     Map<ByteString, DeletedObjects.Choice> missing = new LinkedHashMap<>();
-    Map<ByteString, Integer> places = new HashMap<>();
+    Map<ByteString, Integer> offsets = new HashMap<>();
     int looked = 0;
     while (looked < page.size() && (looked == 0 || !time.over())) {
       HistoryPage.Found found = page.get(looked++);
@@ -266,13 +266,13 @@ public final class HistoryManifests {
       }
       KeyEntry entry = missingOnly ? now.get(key.toByteArray()) : null;
       if (entry != null && !entry.deleted()) {
-        addReturned(choice, entry);
+        addRecreated(choice, entry);
         seen.add(key);
       } else if (request.getOwnership()) {
         seen.add(key);
       } else {
         missing.put(key, choice);
-        places.put(key, looked - 1);
+        offsets.put(key, looked - 1);
       }
     }
     List<HistoryPage.Found> rows =
@@ -282,7 +282,7 @@ public final class HistoryManifests {
     rows.subList(0, taken).forEach(row -> seen.add(row.key()));
     return taken == rows.size()
         ? looked
-        : Objects.requireNonNull(places.get(rows.get(taken).key()));
+        : Objects.requireNonNull(offsets.get(rows.get(taken).key()));
   }
 
   private void add(LogRow row, @Nullable Omission omission) {
@@ -311,24 +311,25 @@ public final class HistoryManifests {
   }
 
   /** Compares a recreated object with its former state. */
-  private void addReturned(DeletedObjects.Choice choice, KeyEntry entry)
-      throws LogException, HistoryRows.GoneException {
+  private void addRecreated(DeletedObjects.Choice choice, KeyEntry entry)
+      throws LogException, HistoryRows.RowDeletedException {
     BareRow content = choice.row().content();
     if (content == null
         || content.createRevision() == entry.createRevision()
         || unwanted.contains(content.key())) {
       return;
     }
-    List<@Nullable LogRow> rows = store.rows().wholeOrGone(new long[] {content.id(), entry.id()});
+    List<@Nullable LogRow> rows =
+        store.rows().readWithValuesOrNull(new long[] {content.id(), entry.id()});
     LogRow old = rows.getFirst();
     LogRow live = rows.getLast();
     if (old != null && live != null) {
-      store.decoding().run(() -> addReturned(old, live, choice.omission() == null));
-      takeMemory(0);
+      store.decoding().run(() -> addRecreated(old, live, choice.omission() == null));
+      reserveMemory(0);
     }
   }
 
-  private void addReturned(LogRow old, LogRow live, boolean isWanted) {
+  private void addRecreated(LogRow old, LogRow live, boolean isWanted) {
     KubernetesObject former = KubernetesObject.of(old.key(), old.value());
     KubernetesObject now = KubernetesObject.of(live.key(), live.value());
     if (former == null || now == null || Manifests.isRoutine(former)) {
@@ -352,27 +353,27 @@ public final class HistoryManifests {
   }
 
   /** Reserves memory for the objects and their text, and releases any excess. */
-  private void takeMemory(long textBytes) {
+  private void reserveMemory(long textBytes) {
     long allBytes = manifests.bytes() + trackedBytes;
     long bytesMax = Math.min(BYTES_MAX, store.manifestBytesMax());
     if (allBytes > bytesMax) {
-      throw HistoryRejection.tooMuch(
+      throw HistoryRejection.tooLarge(
           "these objects exceed "
               + (bytesMax >> 20)
               + " MiB: request fewer by specifying a prefix, a namespace or both");
     }
-    int moreKib = (int) ((allBytes + textBytes) >> 10) - takenKib;
+    int moreKib = (int) ((allBytes + textBytes) >> 10) - reservedKib;
     if (moreKib > 0 && !memory.tryAcquire(moreKib)) {
-      throw HistoryRejection.tooMuch(
+      throw HistoryRejection.tooLarge(
           "there is currently not enough memory for more manifests: try again later, or "
               + "request fewer objects");
     }
     memory.release(Math.max(0, -moreKib));
-    takenKib += moreKib;
+    reservedKib += moreKib;
   }
 
   private int readObjects(List<HistoryPage.Found> page, Consumer<KubernetesObject> target)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     return read(
         page,
         row -> Optional.ofNullable(KubernetesObject.of(row.key(), row.value())).ifPresent(target));
@@ -383,16 +384,17 @@ public final class HistoryManifests {
    * processed, which is at least one.
    */
   private int read(List<HistoryPage.Found> page, Consumer<LogRow> target)
-      throws LogException, HistoryRows.GoneException {
-    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+      throws LogException, HistoryRows.RowDeletedException {
+    TimeLimit time = TimeLimit.of(DecodeLock.PAGE_TIME_MAX);
     int taken = 0;
     while (taken < page.size()) {
-      List<HistoryPage.Found> part = RowForms.fitting(page, taken);
-      Iterator<LogRow> values = store.rows().whole(HistoryPage.contentIds(part)).iterator();
+      List<HistoryPage.Found> part = RowFormatter.fitting(page, taken);
+      Iterator<LogRow> values =
+          store.rows().readWithValues(HistoryPage.contentIds(part)).iterator();
       for (HistoryPage.Found found : part) {
         if (found.content() != null) {
           store.decoding().run(() -> target.accept(values.next()));
-          takeMemory(0);
+          reserveMemory(0);
         }
         taken++;
         if (time.over()) {

@@ -2,7 +2,7 @@ package dev.rowan.store.history;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.dialects.BareRow;
-import dev.rowan.dialects.History.Place;
+import dev.rowan.dialects.History.Cursor;
 import dev.rowan.dialects.RowId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param last the last row that was scanned, even if a filter excluded it, or null if there are no
  *     more rows
  */
-record HistoryPage(List<Found> rows, @Nullable Place last) {
+record HistoryPage(List<Found> rows, @Nullable Cursor last) {
   /**
    * A change to a key.
    *
@@ -29,8 +29,8 @@ record HistoryPage(List<Found> rows, @Nullable Place last) {
       return RowId.revision(id);
     }
 
-    Place place() {
-      return new Place(id, key);
+    Cursor place() {
+      return new Cursor(id, key);
     }
   }
 

@@ -32,10 +32,10 @@ final class HistoryRows {
   }
 
   /** Signals that a row was deleted after its ID was found. The caller must repeat its search. */
-  static final class GoneException extends Exception {
+  static final class RowDeletedException extends Exception {
     private static final long serialVersionUID = 1;
 
-    GoneException() {
+    RowDeletedException() {
       super("a row was deleted concurrently", null, false, false);
     }
   }
@@ -86,12 +86,12 @@ final class HistoryRows {
   }
 
   /** Reads rows with their values. The caller ensures that the values fit into memory. */
-  List<LogRow> whole(long[] ids) throws LogException, GoneException {
-    return complete(wholeOrGone(ids));
+  List<LogRow> readWithValues(long[] ids) throws LogException, RowDeletedException {
+    return complete(readWithValuesOrNull(ids));
   }
 
   /** Reads rows with their values. The result contains null for each row that has been deleted. */
-  List<@Nullable LogRow> wholeOrGone(long[] ids) throws LogException {
+  List<@Nullable LogRow> readWithValuesOrNull(long[] ids) throws LogException {
     @Nullable LogRow[] found = new LogRow[ids.length];
     for (int i = 0; i < ids.length; i++) {
       KeyValue kv = values.cached(ids[i]);
@@ -118,28 +118,28 @@ final class HistoryRows {
 
   private static <R> void fill(long[] ids, @Nullable R[] found, Source<R> source)
       throws LogException {
-    int[] places = new int[ids.length];
+    int[] offsets = new int[ids.length];
     long[] missing = new long[ids.length];
     int n = 0;
     for (int i = 0; i < ids.length; i++) {
       if (found[i] == null) {
-        places[n] = i;
+        offsets[n] = i;
         missing[n++] = ids[i];
       }
     }
     if (n > 0) {
       int next = 0;
       for (@Nullable R row : source.read(Arrays.copyOf(missing, n))) {
-        found[places[next++]] = row;
+        found[offsets[next++]] = row;
       }
     }
   }
 
-  private static <R> List<R> complete(List<@Nullable R> found) throws GoneException {
+  private static <R> List<R> complete(List<@Nullable R> found) throws RowDeletedException {
     List<R> rows = new ArrayList<>(found.size());
     for (@Nullable R row : found) {
       if (row == null) {
-        throw new GoneException();
+        throw new RowDeletedException();
       }
       rows.add(row);
     }

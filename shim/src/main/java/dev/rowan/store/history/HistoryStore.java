@@ -26,9 +26,9 @@ import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.IndexLoader;
 import dev.rowan.store.index.KeyIndex;
 import dev.rowan.store.index.KeyIndexView;
-import dev.rowan.store.model.FollowRows;
 import dev.rowan.store.model.HistoryConfig;
 import dev.rowan.store.model.HistoryRejection;
+import dev.rowan.store.model.MirrorRows;
 import dev.rowan.store.model.StoreView;
 import java.time.Duration;
 import java.util.List;
@@ -75,11 +75,11 @@ public final class HistoryStore {
   private final @Nullable RevisionLog reloadFrom;
 
   private final HistoryRows rows;
-  private final Moments moments;
+  private final RevisionTimes moments;
   private final StateReader states;
   private final ChangeReader changes;
-  private final RowForms forms;
-  private final Decoding decoding = new Decoding();
+  private final RowFormatter forms;
+  private final DecodeLock decoding = new DecodeLock();
   private final long manifestBytesMax;
   private final Semaphore manifestMemory;
 
@@ -112,10 +112,10 @@ public final class HistoryStore {
     this.index = index;
     this.reloadFrom = reloadFrom;
     this.rows = new HistoryRows(log, values);
-    this.moments = new Moments(log, config, clock);
+    this.moments = new RevisionTimes(log, config, clock);
     this.states = new StateReader(log, rows);
     this.changes = new ChangeReader(log, rows);
-    this.forms = new RowForms(rows, decoding);
+    this.forms = new RowFormatter(rows, decoding);
   }
 
   /**
@@ -131,8 +131,8 @@ public final class HistoryStore {
             MemoryBudget.ofHeap(),
             Clock.SYSTEM,
             log);
-    MetaRow row = MetaRows.read(log).find(FollowRows.BUCKET, FollowRows.GAPS);
-    List<CopyGap> gaps = FollowRows.gaps(row == null ? null : row.blob());
+    MetaRow row = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.GAPS);
+    List<CopyGap> gaps = MirrorRows.gaps(row == null ? null : row.blob());
     store.markGaps(() -> gaps);
     return store;
   }
@@ -171,7 +171,7 @@ public final class HistoryStore {
     return manifestBytesMax;
   }
 
-  Decoding decoding() {
+  DecodeLock decoding() {
     return decoding;
   }
 
@@ -181,7 +181,7 @@ public final class HistoryStore {
   }
 
   private interface Attempt<R> {
-    R read(KeyIndexView view) throws LogException, HistoryRows.GoneException;
+    R read(KeyIndexView view) throws LogException, HistoryRows.RowDeletedException;
   }
 
   private <R> R attempt(Attempt<R> read) throws LogException {
@@ -189,7 +189,7 @@ public final class HistoryStore {
     for (int attempt = 1; ; attempt++) {
       try {
         return read.read(index.view());
-      } catch (HistoryRows.GoneException e) {
+      } catch (HistoryRows.RowDeletedException e) {
         if (attempt == ATTEMPTS_MAX) {
           throw EtcdError.COMPACTED.exception();
         }
@@ -202,8 +202,8 @@ public final class HistoryStore {
 
   /** Returns the keys in a range as of a point in time. */
   public HistoryRangeResponse.Builder range(HistoryRangeRequest request) throws LogException {
-    KeysWanted wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
-    RowForms.Form form = new RowForms.Form(request.getForm(), request.getShowSecrets());
+    RequestedKeys wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
+    RowFormatter.Form form = new RowFormatter.Form(request.getForm(), request.getShowSecrets());
     int rowsMax = rowsMax(request.getLimit());
     return attempt(view -> {
       long revision = moments.revision(request.getAt(), view);
@@ -217,7 +217,7 @@ public final class HistoryStore {
               .setAt(moment(revision, times[rows.size()]))
               .setOldest(moment(oldest, times[rows.size() + 1]));
       rows.forEach(response::addRows);
-      History.Place last = found.first(rows.size()).last();
+      History.Cursor last = found.first(rows.size()).last();
       return last == null ? response : response.setMore(true).setNextKey(last.nextKey());
     });
   }
@@ -227,7 +227,8 @@ public final class HistoryStore {
    * exactly this revision, because that one row is the complete result.
    */
   private void requireRetained(
-      long revision, KeysWanted wanted, HistoryPage found, KeyIndexView view) throws LogException {
+      long revision, RequestedKeys wanted, HistoryPage found, KeyIndexView view)
+      throws LogException {
     boolean itself =
         wanted.range().single()
             && !found.rows().isEmpty()
@@ -249,12 +250,12 @@ public final class HistoryStore {
     }
   }
 
-  static KeysWanted wanted(ByteString key, ByteString rangeEnd, KeyFilter filter) {
+  static RequestedKeys wanted(ByteString key, ByteString rangeEnd, KeyFilter filter) {
     if (filter.getWithoutPrefixesCount() > PREFIXES_MAX) {
       throw HistoryRejection.invalid(
           "without_prefixes has more than " + PREFIXES_MAX + " prefixes");
     }
-    return KeysWanted.filtered(KeyRange.of(key, rangeEnd), filter);
+    return RequestedKeys.filtered(KeyRange.of(key, rangeEnd), filter);
   }
 
   private static int rowsMax(long limit) {
@@ -294,8 +295,8 @@ public final class HistoryStore {
    */
   public HistoryChangesResponse.Builder changes(
       HistoryChangesRequest request, Predicate<ByteString> readable) throws LogException {
-    KeysWanted wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
-    RowForms.Form form = new RowForms.Form(request.getForm(), request.getShowSecrets());
+    RequestedKeys wanted = wanted(request.getKey(), request.getRangeEnd(), request.getFilter());
+    RowFormatter.Form form = new RowFormatter.Form(request.getForm(), request.getShowSecrets());
     int rowsMax = rowsMax(request.getLimit());
     return attempt(view -> {
       long since = since(request.getSince(), view);
@@ -309,7 +310,9 @@ public final class HistoryStore {
       HistoryPage found = changes.read(view, query, rowsMax, SEARCH_MAX);
       List<HistoryRow.Builder> rows = forms.of(found.rows(), form);
       if (request.getExplain()) {
-        rows = new Explainer(this, view, readable, form.showSecrets()).explain(found.rows(), rows);
+        rows =
+            new ChangeExplainer(this, view, readable, form.showSecrets())
+                .explain(found.rows(), rows);
       }
       requireAllSince(since, wanted, view);
       long oldest = moments.oldest(view);
@@ -319,7 +322,7 @@ public final class HistoryStore {
               .setOldest(moment(oldest, times[rows.size()]))
               .addAllGaps(gapsBetween(Math.max(since, oldest), until));
       rows.forEach(response::addRows);
-      History.Place last = found.first(rows.size()).last();
+      History.Cursor last = found.first(rows.size()).last();
       return last == null
           ? response
           : response
@@ -337,7 +340,7 @@ public final class HistoryStore {
     return since.equals(NOW) ? 0 : moments.since(since, view);
   }
 
-  private void requireAllSince(long since, KeysWanted wanted, KeyIndexView view)
+  private void requireAllSince(long since, RequestedKeys wanted, KeyIndexView view)
       throws LogException {
     if (since > 0) {
       moments.requireRetained(since, wanted.range(), view);
@@ -404,13 +407,13 @@ public final class HistoryStore {
      * unless the page is empty. The remaining rows are delivered again in the next page.
      */
     int take(List<HistoryPage.Found> page, KeyIndexView now)
-        throws LogException, HistoryRows.GoneException;
+        throws LogException, HistoryRows.RowDeletedException;
   }
 
   /**
    * Reads a page of keys at a revision. Returns the remaining keys, or null after the last page.
    */
-  @Nullable KeysWanted page(KeysWanted wanted, long revision, PageVisitor visitor)
+  @Nullable RequestedKeys page(RequestedKeys wanted, long revision, PageVisitor visitor)
       throws LogException {
     return attempt(
             view -> {
@@ -436,14 +439,14 @@ public final class HistoryStore {
    *
    * @return the {@code beforeId} of the next page, or 0 after the last page
    */
-  long deletions(KeysWanted wanted, long since, long beforeId, PageVisitor visitor)
+  long deletions(RequestedKeys wanted, long since, long beforeId, PageVisitor visitor)
       throws LogException {
     ChangeReader.Query query = new ChangeReader.Query(wanted, RowId.last(since), beforeId, true);
     return attempt(view -> {
       HistoryPage found = changes.read(view, query, ROWS_MAX, SEARCH_MAX);
       HistoryPage page = found.first(visitor.take(found.rows(), view));
       requireAllSince(since, wanted, view);
-      History.Place last = page.last();
+      History.Cursor last = page.last();
       return last == null ? 0 : last.id();
     });
   }
@@ -451,8 +454,8 @@ public final class HistoryStore {
   /** Returns the most recent changes to one key before the given row ID. */
   List<HistoryPage.Found> changesOf(
       ByteString key, long beforeId, boolean deletionsOnly, int rowsMax, KeyIndexView view)
-      throws LogException, HistoryRows.GoneException {
-    KeysWanted one = KeysWanted.all(KeyRange.of(key, ByteString.EMPTY));
+      throws LogException, HistoryRows.RowDeletedException {
+    RequestedKeys one = RequestedKeys.all(KeyRange.of(key, ByteString.EMPTY));
     ChangeReader.Query query = new ChangeReader.Query(one, 0, beforeId, deletionsOnly);
     return changes.read(view, query, rowsMax, SEARCH_MAX).rows();
   }

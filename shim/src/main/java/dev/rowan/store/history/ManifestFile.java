@@ -22,7 +22,7 @@ public final class ManifestFile {
    * The maximum number of characters sent as one part. At three bytes per character, such a part
    * fits within a client's default size limit.
    */
-  private static final int WHOLE_CHARS_MAX = 1 << 20;
+  private static final int UNSPLIT_CHARS_MAX = 1 << 20;
 
   /**
    * The maximum number of characters in a file. Even a small object can produce a long YAML
@@ -33,11 +33,11 @@ public final class ManifestFile {
   private static final String SEPARATOR = "---\n";
 
   private final Iterator<Manifest> documents;
-  private final Decoding decoding;
+  private final DecodeLock decoding;
   private final LongConsumer memory;
 
   /** The rendered text, which the caller has read up to {@link #sent}. */
-  private String waiting = "";
+  private String pendingText = "";
 
   private int sent;
 
@@ -52,7 +52,7 @@ public final class ManifestFile {
    *
    * @param memory receives the size of the pending text in bytes, and may reject the request
    */
-  ManifestFile(Iterator<Manifest> documents, Decoding decoding, LongConsumer memory) {
+  ManifestFile(Iterator<Manifest> documents, DecodeLock decoding, LongConsumer memory) {
     this.documents = documents;
     this.decoding = decoding;
     this.memory = memory;
@@ -60,19 +60,19 @@ public final class ManifestFile {
 
   /** Returns whether all parts have been read. */
   public boolean isComplete() {
-    return ended && sent == waiting.length();
+    return ended && sent == pendingText.length();
   }
 
   /** Returns the next part, which may be empty. Only very long documents span several parts. */
   public HistoryManifestsResponse nextPart() {
-    if (sent == waiting.length()) {
+    if (sent == pendingText.length()) {
       print();
     }
     int from = sent;
     sent = endOfPart();
     HistoryManifestsResponse part =
         HistoryManifestsResponse.newBuilder()
-            .setYaml(waiting.substring(from, sent))
+            .setYaml(pendingText.substring(from, sent))
             .addAllEntries(entries)
             .build();
     entries.clear();
@@ -80,9 +80,9 @@ public final class ManifestFile {
   }
 
   private void print() {
-    waiting = "";
+    pendingText = "";
     sent = 0;
-    TimeLimit time = TimeLimit.of(Decoding.PAGE_TIME_MAX);
+    TimeLimit time = TimeLimit.of(DecodeLock.PAGE_TIME_MAX);
     StringBuilder text = new StringBuilder();
     String last = "";
     long entryBytes = 0;
@@ -102,13 +102,13 @@ public final class ManifestFile {
       }
     } while (!ended && text.length() + last.length() + entryBytes < PART_CHARS && !time.over());
     if (chars > CHARS_MAX) {
-      throw HistoryRejection.tooMuch(
+      throw HistoryRejection.tooLarge(
           "these manifests exceed "
               + (CHARS_MAX >> 20)
               + " MiB: request fewer objects by specifying a prefix, a namespace or both");
     }
     memory.accept((long) Character.BYTES * (text.length() + last.length()));
-    waiting = text + last;
+    pendingText = text + last;
   }
 
   /**
@@ -117,10 +117,10 @@ public final class ManifestFile {
    */
   private int endOfPart() {
     int end = sent + PART_CHARS;
-    if (end >= waiting.length() || waiting.length() <= WHOLE_CHARS_MAX) {
-      return waiting.length();
+    if (end >= pendingText.length() || pendingText.length() <= UNSPLIT_CHARS_MAX) {
+      return pendingText.length();
     }
-    int line = waiting.lastIndexOf('\n', end - 1) + 1;
-    return line > sent ? line : Character.isLowSurrogate(waiting.charAt(end)) ? end - 1 : end;
+    int line = pendingText.lastIndexOf('\n', end - 1) + 1;
+    return line > sent ? line : Character.isLowSurrogate(pendingText.charAt(end)) ? end - 1 : end;
   }
 }

@@ -34,7 +34,7 @@ final class NamespaceDeletions {
    * The number of changes to a namespace's key to read at a time. A deletion involves about three
    * changes.
    */
-  private static final int CHANGES = 8;
+  private static final int CHANGES_PER_READ = 8;
 
   private final HistoryStore store;
   private final Predicate<ByteString> searched;
@@ -71,7 +71,7 @@ final class NamespaceDeletions {
    * @param until the revision, which must not increase between calls
    */
   @Nullable Deletion last(ByteString key, long until, KeyIndexView view)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     for (ByteString namespace : namespaceKeys(key)) {
       Optional<Deletion> found = known.get(namespace);
       if (found == null || (found.isPresent() && found.get().before >= until)) {
@@ -114,7 +114,7 @@ final class NamespaceDeletions {
   }
 
   private @Nullable Deletion search(ByteString namespace, long until, KeyIndexView view)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     long afterUntil = RowId.last(until) + 1;
     long began = firstMarked(namespace, afterUntil, view);
     if (began > 0) {
@@ -134,11 +134,12 @@ final class NamespaceDeletions {
    * the given row ID. Returns 0 if the namespace wasn't terminating just before that row.
    */
   private long firstMarked(ByteString namespace, long beforeId, KeyIndexView view)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     long first = 0;
     long before = beforeId;
     while (true) {
-      List<HistoryPage.Found> changes = store.changesOf(namespace, before, false, CHANGES, view);
+      List<HistoryPage.Found> changes =
+          store.changesOf(namespace, before, false, CHANGES_PER_READ, view);
       for (HistoryPage.Found change : changes) {
         if (change.deleted() || !isMarked(change)) {
           return first;
@@ -146,14 +147,15 @@ final class NamespaceDeletions {
         first = change.revision();
         before = change.id();
       }
-      if (changes.size() < CHANGES) {
+      if (changes.size() < CHANGES_PER_READ) {
         return first;
       }
     }
   }
 
-  private boolean isMarked(HistoryPage.Found put) throws LogException, HistoryRows.GoneException {
-    ByteString value = store.rows().whole(new long[] {put.id()}).getFirst().value();
+  private boolean isMarked(HistoryPage.Found put)
+      throws LogException, HistoryRows.RowDeletedException {
+    ByteString value = store.rows().readWithValues(new long[] {put.id()}).getFirst().value();
     Optional<KubernetesObject> object =
         store.decoding().get(() -> Optional.ofNullable(KubernetesObject.of(put.key(), value)));
     return object

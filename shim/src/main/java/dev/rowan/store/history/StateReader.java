@@ -36,7 +36,7 @@ final class StateReader {
    * The number of history rows to read between checks of the time limit. MariaDB may take 160 ms to
    * read 1,000 rows.
    */
-  private static final int SEARCHED = 250;
+  private static final int SCAN_BATCH_ROWS = 250;
 
   private final RevisionLog log;
   private final HistoryRows rows;
@@ -58,20 +58,20 @@ final class StateReader {
    * @param search the time limit for finding rows that match the filter
    */
   HistoryPage read(
-      KeyIndexView view, long revision, KeysWanted wanted, int rowsMax, Duration search)
-      throws LogException, HistoryRows.GoneException {
+      KeyIndexView view, long revision, RequestedKeys wanted, int rowsMax, Duration search)
+      throws LogException, HistoryRows.RowDeletedException {
     TimeLimit time = TimeLimit.of(search);
     boolean compacted = revision < view.compactRevision();
     History history = compacted ? log.history() : null;
-    Predicate<byte[]> retained = compacted ? HistoryExclusions.of(history)::keeps : _ -> true;
+    Predicate<byte[]> retained = compacted ? HistoryExclusions.of(history)::retains : _ -> true;
     Predicate<byte[]> filter =
         wanted.range().single() ? wanted::passes : retained.and(wanted::passes);
     List<KeyRow> found = new ArrayList<>();
     ByteString from = wanted.from();
-    History.Place last;
+    History.Cursor last;
     do {
       int missing = rowsMax - found.size();
-      int batch = wanted.batch(missing, SEARCHED);
+      int batch = wanted.batch(missing, SCAN_BATCH_ROWS);
       History.Page moved =
           history == null
               ? History.Page.EMPTY
@@ -84,7 +84,7 @@ final class StateReader {
           merge(indexed(view, revision, from, to, filter, missing + 1), moved.rows(), filter);
       if (merged.size() > missing) {
         merged = merged.subList(0, missing);
-        last = new History.Place(merged.getLast().id, merged.getLast().key);
+        last = new History.Cursor(merged.getLast().id, merged.getLast().key);
       }
       found.addAll(merged);
       from = last == null ? from : last.nextKey();
@@ -134,7 +134,7 @@ final class StateReader {
   }
 
   private List<HistoryPage.Found> complete(List<KeyRow> keyRows, Predicate<byte[]> retained)
-      throws LogException, HistoryRows.GoneException {
+      throws LogException, HistoryRows.RowDeletedException {
     long[] ids =
         keyRows.stream().filter(keyRow -> keyRow.row == null).mapToLong(KeyRow::id).toArray();
     Iterator<@Nullable BareRow> indexed = rows.bare(ids).iterator();
@@ -144,7 +144,7 @@ final class StateReader {
       if (row != null) {
         found.add(HistoryPage.Found.put(row));
       } else if (retained.test(keyRow.key.toByteArray())) {
-        throw new HistoryRows.GoneException();
+        throw new HistoryRows.RowDeletedException();
       }
     }
     return found;

@@ -22,7 +22,7 @@ final class SteadyClock {
    * A change larger than this is treated as a clock jump rather than one of NTP's small
    * corrections.
    */
-  private static final Duration STEP = Duration.ofMinutes(1);
+  private static final Duration JUMP_THRESHOLD = Duration.ofMinutes(1);
 
   private final LongSupplier millis;
   private final LongSupplier nanoTime;
@@ -52,7 +52,7 @@ final class SteadyClock {
     Duration step = Duration.ofMillis(nowMillis - lastMillis).minusNanos(nowNanos - lastNanos);
     lastMillis = nowMillis;
     lastNanos = nowNanos;
-    if (step.abs().compareTo(STEP) > 0) {
+    if (step.abs().compareTo(JUMP_THRESHOLD) > 0) {
       steadySinceNanos = nowNanos;
       log.atWarn()
           .addKeyValue("seconds", step.toSeconds())

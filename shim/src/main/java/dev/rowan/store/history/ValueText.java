@@ -2,8 +2,8 @@ package dev.rowan.store.history;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.KubernetesObject;
-import dev.rowan.base.kubernetes.Lookalikes;
-import dev.rowan.base.kubernetes.Undecoded;
+import dev.rowan.base.kubernetes.RawValues;
+import dev.rowan.base.kubernetes.UndecodableValues;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import dev.rowan.proto.rowanpb.ValueForm;
 
@@ -15,19 +15,19 @@ final class ValueText {
   private ValueText() {}
 
   /** Adds a value to a row in the requested form. The row's key must already be set. */
-  static void put(ByteString value, RowForms.Form form, HistoryRow.Builder row) {
+  static void put(ByteString value, RowFormatter.Form form, HistoryRow.Builder row) {
     ByteString key = row.getKv().getKey();
     KubernetesObject object = KubernetesObject.of(key, value);
     boolean hidden =
         !form.showSecrets()
-            && (object == null ? Lookalikes.mayBeSecret(key, value) : object.isSecret());
+            && (object == null ? UndecodableValues.mayBeSecret(key, value) : object.isSecret());
     row.setHidden(hidden);
     if (form.form() == ValueForm.RAW) {
       row.getKvBuilder().setValue(hidden ? ByteString.EMPTY : value);
     } else if (object == null) {
-      row.setText(hidden ? Undecoded.hidden(value) : Undecoded.plain(value));
+      row.setText(hidden ? RawValues.hidden(value) : RawValues.plain(value));
     } else if (object.isYaml() && !hidden) {
-      row.setText(Undecoded.plain(value));
+      row.setText(RawValues.plain(value));
     } else {
       row.setText(object.toYaml(form.showSecrets()));
     }

@@ -16,7 +16,7 @@ public final class Deadlines {
   public static final Duration PRECISION = Duration.ofMillis(100);
 
   /** The maximum interval between checks, which is shorter than any request's timeout. */
-  private static final Duration PAUSE_MAX = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL_MAX = Duration.ofSeconds(1);
 
   private final List<WaitingCalls> all = new CopyOnWriteArrayList<>();
 
@@ -43,6 +43,6 @@ public final class Deadlines {
     for (WaitingCalls calls : all) {
       next = Math.min(next, calls.rejectLate(nowNanos));
     }
-    return Duration.ofNanos(Math.clamp(next, PRECISION.toNanos(), PAUSE_MAX.toNanos()));
+    return Duration.ofNanos(Math.clamp(next, PRECISION.toNanos(), CHECK_INTERVAL_MAX.toNanos()));
   }
 }

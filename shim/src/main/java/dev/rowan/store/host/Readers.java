@@ -45,7 +45,7 @@ public final class Readers {
   }
 
   /** A read that sends one part of a streamed response. */
-  public interface Piece {
+  public interface StreamPart {
     void run() throws LogException;
   }
 
@@ -65,7 +65,7 @@ public final class Readers {
     TimedReply<R> timed = new TimedReply<>(reply, trace);
     trace.enter(CallTrace.Stage.READ_DATABASE);
     try {
-      runPiece(() -> task.run(timed), timed::onError);
+      runStreamPart(() -> task.run(timed), timed::onError);
     } catch (EtcdException rejection) {
       var _ = timed.withdraw();
       throw rejection;
@@ -83,7 +83,7 @@ public final class Readers {
    *
    * @throws EtcdException if too many reads are already queued
    */
-  public void runPiece(Piece piece, Consumer<Throwable> failed) {
+  public void runStreamPart(StreamPart piece, Consumer<Throwable> failed) {
     try {
       executor.execute(() -> runNow(piece, failed));
     } catch (RejectedExecutionException e) {
@@ -91,7 +91,7 @@ public final class Readers {
     }
   }
 
-  private static void runNow(Piece piece, Consumer<Throwable> failed) {
+  private static void runNow(StreamPart piece, Consumer<Throwable> failed) {
     try {
       piece.run();
     } catch (StatusRuntimeException rejection) {
@@ -150,7 +150,7 @@ public final class Readers {
     }
 
     @Override
-    protected void answerError(EtcdException error) {
+    protected void respondWithError(EtcdException error) {
       waiting.remove(this);
       reply.onError(error);
     }

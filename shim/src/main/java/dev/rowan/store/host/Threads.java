@@ -29,13 +29,13 @@ public final class Threads {
   private static final int HISTORY_READERS = 2;
 
   /** The maximum number of reads that can be queued for a reader thread. */
-  private static final int READS_WAITING_MAX = 10_000;
+  private static final int QUEUED_READS_MAX = 10_000;
 
   /** The maximum number of queued history reads. */
-  private static final int HISTORY_WAITING_MAX = 1_000;
+  private static final int QUEUED_HISTORY_READS_MAX = 1_000;
 
   /** The maximum number of queued password hashing tasks, for both logins and new passwords. */
-  private static final int HASHES_WAITING_MAX = 1_000;
+  private static final int QUEUED_HASHES_MAX = 1_000;
 
   /** The maximum number of concurrent snapshots. Each needs a file as large as the store. */
   private static final int SNAPSHOTS_MAX = 2;
@@ -80,10 +80,10 @@ public final class Threads {
     pruning.setRemoveOnCancelPolicy(true);
     pruning.setKeepAliveTime(IDLE_MAX.toSeconds(), TimeUnit.SECONDS);
     pruning.allowCoreThreadTimeOut(true);
-    readers = pool(readerThreads, READS_WAITING_MAX, named("rowan-reader"));
-    largeReads = new LimitedExecutor(readers, readerThreads - 1, READS_WAITING_MAX);
-    history = pool(HISTORY_READERS, HISTORY_WAITING_MAX, named("rowan-history"));
-    hashing = pool(Math.max(1, processors / 2), HASHES_WAITING_MAX, named("rowan-passwords"));
+    readers = pool(readerThreads, QUEUED_READS_MAX, named("rowan-reader"));
+    largeReads = new LimitedExecutor(readers, readerThreads - 1, QUEUED_READS_MAX);
+    history = pool(HISTORY_READERS, QUEUED_HISTORY_READS_MAX, named("rowan-history"));
+    hashing = pool(Math.max(1, processors / 2), QUEUED_HASHES_MAX, named("rowan-passwords"));
     snapshots =
         new ThreadPoolExecutor(
             0,
@@ -110,8 +110,8 @@ public final class Threads {
   }
 
   private ThreadFactory named(String name) {
-    AtomicInteger made = new AtomicInteger();
-    return task -> host.named(name + "-" + made.incrementAndGet(), task);
+    AtomicInteger threadCount = new AtomicInteger();
+    return task -> host.named(name + "-" + threadCount.incrementAndGet(), task);
   }
 
   /** Runs a task periodically on the timer thread. The task must not block. */

@@ -70,7 +70,7 @@ public abstract class TimedCall {
   /** Responds with an error, unless the call already has a response. */
   public final void fail(EtcdException error) {
     if (claim()) {
-      answerError(error);
+      respondWithError(error);
     }
   }
 
@@ -97,5 +97,5 @@ public abstract class TimedCall {
     return next;
   }
 
-  protected abstract void answerError(EtcdException error);
+  protected abstract void respondWithError(EtcdException error);
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 final class GarbageCollector {
   private final long compactRevision;
   private final int idsMax;
-  private final @Nullable Predicate<byte[]> kept;
+  private final @Nullable Predicate<byte[]> retainedInHistory;
   private final List<byte[]> keys = new ArrayList<>();
   private long[] ids = new long[64];
 
@@ -22,12 +22,14 @@ final class GarbageCollector {
   /**
    * Creates a collector.
    *
-   * @param kept tests whether the history retains a key's rows; null if history is disabled
+   * @param retainedInHistory tests whether the history retains a key's rows; null if history is
+   *     disabled
    */
-  GarbageCollector(long compactRevision, int idsMax, @Nullable Predicate<byte[]> kept) {
+  GarbageCollector(
+      long compactRevision, int idsMax, @Nullable Predicate<byte[]> retainedInHistory) {
     this.compactRevision = compactRevision;
     this.idsMax = idsMax;
-    this.kept = kept;
+    this.retainedInHistory = retainedInHistory;
   }
 
   /**
@@ -39,20 +41,20 @@ final class GarbageCollector {
       return true;
     }
     return switch (node) {
-      case Leaf leaf -> addLeaf(leaf, leaf.from(from));
-      case Inner inner -> addInner(inner, inner.from(from), from);
+      case LeafNode leaf -> addLeaf(leaf, leaf.from(from));
+      case InnerNode inner -> addInner(inner, inner.from(from), from);
     };
   }
 
-  private boolean addInner(Inner inner, int first, byte @Nullable [] from) {
-    boolean wanted = true;
-    for (int i = first; wanted && i < inner.size; i++) {
-      wanted = add(inner.children[i], i == first ? from : null);
+  private boolean addInner(InnerNode inner, int first, byte @Nullable [] from) {
+    boolean belowLimit = true;
+    for (int i = first; belowLimit && i < inner.size; i++) {
+      belowLimit = add(inner.children[i], i == first ? from : null);
     }
-    return wanted;
+    return belowLimit;
   }
 
-  private boolean addLeaf(Leaf leaf, int first) {
+  private boolean addLeaf(LeafNode leaf, int first) {
     for (int i = first; i < leaf.size; i++) {
       KeyEntry entry = leaf.entries[i];
       int changes = entry.garbageCount(compactRevision);
@@ -72,9 +74,9 @@ final class GarbageCollector {
       ids = Arrays.copyOf(ids, Math.max(size + changes, 2 * size));
     }
     entry.copyIds(changes, ids, size);
-    if (kept != null) {
+    if (retainedInHistory != null) {
       ends = ends.length < ids.length ? Arrays.copyOf(ends, ids.length) : ends;
-      if (kept.test(entry.key())) {
+      if (retainedInHistory.test(entry.key())) {
         entry.copyEnds(changes, ends, size);
       }
     }
@@ -86,7 +88,7 @@ final class GarbageCollector {
     byte @Nullable [] next = done ? null : keys.getLast();
     long[] ascending = Arrays.copyOf(ids, size);
     Arrays.sort(ascending);
-    long[] ordered = kept == null ? null : endsOf(ascending);
+    long[] ordered = retainedInHistory == null ? null : endsOf(ascending);
     return new Garbage(ascending, ordered, keys.toArray(new byte[0][]), next);
   }
 

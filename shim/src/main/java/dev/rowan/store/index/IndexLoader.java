@@ -40,7 +40,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
    * The maximum number of chunks queued for sorting. The queue lets the scan continue during a
    * large merge.
    */
-  private static final int WAITING_MAX = 4;
+  private static final int QUEUED_CHUNKS_MAX = 4;
 
   /**
    * The minimum ratio between the lengths of two consecutive runs. Because a key may appear in
@@ -105,7 +105,7 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
       KeyEntry[] rows = takeChunk();
       sorted = sorted.thenRunAsync(() -> addRun(rows), sorter);
       waiting.add(sorted);
-      if (waiting.size() > WAITING_MAX) {
+      if (waiting.size() > QUEUED_CHUNKS_MAX) {
         waiting.remove().join();
       }
     }

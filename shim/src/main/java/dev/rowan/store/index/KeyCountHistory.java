@@ -42,12 +42,12 @@ final class KeyCountHistory {
    * latest instance.
    */
   KeyCountHistory plus(long id, byte[] key, boolean created) {
-    KeyCountHistory grown = used < CHUNK ? this : withRoom();
+    KeyCountHistory grown = used < CHUNK ? this : withNewChunk();
     grown.chunks[grown.chunks.length - 1].set(grown.used, created ? id : ~id, key);
     return new KeyCountHistory(grown.chunks, grown.used + 1, grown.floorRevision);
   }
 
-  private KeyCountHistory withRoom() {
+  private KeyCountHistory withNewChunk() {
     boolean full = chunks.length == CHUNKS_MAX;
     Chunk[] next = Arrays.copyOfRange(chunks, full ? 1 : 0, chunks.length + 1);
     next[next.length - 1] = new Chunk();
@@ -77,16 +77,16 @@ final class KeyCountHistory {
    * Returns the number of creations minus the number of deletions in a key range, considering only
    * the last {@code newest} changes.
    */
-  long balance(byte[] from, byte @Nullable [] to, int newest) {
-    long balance = 0;
+  long netCreations(byte[] from, byte @Nullable [] to, int newest) {
+    long netCreations = 0;
     int left = newest;
     for (int c = chunks.length - 1; left > 0; c--) {
       int length = length(c);
       int first = Math.max(0, length - left);
-      balance += chunks[c].balance(from, to, first, length);
+      netCreations += chunks[c].netCreations(from, to, first, length);
       left -= length - first;
     }
-    return balance;
+    return netCreations;
   }
 
   private int length(int chunk) {
@@ -122,15 +122,15 @@ final class KeyCountHistory {
       return low;
     }
 
-    int balance(byte[] from, byte @Nullable [] to, int first, int end) {
-      int balance = 0;
+    int netCreations(byte[] from, byte @Nullable [] to, int first, int end) {
+      int netCreations = 0;
       for (int i = first; i < end; i++) {
         boolean inside =
             Arrays.compareUnsigned(keys[i], from) >= 0
                 && (to == null || Arrays.compareUnsigned(keys[i], to) < 0);
-        balance += inside ? (ids[i] < 0 ? -1 : 1) : 0;
+        netCreations += inside ? (ids[i] < 0 ? -1 : 1) : 0;
       }
-      return balance;
+      return netCreations;
     }
   }
 }

@@ -180,7 +180,7 @@ public final class KeyEntry {
   }
 
   /** Returns whether the given row is one of the retained changes. */
-  public boolean keeps(long rowId) {
+  public boolean retainsRow(long rowId) {
     int at = lastThrough(RowId.revision(rowId));
     while (at >= 0 && unsigned(signed(at)) > rowId) {
       at--;
@@ -259,8 +259,8 @@ public final class KeyEntry {
    */
   int garbageCount(long compactRevision) {
     int at = lastThrough(compactRevision);
-    boolean spent = at >= 0 && signed(at) < 0 && revisionOf(at) < compactRevision;
-    return spent ? at + 1 : Math.max(at, 0);
+    boolean obsoleteDeletion = at >= 0 && signed(at) < 0 && revisionOf(at) < compactRevision;
+    return obsoleteDeletion ? at + 1 : Math.max(at, 0);
   }
 
   /** Copies the row ids of the oldest changes. */

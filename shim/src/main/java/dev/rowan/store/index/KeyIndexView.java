@@ -121,10 +121,10 @@ public final class KeyIndexView implements StoreView {
    */
   public @Nullable KeyEntry get(byte[] key) {
     Node node = root;
-    while (node instanceof Inner inner) {
+    while (node instanceof InnerNode inner) {
       node = inner.children[inner.slot(key)];
     }
-    Leaf leaf = (Leaf) node;
+    LeafNode leaf = (LeafNode) node;
     int at = leaf.search(key);
     return at < 0 ? null : leaf.entries[at];
   }
@@ -166,7 +166,7 @@ public final class KeyIndexView implements StoreView {
       return true;
     }
     switch (node) {
-      case Leaf leaf -> {
+      case LeafNode leaf -> {
         int end = leaf.to(to);
         for (int i = leaf.from(from); i < end; i++) {
           if (!visitor.visit(leaf.entries[i])) {
@@ -174,7 +174,7 @@ public final class KeyIndexView implements StoreView {
           }
         }
       }
-      case Inner inner -> {
+      case InnerNode inner -> {
         int first = inner.from(from);
         int last = inner.to(to);
         for (int i = first; i <= last; i++) {
@@ -198,12 +198,12 @@ public final class KeyIndexView implements StoreView {
   private long liveBelow(byte[] key) {
     long below = 0;
     Node node = root;
-    while (node instanceof Inner inner) {
+    while (node instanceof InnerNode inner) {
       int slot = inner.slot(key);
       below += inner.liveBefore(slot);
       node = inner.children[slot];
     }
-    return below + ((Leaf) node).liveBelow(key);
+    return below + ((LeafNode) node).liveBelow(key);
   }
 
   /**
@@ -215,7 +215,7 @@ public final class KeyIndexView implements StoreView {
    */
   public record Bytes(long live, long kept) {
     /** Returns the number of bytes that a compaction at the latest revision would free. */
-    public long old() {
+    public long reclaimable() {
       return kept - live;
     }
   }
@@ -236,7 +236,7 @@ public final class KeyIndexView implements StoreView {
     long live = 0;
     long kept = 0;
     Node node = root;
-    while (node instanceof Inner inner) {
+    while (node instanceof InnerNode inner) {
       int slot = inner.slot(key);
       for (int i = 0; i < slot; i++) {
         live += inner.children[i].liveBytes;
@@ -244,7 +244,7 @@ public final class KeyIndexView implements StoreView {
       }
       node = inner.children[slot];
     }
-    Leaf leaf = (Leaf) node;
+    LeafNode leaf = (LeafNode) node;
     for (int i = leaf.to(key) - 1; i >= 0; i--) {
       live += leaf.entries[i].liveBytes();
       kept += leaf.entries[i].keptBytes();
@@ -261,14 +261,14 @@ public final class KeyIndexView implements StoreView {
   public KeyEntry entryAtByte(long offset) {
     long left = offset;
     Node node = root;
-    while (node instanceof Inner inner) {
+    while (node instanceof InnerNode inner) {
       int slot = 0;
       while (left >= inner.children[slot].keptBytes) {
         left -= inner.children[slot++].keptBytes;
       }
       node = inner.children[slot];
     }
-    KeyEntry[] entries = ((Leaf) node).entries;
+    KeyEntry[] entries = ((LeafNode) node).entries;
     int at = 0;
     while (left >= entries[at].keptBytes()) {
       left -= entries[at++].keptBytes();
@@ -290,7 +290,7 @@ public final class KeyIndexView implements StoreView {
     if (changes != 0 && scan.add(root, from, to)) {
       return scan.count();
     }
-    return count(from, to) - countHistory.balance(from, to, changes);
+    return count(from, to) - countHistory.netCreations(from, to, changes);
   }
 
   /**
@@ -318,13 +318,13 @@ public final class KeyIndexView implements StoreView {
       return;
     }
     switch (node) {
-      case Leaf leaf -> {
+      case LeafNode leaf -> {
         int end = leaf.to(to);
         for (int i = leaf.from(from); i < end; i++) {
           leaf.entries[i].changes(fromRevision, throughRevision, visitor);
         }
       }
-      case Inner inner -> {
+      case InnerNode inner -> {
         int first = inner.from(from);
         int last = inner.to(to);
         for (int i = first; i <= last; i++) {
@@ -392,23 +392,23 @@ public final class KeyIndexView implements StoreView {
         return true;
       }
       return switch (node) {
-        case Leaf leaf -> addLeaf(leaf, leaf.from(from), leaf.to(to));
-        case Inner inner -> addInner(inner, from, to);
+        case LeafNode leaf -> addLeaf(leaf, leaf.from(from), leaf.to(to));
+        case InnerNode inner -> addInner(inner, from, to);
       };
     }
 
-    private boolean addInner(Inner inner, byte @Nullable [] from, byte @Nullable [] to) {
+    private boolean addInner(InnerNode inner, byte @Nullable [] from, byte @Nullable [] to) {
       int first = inner.from(from);
       int last = inner.to(to);
       budget -= Math.max(0, last - first);
-      boolean within = budget >= 0;
-      for (int i = first; within && i <= last; i++) {
-        within = add(inner.children[i], i == first ? from : null, i == last ? to : null);
+      boolean withinBudget = budget >= 0;
+      for (int i = first; withinBudget && i <= last; i++) {
+        withinBudget = add(inner.children[i], i == first ? from : null, i == last ? to : null);
       }
-      return within;
+      return withinBudget;
     }
 
-    private boolean addLeaf(Leaf leaf, int first, int end) {
+    private boolean addLeaf(LeafNode leaf, int first, int end) {
       budget -= Math.max(0, end - first);
       for (int i = first; i < end; i++) {
         count += leaf.entries[i].idAt(revision) == 0 ? 0 : 1;

@@ -19,12 +19,12 @@ final class KeyTree {
   private static final int DEPTH_MAX = 12;
 
   private long batch = 1;
-  private Node root = new Leaf(batch);
+  private Node root = new LeafNode(batch);
 
-  private final Inner[] path = new Inner[DEPTH_MAX];
+  private final InnerNode[] path = new InnerNode[DEPTH_MAX];
   private final int[] slots = new int[DEPTH_MAX];
   private int depth;
-  private Leaf leaf = new Leaf(batch);
+  private LeafNode leaf = new LeafNode(batch);
   private int position;
 
   Node root() {
@@ -35,17 +35,17 @@ final class KeyTree {
   void build(KeyEntry[] sorted) {
     List<Node> level = new ArrayList<>();
     for (int from = 0; from < sorted.length; from += Node.FANOUT) {
-      level.add(Leaf.of(batch, sorted, from, Math.min(sorted.length, from + Node.FANOUT)));
+      level.add(LeafNode.of(batch, sorted, from, Math.min(sorted.length, from + Node.FANOUT)));
     }
     while (level.size() > 1) {
       List<Node> children = level;
       level = new ArrayList<>();
       for (int from = 0; from < children.size(); from += Node.FANOUT) {
         int to = Math.min(children.size(), from + Node.FANOUT);
-        level.add(Inner.of(batch, children.subList(from, to)));
+        level.add(InnerNode.of(batch, children.subList(from, to)));
       }
     }
-    root = level.isEmpty() ? new Leaf(batch) : level.getFirst();
+    root = level.isEmpty() ? new LeafNode(batch) : level.getFirst();
   }
 
   /**
@@ -71,13 +71,13 @@ final class KeyTree {
   @Nullable KeyEntry find(byte[] key) {
     depth = 0;
     Node node = root;
-    while (node instanceof Inner inner) {
+    while (node instanceof InnerNode inner) {
       int slot = inner.slot(key);
       path[depth] = inner;
       slots[depth++] = slot;
       node = inner.children[slot];
     }
-    leaf = (Leaf) node;
+    leaf = (LeafNode) node;
     position = leaf.search(key);
     return position < 0 ? null : leaf.entries[position];
   }
@@ -91,7 +91,7 @@ final class KeyTree {
     long garbageFrom = entry.garbageFrom();
     for (int i = depth - 1; i >= 0; i--) {
       path[i].recount(slots[i]);
-      path[i].widen(revision, garbageFrom);
+      path[i].widenRevisionBounds(revision, garbageFrom);
     }
   }
 
@@ -99,22 +99,25 @@ final class KeyTree {
   void insert(KeyEntry entry) {
     copyPath();
     addBytes(entry.liveBytes(), entry.keptBytes());
-    Node right = divideBytes(leaf, insertIntoLeaf(~position, entry));
+    Node right = recomputeBytesAfterSplit(leaf, insertIntoLeaf(~position, entry));
     long revision = entry.modRevision();
     long garbageFrom = entry.garbageFrom();
     for (int i = depth - 1; i >= 0; i--) {
-      Inner parent = path[i];
+      InnerNode parent = path[i];
       parent.recount(slots[i]);
-      parent.widen(revision, garbageFrom);
-      right = right == null ? null : divideBytes(parent, parent.insert(slots[i] + 1, right));
+      parent.widenRevisionBounds(revision, garbageFrom);
+      right =
+          right == null
+              ? null
+              : recomputeBytesAfterSplit(parent, parent.insert(slots[i] + 1, right));
     }
     if (right != null) {
-      root = Inner.of(batch, List.of(root, right));
+      root = InnerNode.of(batch, List.of(root, right));
     }
   }
 
   /** Recomputes the byte totals of both halves if a node was split. Returns the right half. */
-  private static @Nullable Node divideBytes(Node left, @Nullable Node right) {
+  private static @Nullable Node recomputeBytesAfterSplit(Node left, @Nullable Node right) {
     if (right != null) {
       left.sumBytes();
       right.sumBytes();
@@ -140,12 +143,12 @@ final class KeyTree {
    * split. A full leaf is split in half, unless the new key sorts last, as happens with ascending
    * keys; in that case the old leaf stays full.
    */
-  private @Nullable Leaf insertIntoLeaf(int at, KeyEntry entry) {
+  private @Nullable LeafNode insertIntoLeaf(int at, KeyEntry entry) {
     if (leaf.size < Node.FANOUT) {
       leaf.insert(at, entry);
       return null;
     }
-    Leaf right = leaf.split(at == Node.FANOUT ? at : Node.FANOUT / 2);
+    LeafNode right = leaf.split(at == Node.FANOUT ? at : Node.FANOUT / 2);
     if (at <= leaf.size && leaf.size < Node.FANOUT) {
       leaf.insert(at, entry);
     } else {
@@ -160,7 +163,7 @@ final class KeyTree {
     long before = leaf.entries[position].garbageFrom();
     replaceBytes(entry);
     leaf.replace(position, entry);
-    boundGarbage(before);
+    recomputeGarbageBounds(before);
   }
 
   /** Removes the entry from the last lookup, and merges nodes that have become small. */
@@ -170,9 +173,9 @@ final class KeyTree {
     long before = found.garbageFrom();
     addBytes(-found.liveBytes(), -found.keptBytes());
     leaf.remove(position);
-    boundGarbage(before);
+    recomputeGarbageBounds(before);
     for (int i = depth - 1; i >= 0; i--) {
-      Inner parent = path[i];
+      InnerNode parent = path[i];
       int slot = slots[i];
       parent.recount(slot);
       if (parent.children[slot].size == 0) {
@@ -181,12 +184,12 @@ final class KeyTree {
         parent.mergeAround(slot);
       }
     }
-    lowerRoot();
+    collapseRoot();
   }
 
-  private void lowerRoot() {
-    while (root instanceof Inner inner && inner.size <= 1) {
-      root = inner.size == 1 ? inner.children[0] : new Leaf(batch);
+  private void collapseRoot() {
+    while (root instanceof InnerNode inner && inner.size <= 1) {
+      root = inner.size == 1 ? inner.children[0] : new LeafNode(batch);
     }
   }
 
@@ -194,13 +197,13 @@ final class KeyTree {
    * Recomputes {@code garbageFrom} along the path after an entry was shortened or removed. Nodes
    * whose bound didn't come from that entry are skipped.
    */
-  private void boundGarbage(long before) {
+  private void recomputeGarbageBounds(long before) {
     if (leaf.garbageFrom < before) {
       return;
     }
-    leaf.boundGarbage();
+    leaf.recomputeGarbageFrom();
     for (int i = depth - 1; i >= 0 && path[i].garbageFrom >= before; i--) {
-      path[i].boundGarbage();
+      path[i].recomputeGarbageFrom();
     }
   }
 

@@ -4,7 +4,7 @@ package dev.rowan.store.index;
  * A node of the {@link KeyTree}. Only the batch that created a node may modify it, and only until
  * that batch is published.
  */
-abstract sealed class Node permits Leaf, Inner {
+abstract sealed class Node permits LeafNode, InnerNode {
   /**
    * The maximum number of entries in a leaf, and of children in an inner node. In measurements with
    * 1,000,000 keys, a fanout of 32 made puts 6% faster, but used 4 more bytes per key and made gets
@@ -56,9 +56,9 @@ abstract sealed class Node permits Leaf, Inner {
   abstract void sumBytes();
 
   /** Recomputes {@code garbageFrom} from the node's contents. */
-  abstract void boundGarbage();
+  abstract void recomputeGarbageFrom();
 
-  boolean mergesWith(Node neighbour) {
+  boolean canMergeWith(Node neighbour) {
     return size + neighbour.size <= MERGED_MAX;
   }
 
@@ -76,7 +76,7 @@ abstract sealed class Node permits Leaf, Inner {
     keptBytes += moreKept;
   }
 
-  final void widen(long revision, long garbageRevision) {
+  final void widenRevisionBounds(long revision, long garbageRevision) {
     newestRevision = Math.max(newestRevision, revision);
     garbageFrom = Math.min(garbageFrom, garbageRevision);
   }

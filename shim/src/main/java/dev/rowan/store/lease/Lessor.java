@@ -37,8 +37,8 @@ public final class Lessor {
    * The time at which each lease is next checked for expiry. A renewal doesn't update this queue;
    * the lease is rescheduled at its next check instead.
    */
-  private final PriorityQueue<Due> due =
-      new PriorityQueue<>(Comparator.comparingLong(Due::relativeNanos));
+  private final PriorityQueue<Expiration> expiryChecks =
+      new PriorityQueue<>(Comparator.comparingLong(Expiration::relativeNanos));
 
   private long originNanos;
 
@@ -47,13 +47,13 @@ public final class Lessor {
     this.originNanos = nanoTime.getAsLong();
   }
 
-  private record Due(long relativeNanos, long leaseId) {}
+  private record Expiration(long relativeNanos, long leaseId) {}
 
   public static final class Lease {
     private final long id;
     private final long ttlSeconds;
     private final Set<ByteString> keys = new HashSet<>();
-    private long endNanos;
+    private long expiryNanos;
 
     private Lease(long id, long ttlSeconds) {
       this.id = id;
@@ -84,9 +84,9 @@ public final class Lessor {
   /** Adds a lease that expires after its TTL plus {@code extraSeconds}. */
   public void grant(long id, long ttlSeconds, double extraSeconds) {
     Lease lease = new Lease(id, ttlSeconds);
-    lease.endNanos = now() + (long) ((ttlSeconds + extraSeconds) * NANOS_PER_SECOND);
+    lease.expiryNanos = now() + (long) ((ttlSeconds + extraSeconds) * NANOS_PER_SECOND);
     leases.put(id, lease);
-    due.add(new Due(lease.endNanos, id));
+    expiryChecks.add(new Expiration(lease.expiryNanos, id));
     undo.push(() -> leases.remove(id));
   }
 
@@ -107,7 +107,7 @@ public final class Lessor {
     leases.remove(lease.id);
     undo.push(() -> {
       leases.put(lease.id, lease);
-      due.add(new Due(lease.endNanos, lease.id));
+      expiryChecks.add(new Expiration(lease.expiryNanos, lease.id));
     });
   }
 
@@ -131,17 +131,17 @@ public final class Lessor {
 
   /** Resets a lease's remaining time to its full TTL. */
   public void renew(Lease lease) {
-    lease.endNanos = endIfRenewed(lease);
+    lease.expiryNanos = expiryIfRenewed(lease);
   }
 
-  private long endIfRenewed(Lease lease) {
+  private long expiryIfRenewed(Lease lease) {
     return now() + lease.ttlSeconds * NANOS_PER_SECOND;
   }
 
   /** Resets every lease's remaining time to its full TTL, unless that would shorten the lease. */
   public void renewAll() {
     for (Lease lease : leases.values()) {
-      lease.endNanos = Math.max(lease.endNanos, endIfRenewed(lease));
+      lease.expiryNanos = Math.max(lease.expiryNanos, expiryIfRenewed(lease));
     }
   }
 
@@ -161,8 +161,8 @@ public final class Lessor {
     originNanos = nanoTime.getAsLong();
   }
 
-  public boolean ended(Lease lease) {
-    return lease.endNanos <= now();
+  public boolean expired(Lease lease) {
+    return lease.expiryNanos <= now();
   }
 
   /**
@@ -170,41 +170,43 @@ public final class Lessor {
    * once the expiry time has passed.
    */
   public long remainingSeconds(Lease lease) {
-    return Math.floorDiv(lease.endNanos - now(), NANOS_PER_SECOND);
+    return Math.floorDiv(lease.expiryNanos - now(), NANOS_PER_SECOND);
   }
 
   /** Returns the leases that expired at least {@code overdue} ago, earliest first. */
-  public List<Lease> ended(int leasesMax, Duration overdue) {
-    List<Lease> ended = new ArrayList<>();
+  public List<Lease> expired(int leasesMax, Duration overdue) {
+    List<Lease> expired = new ArrayList<>();
     long now = now() - overdue.toNanos();
-    List<Due> again = new ArrayList<>();
+    List<Expiration> rescheduled = new ArrayList<>();
     Set<Long> seen = new HashSet<>();
-    while (ended.size() < leasesMax && !due.isEmpty() && due.peek().relativeNanos <= now) {
-      Lease lease = leases.get(due.remove().leaseId);
+    while (expired.size() < leasesMax
+        && !expiryChecks.isEmpty()
+        && expiryChecks.peek().relativeNanos <= now) {
+      Lease lease = leases.get(expiryChecks.remove().leaseId);
       if (lease != null && seen.add(lease.id)) {
-        if (lease.endNanos <= now) {
-          ended.add(lease);
+        if (lease.expiryNanos <= now) {
+          expired.add(lease);
         }
         // The lease is rescheduled even if the caller is about to remove it, because a rollback may
         // restore it.
-        again.add(new Due(Math.max(lease.endNanos, now + 1), lease.id));
+        rescheduled.add(new Expiration(Math.max(lease.expiryNanos, now + 1), lease.id));
       }
     }
-    due.addAll(again);
-    return ended;
+    expiryChecks.addAll(rescheduled);
+    return expired;
   }
 
   /** Returns all leases, ordered by expiry time with the earliest first. */
   public List<Lease> byRemainingTime() {
     List<Lease> all = new ArrayList<>(leases.values());
-    all.sort(Comparator.comparingLong((Lease lease) -> lease.endNanos));
+    all.sort(Comparator.comparingLong((Lease lease) -> lease.expiryNanos));
     return all;
   }
 
   /** Removes all leases. {@link #rollback} doesn't restore them. */
   public void clear() {
     leases.clear();
-    due.clear();
+    expiryChecks.clear();
     undo.clear();
   }
 

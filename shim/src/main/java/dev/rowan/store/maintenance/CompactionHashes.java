@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class CompactionHashes {
   /** The number of hashes to retain, which is the same as in etcd. */
-  private static final int KEPT = 10;
+  private static final int RETAINED_MAX = 10;
 
   /**
    * Compactions are hashed only while the store uses at most this many bytes. Hashing reads the
@@ -34,7 +34,7 @@ public final class CompactionHashes {
   private final KvHasher hasher;
   private final StoreSize size;
   private final LongTasks tasks;
-  private final Runnable hashed;
+  private final Runnable onHashed;
 
   /** The retained hashes, ordered by revision. */
   private final TreeSet<KvHash> hashes = new TreeSet<>(Comparator.comparingLong(KvHash::revision));
@@ -49,20 +49,20 @@ public final class CompactionHashes {
    * before the load is not hashed.
    *
    * @param tasks runs the long-running queries
-   * @param hashed called when {@link #hashedTo} has advanced
+   * @param onHashed called when {@link #hashedTo} has advanced
    */
   public CompactionHashes(
       RevisionLog revisionLog,
       long compactRevision,
       StoreSize size,
       LongTasks tasks,
-      Runnable hashed) {
+      Runnable onHashed) {
     this.hasher = new KvHasher(revisionLog);
     this.compactRevision = compactRevision;
     this.hashedTo = compactRevision;
     this.size = size;
     this.tasks = tasks;
-    this.hashed = hashed;
+    this.onHashed = onHashed;
   }
 
   /**
@@ -118,12 +118,12 @@ public final class CompactionHashes {
 
   private void allowPruning(KeyIndexView view) {
     hashedTo = Math.max(hashedTo, view.compactRevision());
-    hashed.run();
+    onHashed.run();
   }
 
   private synchronized void remember(KvHash hash) {
     hashes.add(hash);
-    if (hashes.size() > KEPT) {
+    if (hashes.size() > RETAINED_MAX) {
       hashes.pollFirst();
     }
   }

@@ -4,7 +4,7 @@ import com.google.common.base.Stopwatch;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.EtcdException;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.proto.etcdserverpb.DefragmentResponse;
 import dev.rowan.store.commit.Sequencer;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Defragmenter {
   /** The maximum number of requests that can be queued for the next run. */
-  private static final int WAITING_MAX = 100;
+  private static final int QUEUED_MAX = 100;
 
   private static final Duration PAUSE_MAX = Duration.ofMillis(20);
 
@@ -61,12 +61,12 @@ public final class Defragmenter {
    * @param thread a dedicated thread for defragmentation
    */
   public Defragmenter(
-      LogUpkeep revisionLog,
+      LogMaintenance revisionLog,
       Sequencer sequencer,
       StoreSize size,
       Executor thread,
       Metrics metrics) {
-    this(() -> sequencer.runUpkeep(revisionLog::defragment, STEP_MAX), size, thread, metrics);
+    this(() -> sequencer.runMaintenance(revisionLog::defragment, STEP_MAX), size, thread, metrics);
   }
 
   Defragmenter(Work work, StoreSize size, Executor thread, Metrics metrics) {
@@ -83,7 +83,7 @@ public final class Defragmenter {
   }
 
   private synchronized boolean enqueue(StreamObserver<DefragmentResponse> reply) {
-    if (waiting.size() >= WAITING_MAX) {
+    if (waiting.size() >= QUEUED_MAX) {
       return false;
     }
     if (!running) {
@@ -135,7 +135,7 @@ public final class Defragmenter {
           .addKeyValue("bytes", size.measured().bytes())
           .addKeyValue("bytesInUse", size.measured().bytesInUse())
           .log("defragmented the database");
-      round.forEach(Defragmenter::answer);
+      round.forEach(Defragmenter::respond);
     } catch (LogException e) {
       log.atWarn().addKeyValue("error", e.getMessage()).log("could not defragment the database");
       fail(round, rejection(e).exception());
@@ -164,7 +164,7 @@ public final class Defragmenter {
     };
   }
 
-  private static void answer(StreamObserver<DefragmentResponse> reply) {
+  private static void respond(StreamObserver<DefragmentResponse> reply) {
     try {
       reply.onNext(DefragmentResponse.getDefaultInstance());
       reply.onCompleted();

@@ -67,11 +67,11 @@ public final class HashCalls {
 
   /** Hashes the whole store except the term, which changes at every startup. */
   public void hash(StreamObserver<HashResponse> reply) {
-    onTasks(
+    runAsLongTask(
         () -> {
           int hash = hasher.hashAll(StoreState.TERM_BUCKET);
           long revision = index.view().revision();
-          answer(
+          respond(
               reply,
               HashResponse.newBuilder().setHeader(identity.header(revision)).setHash(hash).build());
         },
@@ -81,14 +81,14 @@ public final class HashCalls {
   public void hashKv(HashKVRequest request, StreamObserver<HashKVResponse> reply) {
     Optional<KvHash> known = compactions.at(request.getRevision());
     if (known.isPresent()) {
-      answer(reply, known.get(), index.view());
+      respond(reply, known.get(), index.view());
     } else {
       compute(request.getRevision(), reply, clock.nanoTime() + timeoutNanos);
     }
   }
 
   private void compute(long revision, StreamObserver<HashKVResponse> reply, long deadlineNanos) {
-    onTasks(
+    runAsLongTask(
         () -> {
           if (reply instanceof ServerCallStreamObserver<?> call && call.isCancelled()) {
             return;
@@ -97,7 +97,7 @@ public final class HashCalls {
           check(revision, view);
           Optional<KvHash> hash = hasher.hash(view, revision == 0 ? view.revision() : revision);
           if (hash.isPresent()) {
-            answer(reply, hash.get(), view);
+            respond(reply, hash.get(), view);
           } else {
             computeLater(revision, reply, deadlineNanos);
           }
@@ -131,7 +131,7 @@ public final class HashCalls {
     void run() throws LogException;
   }
 
-  private void onTasks(Task task, StreamObserver<?> reply) {
+  private void runAsLongTask(Task task, StreamObserver<?> reply) {
     try {
       tasks.execute(() -> run(task, reply));
     } catch (RejectedExecutionException e) {
@@ -155,8 +155,8 @@ public final class HashCalls {
     }
   }
 
-  private void answer(StreamObserver<HashKVResponse> reply, KvHash hash, KeyIndexView view) {
-    answer(
+  private void respond(StreamObserver<HashKVResponse> reply, KvHash hash, KeyIndexView view) {
+    respond(
         reply,
         HashKVResponse.newBuilder()
             .setHeader(identity.header(view.revision()))
@@ -166,7 +166,7 @@ public final class HashCalls {
             .build());
   }
 
-  private static <R> void answer(StreamObserver<R> reply, R response) {
+  private static <R> void respond(StreamObserver<R> reply, R response) {
     reply.onNext(response);
     reply.onCompleted();
   }

@@ -47,7 +47,7 @@ public final class KvHasher {
    */
   public Optional<KvHash> hash(KeyIndexView view, long revision) throws LogException {
     Scan scan = scan(view, revision);
-    log.scan(through(revision), scan);
+    log.scan(lastRowId(revision), scan);
     return scan.hash();
   }
 
@@ -57,7 +57,8 @@ public final class KvHasher {
    */
   public static Scan scan(KeyIndexView view, long revision) {
     boolean empty = view.count(ALL.from(), ALL.to(), Math.max(0, revision)) == 0;
-    Kept kept = new Kept(view, view.compactRevision(), empty ? view.compactRevision() : revision);
+    RetainedRows kept =
+        new RetainedRows(view, view.compactRevision(), empty ? view.compactRevision() : revision);
     return new Scan(kept, view.compactRevision(), revision);
   }
 
@@ -72,9 +73,9 @@ public final class KvHasher {
       throws LogException {
     long revision = view.compactRevision();
     long keptAt = keepsAny(view, revision) ? revision : previousCompactRevision;
-    Kept kept = new Kept(view, previousCompactRevision, keptAt);
+    RetainedRows kept = new RetainedRows(view, previousCompactRevision, keptAt);
     Scan scan = new Scan(kept, Scan.ANY, revision);
-    log.scan(through(revision), scan);
+    log.scan(lastRowId(revision), scan);
     return scan.rows == kept.count(revision) ? scan.hash() : Optional.empty();
   }
 
@@ -100,7 +101,7 @@ public final class KvHasher {
    * Returns the last row id of a revision. Returns -1 if the revision is negative, because etcd
    * then hashes nothing.
    */
-  private static long through(long revision) {
+  private static long lastRowId(long revision) {
     return revision < 0 ? -1 : RowId.last(revision);
   }
 
@@ -108,7 +109,7 @@ public final class KvHasher {
    * Computes a CRC-32C over all rows and meta rows, except the meta rows in the given bucket and in
    * the failover bucket.
    */
-  int hashAll(String bucketLeftOut) throws LogException {
+  int hashAll(String excludedBucket) throws LogException {
     RowChecksum checksum = new RowChecksum();
     log.scan(
         Long.MAX_VALUE,
@@ -120,7 +121,8 @@ public final class KvHasher {
 
           @Override
           public void meta(MetaRow row) {
-            if (!row.bucket().equals(bucketLeftOut) && !row.bucket().equals(RewindableLog.BUCKET)) {
+            if (!row.bucket().equals(excludedBucket)
+                && !row.bucket().equals(RewindableLog.BUCKET)) {
               checksum.add(row);
             }
           }
@@ -139,7 +141,7 @@ public final class KvHasher {
    * @param compactRevision all rows after this revision are included
    * @param keptAt older rows are included only if they are visible at this revision
    */
-  private record Kept(KeyIndexView view, long compactRevision, long keptAt) {
+  private record RetainedRows(KeyIndexView view, long compactRevision, long keptAt) {
     boolean contains(LogRow row) {
       if (row.revision() > compactRevision) {
         return true;
@@ -170,13 +172,13 @@ public final class KvHasher {
     private static final long ANY = Long.MIN_VALUE;
 
     private final RowChecksum checksum = new RowChecksum();
-    private final Kept kept;
+    private final RetainedRows kept;
     private final long logCompactRevision;
     private final long revision;
     private boolean current;
     private long rows;
 
-    private Scan(Kept kept, long logCompactRevision, long revision) {
+    private Scan(RetainedRows kept, long logCompactRevision, long revision) {
       this.kept = kept;
       this.logCompactRevision = logCompactRevision;
       this.revision = revision;

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class LongTasks implements Executor {
   /** The maximum number of tasks in each queue. */
-  private static final int WAITING_MAX = 100;
+  private static final int QUEUED_MAX = 100;
 
   private static final Logger log = LoggerFactory.getLogger(LongTasks.class);
 
@@ -48,7 +48,7 @@ public final class LongTasks implements Executor {
   }
 
   private synchronized void add(Runnable task, Queue<Runnable> queue) {
-    if (queue.size() >= WAITING_MAX) {
+    if (queue.size() >= QUEUED_MAX) {
       throw new RejectedExecutionException("too many long-running tasks are queued");
     }
     if (!running) {

@@ -86,7 +86,7 @@ public final class Quota {
   }
 
   /** Returns whether at least 80% of the quota is in use. */
-  public boolean isNear() {
+  public boolean isNearlyFull() {
     return !fits(Math.max(1, configuredBytes / 5));
   }
 
@@ -115,7 +115,7 @@ public final class Quota {
    * import may have left such an alarm behind, which would cause writes to be rejected
    * indefinitely.
    */
-  public void disarmUnwanted(Consumer<Command<?>> submit) {
+  public void disarmLeftoverAlarms(Consumer<Command<?>> submit) {
     if (raisesAlarm) {
       return;
     }

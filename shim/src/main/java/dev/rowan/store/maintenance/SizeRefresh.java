@@ -1,7 +1,7 @@
 package dev.rowan.store.maintenance;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.store.compaction.Pruner;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 public final class SizeRefresh {
   private static final Logger log = LoggerFactory.getLogger(SizeRefresh.class);
 
-  private final LogUpkeep revisionLog;
+  private final LogMaintenance revisionLog;
   private final StoreSize size;
   private final Executor thread;
 
@@ -21,14 +21,14 @@ public final class SizeRefresh {
   private final AtomicInteger pending = new AtomicInteger();
 
   /** The number of pruning runs that have finished and are waiting for the next refresh. */
-  private final AtomicInteger ended = new AtomicInteger();
+  private final AtomicInteger finished = new AtomicInteger();
 
   /**
    * Creates the refresher.
    *
    * @param thread an executor that may be blocked for the duration of a VACUUM
    */
-  public SizeRefresh(LogUpkeep revisionLog, StoreSize size, Executor thread) {
+  public SizeRefresh(LogMaintenance revisionLog, StoreSize size, Executor thread) {
     this.revisionLog = revisionLog;
     this.size = size;
     this.thread = thread;
@@ -42,11 +42,11 @@ public final class SizeRefresh {
     pending.incrementAndGet();
     pruner.whenPruned(() -> {
       whenPruned.run();
-      if (ended.getAndIncrement() == 0) {
+      if (finished.getAndIncrement() == 0) {
         try {
           thread.execute(this::refresh);
         } catch (RejectedExecutionException e) {
-          pending.addAndGet(-ended.getAndSet(0));
+          pending.addAndGet(-finished.getAndSet(0));
         }
       }
     });
@@ -61,7 +61,7 @@ public final class SizeRefresh {
   }
 
   private void refresh() {
-    int prunings = ended.getAndSet(0);
+    int prunings = finished.getAndSet(0);
     try {
       vacuum();
       size.measure();
@@ -71,7 +71,7 @@ public final class SizeRefresh {
   }
 
   private void vacuum() {
-    if (revisionLog.sizing() == LogUpkeep.Sizing.COMPRESSED) {
+    if (revisionLog.sizing() == LogMaintenance.Sizing.COMPRESSED) {
       try {
         var _ = revisionLog.defragment();
       } catch (LogException e) {

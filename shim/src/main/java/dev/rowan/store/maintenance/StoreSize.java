@@ -1,8 +1,8 @@
 package dev.rowan.store.maintenance;
 
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.LogUpkeep;
-import dev.rowan.dialects.LogUpkeep.LogSize;
+import dev.rowan.dialects.LogMaintenance;
+import dev.rowan.dialects.LogMaintenance.LogSize;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.host.Clock;
 import dev.rowan.telemetry.metrics.Registrar;
@@ -31,13 +31,13 @@ public final class StoreSize {
    * than one third full. The fair policy ignores unused space up to this ratio, because that space
    * has no owner and compaction doesn't free it.
    */
-  public static final int SPARSEST_PAGES = 3;
+  public static final int PAGE_OVERHEAD_FACTOR_MAX = 3;
 
   private static final Logger log = LoggerFactory.getLogger(StoreSize.class);
 
-  private final LogUpkeep revisionLog;
+  private final LogMaintenance revisionLog;
   private final Clock clock;
-  private final AtomicLong bytesSince = new AtomicLong();
+  private final AtomicLong bytesSinceMeasurement = new AtomicLong();
   private final @Nullable LongSupplier rowBytes;
   private volatile LogSize measured;
   private volatile long measuredNanos;
@@ -48,7 +48,7 @@ public final class StoreSize {
    * @param rowBytes supplies the total size of the rows in the index, which the fair quota policy
    *     uses instead of the size that the database reports; null to use only the database's figure
    */
-  public StoreSize(LogUpkeep revisionLog, @Nullable LongSupplier rowBytes, Clock clock)
+  public StoreSize(LogMaintenance revisionLog, @Nullable LongSupplier rowBytes, Clock clock)
       throws LogException {
     this.clock = clock;
     measuredNanos = clock.nanoTime();
@@ -66,7 +66,7 @@ public final class StoreSize {
 
   /** Returns the bytes in use at the last measurement, plus the bytes committed since then. */
   public long bytesInUse() {
-    return corrected(measured.bytesInUse() + bytesSince.get());
+    return corrected(measured.bytesInUse() + bytesSinceMeasurement.get());
   }
 
   private long corrected(long bytesInUse) {
@@ -74,7 +74,7 @@ public final class StoreSize {
       return bytesInUse;
     }
     return switch (revisionLog.sizing()) {
-      case EXACT -> Math.max(rowBytes.getAsLong(), bytesInUse / SPARSEST_PAGES);
+      case EXACT -> Math.max(rowBytes.getAsLong(), bytesInUse / PAGE_OVERHEAD_FACTOR_MAX);
       case ESTIMATED -> Math.max(1, rowBytes.getAsLong());
       case COMPRESSED -> Math.clamp(rowBytes.getAsLong(), 1, bytesInUse);
     };
@@ -86,16 +86,16 @@ public final class StoreSize {
     for (Change change : changes) {
       bytes += change.bytes();
     }
-    bytesSince.addAndGet(bytes);
+    bytesSinceMeasurement.addAndGet(bytes);
   }
 
   /** Queries the database for the size. */
   public synchronized void measure() {
-    long counted = bytesSince.get();
+    long counted = bytesSinceMeasurement.get();
     try {
       measured = revisionLog.size();
       measuredNanos = clock.nanoTime();
-      bytesSince.addAndGet(-counted);
+      bytesSinceMeasurement.addAndGet(-counted);
     } catch (LogException e) {
       log.atDebug()
           .setCause(e)
@@ -108,7 +108,8 @@ public final class StoreSize {
    * committed or because the last measurement is stale.
    */
   public boolean isDue() {
-    return bytesSince.get() != 0 || clock.nanoTime() - measuredNanos >= IDLE_PERIOD.toNanos();
+    return bytesSinceMeasurement.get() != 0
+        || clock.nanoTime() - measuredNanos >= IDLE_PERIOD.toNanos();
   }
 
   /** Registers the size metrics. Must be called only once. */

@@ -26,7 +26,7 @@ public record HistoryExclusions(List<ByteString> excluded) {
   }
 
   /** Returns whether the history retains the rows of the given key. */
-  public boolean keeps(byte[] key) {
+  public boolean retains(byte[] key) {
     if (key.length > History.KEY_BYTES_MAX) {
       return false;
     }

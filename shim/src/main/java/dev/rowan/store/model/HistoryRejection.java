@@ -11,16 +11,16 @@ public final class HistoryRejection extends StatusRuntimeException {
   private static final long serialVersionUID = 1;
 
   /** The prefix of error messages that are specific to Rowan. */
-  public static final String OWN = "rowan: ";
+  public static final String MESSAGE_PREFIX = "rowan: ";
 
   private HistoryRejection(Status.Code code, String text) {
-    super(code.toStatus().withDescription(OWN + text));
+    super(code.toStatus().withDescription(MESSAGE_PREFIX + text));
   }
 
   /** Returns a rejection's message without the prefix, for display on the command line. */
-  public static String textOf(StatusRuntimeException rejection) {
+  public static String messageOf(StatusRuntimeException rejection) {
     String text = String.valueOf(rejection.getStatus().getDescription());
-    return text.startsWith(OWN) ? text.substring(OWN.length()) : text;
+    return text.startsWith(MESSAGE_PREFIX) ? text.substring(MESSAGE_PREFIX.length()) : text;
   }
 
   /** Returns an error for a request that the history doesn't cover. */
@@ -34,7 +34,7 @@ public final class HistoryRejection extends StatusRuntimeException {
   }
 
   /** Returns an error for a request whose response would be too large. */
-  public static HistoryRejection tooMuch(String text) {
+  public static HistoryRejection tooLarge(String text) {
     return new HistoryRejection(Status.Code.RESOURCE_EXHAUSTED, text);
   }
 

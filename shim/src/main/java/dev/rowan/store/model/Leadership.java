@@ -11,13 +11,13 @@ import java.util.concurrent.CompletableFuture;
 public interface Leadership {
 
   /** Returns this member's current term, leader and progress. */
-  Place place();
+  LeaderStatus progress();
 
   /** Returns whether this member is the leader. */
-  boolean leads();
+  boolean isLeader();
 
   /** Returns the event counts since the process started. */
-  Seen seen();
+  Counters eventCounts();
 
   /**
    * Transfers leadership to another member (M-7).
@@ -32,29 +32,31 @@ public interface Leadership {
    * only once.
    */
   default void register(Metrics metrics) {
-    metrics.leaderKnown(() -> place().leaderKnown());
+    metrics.leaderKnown(() -> progress().leaderKnown());
     Registrar register = metrics.register();
     register.gauge(
-        "1 if this member is the leader, else 0.", () -> leads() ? 1 : 0, "etcd_server_is_leader");
+        "1 if this member is the leader, else 0.",
+        () -> isLeader() ? 1 : 0,
+        "etcd_server_is_leader");
     register.gauge(
         "1 if this member is a learner, else 0.",
-        () -> place().learner() ? 1 : 0,
+        () -> progress().learner() ? 1 : 0,
         "etcd_server_is_learner");
     register.counter(
         "Number of leader changes seen.",
-        () -> seen().leaderChanges(),
+        () -> eventCounts().leaderChanges(),
         "etcd_server_leader_changes_seen_total");
     register.gauge(
         "Learners promoted while this member was the leader.",
-        () -> seen().promotions(),
+        () -> eventCounts().promotions(),
         "etcd_server_learner_promote_successes");
     register.gauge(
         "Position of the latest committed batch in the log.",
-        () -> place().index(),
+        () -> progress().index(),
         "etcd_server_proposals_committed_total");
     register.gauge(
         "Position of the latest batch that this member has applied.",
-        () -> place().appliedIndex(),
+        () -> progress().appliedIndex(),
         "etcd_server_proposals_applied_total");
   }
 
@@ -67,7 +69,7 @@ public interface Leadership {
    * @param appliedIndex the latest entry that the member has applied, which is at most {@code
    *     index}
    */
-  record Place(long term, long leaderId, boolean learner, long index, long appliedIndex) {
+  record LeaderStatus(long term, long leaderId, boolean learner, long index, long appliedIndex) {
     public boolean leaderKnown() {
       return leaderId != 0;
     }
@@ -79,5 +81,5 @@ public interface Leadership {
    * @param leaderChanges the number of times the member has seen a new leader
    * @param promotions the number of learners that were promoted while this member was the leader
    */
-  record Seen(long leaderChanges, long promotions) {}
+  record Counters(long leaderChanges, long promotions) {}
 }

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param revision the latest revision of the imported data
  * @param imported the store's latest revision just after the import
- * @param place etcd's data directory or kine's database file; empty if kine used a database server
+ * @param location etcd's data directory or kine's database file; empty if kine used a database
+ *     server
  */
-public record Origin(Program program, long revision, long imported, String place) {
+public record Origin(Program program, long revision, long imported, String location) {
   /** The meta bucket that contains the origin row. */
   public static final String BUCKET = "origin";
 
@@ -38,7 +39,7 @@ public record Origin(Program program, long revision, long imported, String place
 
   /** Encodes the origin as a meta row, with content such as {@code etcd 42 42 /var/lib/etcd}. */
   public MetaRow row() {
-    String content = program + " " + revision + " " + imported + " " + place;
+    String content = program + " " + revision + " " + imported + " " + location;
     return new MetaRow(BUCKET, ID, ByteString.copyFromUtf8(content));
   }
 

@@ -17,9 +17,10 @@ public interface PruningHold extends AutoCloseable {
   /**
    * Allows urgent pruning to shorten this hold. Pruning is urgent while a client is waiting for it.
    *
-   * @param moveOn a callback that asks the holder to advance within two seconds; it must not block
+   * @param requestAdvance a callback that asks the holder to advance within two seconds; it must
+   *     not block
    */
-  void yieldTo(Runnable moveOn);
+  void yieldTo(Runnable requestAdvance);
 
   /**
    * Makes the hold expire in two seconds. Has no effect unless the hold {@linkplain #yieldTo

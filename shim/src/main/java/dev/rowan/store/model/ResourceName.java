@@ -25,7 +25,7 @@ public final class ResourceName {
    * Once the limit on parts (such as namespaces) is reached, new keys are counted per resource.
    * This is the maximum number of such additional resources.
    */
-  static final int WHOLE_MAX = 1_000;
+  static final int EXTRA_RESOURCES_MAX = 1_000;
 
   private ResourceName() {}
 
@@ -63,16 +63,19 @@ public final class ResourceName {
    * if the limit allows, otherwise its resource, and as a last resort the empty prefix.
    *
    * @param known the prefixes that are already being counted
-   * @param max the maximum number of prefixes; whole resources may add {@link #WHOLE_MAX} more
+   * @param max the maximum number of prefixes; whole resources may add {@link #EXTRA_RESOURCES_MAX}
+   *     more
    */
-  public static ByteString counted(ByteString key, Set<ByteString> known, int max) {
+  public static ByteString countingPrefix(ByteString key, Set<ByteString> known, int max) {
     int resource = length(key);
     ByteString part = key.substring(0, partLength(key, resource));
     if (known.size() < max || known.contains(part)) {
       return part;
     }
     ByteString whole = key.substring(0, resource);
-    return known.size() < max + WHOLE_MAX || known.contains(whole) ? whole : ByteString.EMPTY;
+    return known.size() < max + EXTRA_RESOURCES_MAX || known.contains(whole)
+        ? whole
+        : ByteString.EMPTY;
   }
 
   /**

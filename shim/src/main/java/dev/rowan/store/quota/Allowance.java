@@ -4,35 +4,35 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines, for each kind of write, how full the store may get before that write is refused. An
- * offender's growth is stopped below {@link Level#WRITES_END}, so that the reserve remains
+ * offender's growth is stopped below {@link QuotaLevel#WRITES_END}, so that the reserve remains
  * available to the other owners.
  */
 enum Allowance {
   /** A non-exempt write by an owner that isn't being restricted. */
-  ORDINARY(Level.WRITES_END, Level.WRITES_END),
+  ORDINARY(QuotaLevel.WRITES_END, QuotaLevel.WRITES_END),
 
   /** A non-exempt write by an offender whose excess will be freed by the next compaction. */
-  CHURN(Level.CROWDED, Level.WRITES_END),
+  CHURN(QuotaLevel.CROWDED, QuotaLevel.WRITES_END),
 
   /**
    * An exempt update by an owner that already has too much live data. The update may permanently
    * use more space.
    */
-  OFFENDER_GROWS(Level.CROWDED, Level.OFFENDER_GROWTH_ENDS),
+  OFFENDER_GROWS(QuotaLevel.CROWDED, QuotaLevel.OFFENDER_GROWTH_ENDS),
 
   /** Any other exempt update. */
-  CLEANUP(Level.CROWDED, Level.CLEANUP_ENDS),
+  CLEANUP(QuotaLevel.CROWDED, QuotaLevel.CLEANUP_ENDS),
 
   /** A Kubernetes Lease renewal that is part of a flood of renewals. */
-  OFFENDER_RENEWS(Level.CROWDED, Level.FULL),
+  OFFENDER_RENEWS(QuotaLevel.CROWDED, QuotaLevel.FULL),
 
   /** Any other write to a Kubernetes Lease object. */
-  LEASE(Level.FULL, Level.FULL);
+  LEASE(QuotaLevel.FULL, QuotaLevel.FULL);
 
-  private final Level whileCompacting;
-  private final Level otherwise;
+  private final QuotaLevel whileCompacting;
+  private final QuotaLevel otherwise;
 
-  Allowance(Level whileCompacting, Level otherwise) {
+  Allowance(QuotaLevel whileCompacting, QuotaLevel otherwise) {
     this.whileCompacting = whileCompacting;
     this.otherwise = otherwise;
   }
@@ -45,11 +45,13 @@ enum Allowance {
    *     limit
    */
   static Allowance of(
-      Exemption exemption, Refusals.@Nullable Reason blame, Refusals.@Nullable Offence offence) {
-    boolean holdsTooMuch = offence != null && !offence.inOldRevisions();
+      Exemption exemption,
+      QuotaRefusals.@Nullable Reason blame,
+      QuotaRefusals.@Nullable Offence offence) {
+    boolean hasExcessLiveData = offence != null && !offence.inOldRevisions();
     return switch (exemption) {
       case NONE -> blame == null ? ORDINARY : CHURN;
-      case TERMINATES, ENCRYPTED -> holdsTooMuch ? OFFENDER_GROWS : CLEANUP;
+      case TERMINATES, ENCRYPTED -> hasExcessLiveData ? OFFENDER_GROWS : CLEANUP;
       case SHRINKS, DELETES -> CLEANUP;
       case LEASE -> blame == null ? LEASE : OFFENDER_RENEWS;
     };
@@ -60,7 +62,7 @@ enum Allowance {
    *
    * @param compacting whether an urgent compaction can free space
    */
-  Level end(boolean compacting) {
+  QuotaLevel cutoff(boolean compacting) {
     return compacting ? whileCompacting : otherwise;
   }
 }

@@ -22,19 +22,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class EarlyCompaction {
   /**
-   * How long revisions are retained at {@link Level#NEAR}. This matches the minimum that
+   * How long revisions are retained at {@link QuotaLevel#NEAR}. This matches the minimum that
    * kube-apiserver retains.
    */
-  private static final Duration KEPT = Duration.ofMinutes(5);
+  private static final Duration RETENTION = Duration.ofMinutes(5);
 
   /** The minimum interval between two non-urgent compactions. */
   private static final Duration INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * How long revisions are retained at {@link Level#URGENT}, for the benefit of watchers that lag
-   * slightly.
+   * How long revisions are retained at {@link QuotaLevel#URGENT}, for the benefit of watchers that
+   * lag slightly.
    */
-  private static final Duration URGENT_KEPT = Duration.ofSeconds(1);
+  private static final Duration URGENT_RETENTION = Duration.ofSeconds(1);
 
   /**
    * The normal interval between steps. Near the quota, {@code NEAR_PERIOD} is used instead, because
@@ -54,9 +54,9 @@ public final class EarlyCompaction {
 
   /**
    * The time at which each revision was first seen, oldest first. At most one element is older than
-   * {@code KEPT}.
+   * {@code RETENTION}.
    */
-  private final Deque<Seen> seen = new ArrayDeque<>();
+  private final Deque<RevisionSample> seen = new ArrayDeque<>();
 
   private final AtomicLong count = new AtomicLong();
   private long compactedNanos;
@@ -65,7 +65,7 @@ public final class EarlyCompaction {
   /** Whether a compaction or its pruning is in progress. */
   private volatile boolean busy;
 
-  private record Seen(long revision, long nanos) {}
+  private record RevisionSample(long revision, long nanos) {}
 
   /**
    * Creates the compactor.
@@ -95,8 +95,8 @@ public final class EarlyCompaction {
    */
   public Duration step(boolean leads) {
     KeyIndexView view = index.view();
-    note(view);
-    boolean near = quota.hasReached(Level.NEAR);
+    recordRevision(view);
+    boolean near = quota.hasReached(QuotaLevel.NEAR);
     // Approaching a prefix limit doesn't trigger a compaction. It does trigger pruning, because
     // compacted rows count towards the limit until this instance has pruned them.
     if (!busy && (near || quota.isNearALimit(view))) {
@@ -109,7 +109,7 @@ public final class EarlyCompaction {
     if (view.compactRevision() != prunedTo) {
       prunedTo = view.compactRevision();
       busy = true;
-      boolean urgent = quota.hasReached(Level.URGENT);
+      boolean urgent = quota.hasReached(QuotaLevel.URGENT);
       prune.accept(() -> {
         if (urgent) {
           quota.prunedUrgently();
@@ -124,12 +124,12 @@ public final class EarlyCompaction {
     }
   }
 
-  private void note(KeyIndexView view) {
+  private void recordRevision(KeyIndexView view) {
     if (seen.isEmpty() || seen.getLast().revision != view.revision()) {
-      seen.addLast(new Seen(view.revision(), clock.nanoTime()));
+      seen.addLast(new RevisionSample(view.revision(), clock.nanoTime()));
     }
-    Seen oldest = seen.removeFirst();
-    while (!seen.isEmpty() && isOlder(seen.getFirst().nanos, KEPT)) {
+    RevisionSample oldest = seen.removeFirst();
+    while (!seen.isEmpty() && isOlder(seen.getFirst().nanos, RETENTION)) {
       oldest = seen.removeFirst();
     }
     seen.addFirst(oldest);
@@ -137,10 +137,10 @@ public final class EarlyCompaction {
 
   /** Returns the revision to compact at, or -1 if no compaction is due. */
   private long dueRevision() {
-    boolean urgent = quota.hasReached(Level.URGENT);
+    boolean urgent = quota.hasReached(QuotaLevel.URGENT);
     if (urgent || isOlder(compactedNanos, INTERVAL)) {
-      for (Seen each : seen.reversed()) {
-        if (isOlder(each.nanos, urgent ? URGENT_KEPT : KEPT)) {
+      for (RevisionSample each : seen.reversed()) {
+        if (isOlder(each.nanos, urgent ? URGENT_RETENTION : RETENTION)) {
           return each.revision;
         }
       }

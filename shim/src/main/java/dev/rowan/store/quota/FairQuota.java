@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * run on the sequencer thread unless documented otherwise.
  *
  * <p>The size of each owner comes from the key index. The size of the store determines its {@link
- * Level}, and also comes from the index unless the database compresses values.
+ * QuotaLevel}, and also comes from the index unless the database compresses values.
  */
 public final class FairQuota {
   /** The key that kube-apiserver must write before it can compact. */
@@ -45,7 +45,7 @@ public final class FairQuota {
    * A new baseline is recorded when the store shrinks below this fraction of its baseline size, so
    * that an owner can't regrow into the freed space unnoticed.
    */
-  private static final double SHRUNK = 0.97;
+  private static final double BASELINE_RESET_FRACTION = 0.97;
 
   /**
    * An owner is considered to be flooding the store if it causes more than one urgent compaction
@@ -71,14 +71,14 @@ public final class FairQuota {
   private final Baseline baseline;
   private final LongSupplier bytesInUse;
   private final BooleanSupplier shrinking;
-  private final Refusals refusals;
+  private final QuotaRefusals refusals;
   private final Clock clock;
 
   /** The time at which pruning finished after the last urgent compaction. */
   private volatile long urgentNanos;
 
   /** The cached offenders, or null if they must be recomputed. */
-  private @Nullable Verdict verdict;
+  private @Nullable CachedOffenders cachedOffenders;
 
   private long admittedBytes;
   private long compactRevision;
@@ -95,7 +95,7 @@ public final class FairQuota {
   }
 
   /** The offenders, and the state from which they were computed. */
-  private record Verdict(
+  private record CachedOffenders(
       Map<KeyOwner, Long> offenders, Usage baseline, long usedBytes, long keptBytes) {}
 
   /**
@@ -123,7 +123,7 @@ public final class FairQuota {
     this.urgentNanos = clock.nanoTime() - URGENT_INTERVAL.toNanos();
     this.bytesInUse = bytesInUse;
     this.shrinking = shrinking;
-    this.refusals = new Refusals(quotaBytes, clock);
+    this.refusals = new QuotaRefusals(quotaBytes, clock);
   }
 
   /** Returns the size of the row that a put writes. */
@@ -135,14 +135,14 @@ public final class FairQuota {
 
   /** Admits the puts of one command, or throws an exception to refuse them. */
   public void admit(List<PutRequest> puts, Batch batch) throws LogException {
-    if (puts.isEmpty() || isOfCompactor(puts)) {
+    if (puts.isEmpty() || isCompactorWrite(puts)) {
       return;
     }
     KeyIndexView view = batch.view();
     long usedBytes = usedBytes(view);
-    moveBaseline(usedBytes, batch);
-    if (limits.isEmpty() && isFarFromNear(puts, usedBytes)) {
-      verdict = null;
+    updateBaseline(usedBytes, batch);
+    if (limits.isEmpty() && staysBelowNearLevel(puts, usedBytes)) {
+      cachedOffenders = null;
       return;
     }
     long costBytes = 0;
@@ -151,10 +151,10 @@ public final class FairQuota {
       KeyEntry entry = index.get(put.getKey().toByteArray());
       KeyEntry before = entry == null || entry.deleted() ? null : entry;
       costBytes += bytes(put, before);
-      Refusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
-      Refusals.Offence offence = offence(put, usedBytes, view);
+      QuotaRefusals.Reason reason = overLimit(put, bytes(put, before), limitedBytes, view);
+      QuotaRefusals.Offence offence = offence(put, usedBytes, view);
       reason = reason != null ? reason : offence;
-      if (reason != null || usedBytes + costBytes >= Level.WRITES_END.of(quotaBytes)) {
+      if (reason != null || usedBytes + costBytes >= QuotaLevel.WRITES_END.of(quotaBytes)) {
         requireExemption(put, before, reason, offence, usedBytes + costBytes, batch);
       }
     }
@@ -169,27 +169,27 @@ public final class FairQuota {
    */
   public void admitLease(int leases, Batch batch) {
     long usedBytes = usedBytes(batch.view());
-    if (usedBytes >= Level.NEAR.of(quotaBytes)
+    if (usedBytes >= QuotaLevel.NEAR.of(quotaBytes)
         && (long) leases * KeyEntry.ROW_BYTES > quotaBytes / LEASE_FLOOD_DIVISOR) {
-      throw refusals.refuse(new Refusals.Leases(leases), false);
+      throw refusals.refuse(new QuotaRefusals.Leases(leases), false);
     }
-    if (usedBytes >= Level.CLEANUP_ENDS.of(quotaBytes) && !expectsRoom(batch.view())) {
-      throw refusals.refuse(new Refusals.Full(), false);
+    if (usedBytes >= QuotaLevel.CLEANUP_ENDS.of(quotaBytes) && !expectsRoom(batch.view())) {
+      throw refusals.refuse(new QuotaRefusals.Full(), false);
     }
   }
 
-  private static boolean isOfCompactor(List<PutRequest> puts) {
+  private static boolean isCompactorWrite(List<PutRequest> puts) {
     return puts.size() == 1
         && puts.getFirst().getKey().equals(COMPACTOR_KEY)
         && puts.getFirst().getValue().size() <= COMPACTOR_VALUE_BYTES_MAX;
   }
 
-  private boolean isFarFromNear(List<PutRequest> puts, long usedBytes) {
+  private boolean staysBelowNearLevel(List<PutRequest> puts, long usedBytes) {
     long bytes = usedBytes;
     for (PutRequest put : puts) {
       bytes += bytes(put, null);
     }
-    return bytes < Level.NEAR.of(quotaBytes);
+    return bytes < QuotaLevel.NEAR.of(quotaBytes);
   }
 
   private long usedBytes(KeyIndexView pending) {
@@ -197,19 +197,22 @@ public final class FairQuota {
   }
 
   /** Records, replaces or removes the baseline, depending on the size of the store. */
-  private void moveBaseline(long usedBytes, Batch batch) {
+  private void updateBaseline(long usedBytes, Batch batch) {
     KeyIndexView view = batch.view();
     boolean compacted = view.compactRevision() != compactRevision;
     compactRevision = view.compactRevision();
     Usage since = baseline.current();
     boolean moves =
         since == null
-            ? usedBytes >= Level.BASELINE.of(quotaBytes)
-            : usedBytes < (compacted ? Level.BASELINE_STAYS : Level.RELAXED).of(quotaBytes)
-                || view.bytes().kept() < SHRUNK * since.bytes(KeyOwner.STORE);
+            ? usedBytes >= QuotaLevel.BASELINE.of(quotaBytes)
+            : usedBytes
+                    < (compacted ? QuotaLevel.BASELINE_STAYS : QuotaLevel.RELAXED).of(quotaBytes)
+                || view.bytes().kept() < BASELINE_RESET_FRACTION * since.bytes(KeyOwner.STORE);
     if (moves) {
       ByteString blob =
-          usedBytes < Level.BASELINE.of(quotaBytes) ? null : Usage.of(view, usedBytes).encode();
+          usedBytes < QuotaLevel.BASELINE.of(quotaBytes)
+              ? null
+              : Usage.of(view, usedBytes).encode();
       baseline.set(blob);
       batch.setMeta(Baseline.BUCKET, Baseline.ID, blob);
     }
@@ -221,7 +224,7 @@ public final class FairQuota {
    *
    * @param added the bytes that the command's earlier puts have added under each limited prefix
    */
-  private Refusals.@Nullable Reason overLimit(
+  private QuotaRefusals.@Nullable Reason overLimit(
       PutRequest put, long costBytes, Map<KeyOwner, Long> added, KeyIndexView view) {
     for (Map.Entry<KeyOwner, Long> limit : limits.entrySet()) {
       KeyOwner owner = limit.getKey();
@@ -229,7 +232,7 @@ public final class FairQuota {
         long bytes = owner.bytes(view).kept();
         long excess = bytes + added.merge(owner, costBytes, Long::sum) - limit.getValue();
         if (excess > 0 && !isNeededLease(put, excess, limit.getValue(), view)) {
-          return new Refusals.OverLimit(owner, bytes, limit.getValue());
+          return new QuotaRefusals.OverLimit(owner, bytes, limit.getValue());
         }
       }
     }
@@ -246,7 +249,8 @@ public final class FairQuota {
         && Math.min(excess, Exemption.leasesOf(put).bytes(view).kept()) <= limit / 4;
   }
 
-  private Refusals.@Nullable Offence offence(PutRequest put, long usedBytes, KeyIndexView view) {
+  private QuotaRefusals.@Nullable Offence offence(
+      PutRequest put, long usedBytes, KeyIndexView view) {
     Map<KeyOwner, Long> offenders = currentOffenders(usedBytes, view);
     if (offenders.isEmpty()) {
       return null;
@@ -263,7 +267,8 @@ public final class FairQuota {
       Long excess = offenders.get(owner);
       if (excess != null) {
         KeyIndexView.Bytes bytes = owner.bytes(view);
-        return new Refusals.Offence(owner, bytes.kept(), view.bytes().kept(), bytes.old() > excess);
+        return new QuotaRefusals.Offence(
+            owner, bytes.kept(), view.bytes().kept(), bytes.reclaimable() > excess);
       }
     }
     return null;
@@ -271,19 +276,21 @@ public final class FairQuota {
 
   private Map<KeyOwner, Long> currentOffenders(long usedBytes, KeyIndexView view) {
     Usage since = baseline.current();
-    if (since == null || usedBytes < Level.NEAR.of(quotaBytes)) {
+    if (since == null || usedBytes < QuotaLevel.NEAR.of(quotaBytes)) {
       return Map.of();
     }
     long keptBytes = view.bytes().kept();
-    Verdict last = verdict;
+    CachedOffenders last = cachedOffenders;
     if (last == null
         || !last.baseline.equals(since)
         || admittedBytes
                 + Math.abs(usedBytes - last.usedBytes)
                 + Math.abs(keptBytes - last.keptBytes)
             > 3 * quotaBytes / RESOLUTION) {
-      last = new Verdict(offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
-      verdict = last;
+      last =
+          new CachedOffenders(
+              offenders(Usage.of(view, usedBytes), since), since, usedBytes, keptBytes);
+      cachedOffenders = last;
       admittedBytes = 0;
     }
     return last.offenders;
@@ -291,8 +298,8 @@ public final class FairQuota {
 
   private Map<KeyOwner, Long> offenders(Usage now, Usage since) {
     long usedBytes = now.usedBytes();
-    long roomBytes = Math.max(quotaBytes / 100, Level.WRITES_END.of(quotaBytes) - usedBytes);
-    boolean crowded = usedBytes >= Level.CROWDED.of(quotaBytes);
+    long roomBytes = Math.max(quotaBytes / 100, QuotaLevel.WRITES_END.of(quotaBytes) - usedBytes);
+    boolean crowded = usedBytes >= QuotaLevel.CROWDED.of(quotaBytes);
     // Once the store is crowded, assume no compression, because a flood may compress less well than
     // earlier data.
     double compression = Math.min(now.compressionSince(since), crowded ? 1 : Double.MAX_VALUE);
@@ -309,21 +316,23 @@ public final class FairQuota {
   private void requireExemption(
       PutRequest put,
       @Nullable KeyEntry before,
-      Refusals.@Nullable Reason reason,
-      Refusals.@Nullable Offence offence,
+      QuotaRefusals.@Nullable Reason reason,
+      QuotaRefusals.@Nullable Offence offence,
       long usedBytes,
       Batch batch)
       throws LogException {
     Exemption exemption = Exemption.of(put, before, batch);
     if (exemption == Exemption.ENCRYPTED
-        && reason instanceof Refusals.OverLimit over
+        && reason instanceof QuotaRefusals.OverLimit over
         && over.bytes() / CLEANUP_FACTOR >= over.limitBytes()) {
       exemption = Exemption.NONE;
     }
-    Refusals.Reason blame = exemption == Exemption.LEASE && isMinor(reason, before) ? null : reason;
-    boolean compacts = usedBytes >= Level.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
+    QuotaRefusals.Reason blame =
+        exemption == Exemption.LEASE && isMinor(reason, before) ? null : reason;
+    boolean compacts = usedBytes >= QuotaLevel.URGENT.of(quotaBytes) && canMakeRoom(batch.view());
     if (blame != null && (exemption == Exemption.NONE || before == null)) {
-      boolean compactable = blame instanceof Refusals.Offence blamed && blamed.inOldRevisions();
+      boolean compactable =
+          blame instanceof QuotaRefusals.Offence blamed && blamed.inOldRevisions();
       if (!compactable || !isChurn(before)) {
         throw refusals.refuse(blame, compacts && compactable);
       }
@@ -333,11 +342,11 @@ public final class FairQuota {
     // Lease writes can't wait for space to be freed. A large deletion can push the store over its
     // quota, and a lease could expire before those rows are pruned.
     boolean cannotWait = allowance == Allowance.LEASE && expectsRoom;
-    if (usedBytes >= allowance.end(compacts).of(quotaBytes) && !cannotWait) {
+    if (usedBytes >= allowance.cutoff(compacts).of(quotaBytes) && !cannotWait) {
       throw refusals.refuse(
           allowance == Allowance.OFFENDER_GROWS && offence != null
-              ? new Refusals.Cleanup(offence.owner())
-              : new Refusals.Full(),
+              ? new QuotaRefusals.Cleanup(offence.owner())
+              : new QuotaRefusals.Full(),
           expectsRoom || exemption != Exemption.NONE);
     }
   }
@@ -346,10 +355,10 @@ public final class FairQuota {
    * Returns whether an offence was caused only by normal lease renewals. This can happen when
    * another owner has used up most of the free space.
    */
-  private boolean isMinor(Refusals.@Nullable Reason reason, @Nullable KeyEntry before) {
+  private boolean isMinor(QuotaRefusals.@Nullable Reason reason, @Nullable KeyEntry before) {
     Usage since = baseline.current();
     return since != null
-        && reason instanceof Refusals.Offence offence
+        && reason instanceof QuotaRefusals.Offence offence
         && (before != null || offence.inOldRevisions())
         && offence.bytes() - since.bytes(offence.owner()) < quotaBytes / LEASE_FLOOD_DIVISOR;
   }
@@ -376,7 +385,7 @@ public final class FairQuota {
    * any thread.
    */
   boolean canMakeRoom(KeyIndexView view) {
-    return view.bytes().old() > quotaBytes / 64;
+    return view.bytes().reclaimable() > quotaBytes / 64;
   }
 
   private boolean expectsRoom(KeyIndexView view) {
@@ -386,14 +395,15 @@ public final class FairQuota {
   /** Returns whether any prefix is near its limit. May be called from any thread. */
   boolean isNearALimit(KeyIndexView view) {
     return limits.entrySet().stream()
-        .anyMatch(limit -> limit.getKey().bytes(view).kept() >= Level.NEAR.of(limit.getValue()));
+        .anyMatch(
+            limit -> limit.getKey().bytes(view).kept() >= QuotaLevel.NEAR.of(limit.getValue()));
   }
 
   /**
    * Returns whether the store's committed size has reached the given level. May be called from any
    * thread.
    */
-  boolean hasReached(Level level) {
+  boolean hasReached(QuotaLevel level) {
     return bytesInUse.getAsLong() >= level.of(quotaBytes);
   }
 
@@ -404,14 +414,14 @@ public final class FairQuota {
   void report(Usage now, QuotaState.Builder state) {
     KeyIndexView view = index.view();
     Usage since = baseline.committed();
-    state.setFair(true).setFull(hasReached(Level.WRITES_END));
-    if (since != null && hasReached(Level.NEAR)) {
+    state.setFair(true).setFull(hasReached(QuotaLevel.WRITES_END));
+    if (since != null && hasReached(QuotaLevel.NEAR)) {
       offenders(now, since)
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
             // Owners with only ordinary churn are not reported, because their writes are admitted
             // or merely wait for a compaction.
-            if (bytes.old() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
+            if (bytes.reclaimable() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
               state.addRefused(owner.message(bytes.kept()));
             }
           });

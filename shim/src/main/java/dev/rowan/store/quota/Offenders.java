@@ -68,9 +68,10 @@ final class Offenders {
   /**
    * Charges the resources whose growth exceeds the remaining space only in combination. A resource
    * is charged if it meets both of these conditions:
+   *
    * <ul>
-   * <li>Its growth is at least half of the median growth, weighted by bytes.
-   * <li>Its share of the growth is at least half of its share of the store.
+   *   <li>Its growth is at least half of the median growth, weighted by bytes.
+   *   <li>Its share of the growth is at least half of its share of the store.
    * </ul>
    */
   private void chargeTogether(List<KeyOwner> resources, Usage now) {

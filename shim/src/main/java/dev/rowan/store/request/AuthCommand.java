@@ -96,23 +96,24 @@ public sealed interface AuthCommand<R> {
    *
    * @param hash the hash against which the password was checked; the login has no effect if the
    *     user's hash has changed since
-   * @param letters the random prefix of the new simple token, or empty if simple tokens are not in
-   *     use
+   * @param tokenPrefix the random prefix of the new simple token, or empty if simple tokens are not
+   *     in use
    */
-  record Login(String user, ByteString hash, String letters) implements AuthCommand<LoggedIn> {}
+  record Login(String user, ByteString hash, String tokenPrefix) implements AuthCommand<LoggedIn> {}
 
   /**
    * The result of a login.
    *
-   * @param again true if the password has changed since it was verified, so that it must be
-   *     verified again
+   * @param passwordChanged true if the password has changed since it was verified, so that it must
+   *     be verified again
    * @param token the simple token, or empty if simple tokens are not in use
    */
-  record LoggedIn(ResponseHeader header, boolean again, long authRevision, String token) {}
+  record LoggedIn(
+      ResponseHeader header, boolean passwordChanged, long authRevision, String token) {}
 
   /** Extends an active token's lifetime on all instances. */
   record RenewToken(ByteString digest) implements AuthCommand<Boolean> {}
 
   /** Removes expired tokens. The response is the number of tokens removed. */
-  record EndTokens() implements AuthCommand<Integer> {}
+  record ExpireTokens() implements AuthCommand<Integer> {}
 }

@@ -21,7 +21,7 @@ public sealed interface Caller {
    * @param authRevision the auth revision for which the proof is valid (A-9, A-10)
    * @param proof how the user was authenticated; it may become invalid while the request is queued
    */
-  record Named(String name, long authRevision, Proof proof) implements Caller {}
+  record AuthenticatedUser(String name, long authRevision, Proof proof) implements Caller {}
 
   /**
    * The way in which a user was authenticated, which determines how long the authentication remains

@@ -52,21 +52,21 @@ public sealed interface Command<R> {
    * Returns whether a command renews a lease or a token. On a shared log, a renewal requires a
    * write.
    */
-  static boolean renews(Command<?> command) {
+  static boolean isRenewal(Command<?> command) {
     return command instanceof LeaseKeepAlive
         || (command instanceof Auth<?>(var renewal) && renewal instanceof AuthCommand.RenewToken);
   }
 
   /** Returns whether a command is read-only. */
-  static boolean reads(Command<?> command) {
-    return repeatable(command) && !renews(command);
+  static boolean isReadOnly(Command<?> command) {
+    return isIdempotent(command) && !isRenewal(command);
   }
 
   /**
    * Returns whether a command is idempotent, which is the case if it only reads, or if it renews a
    * lease or a token.
    */
-  static boolean repeatable(Command<?> command) {
+  static boolean isIdempotent(Command<?> command) {
     return switch (command) {
       case LeaseKeepAlive _, LeaseTimeToLive _, LeaseLeases _ -> true;
       case Alarm alarm -> alarm.request().getAction() == AlarmAction.GET;
@@ -91,7 +91,7 @@ public sealed interface Command<R> {
                 AuthCommand.RoleGrantPermission _,
                 AuthCommand.RoleRevokePermission _,
                 AuthCommand.Login _,
-                AuthCommand.EndTokens _ ->
+                AuthCommand.ExpireTokens _ ->
                 false;
           };
       case Put _,
@@ -178,7 +178,7 @@ public sealed interface Command<R> {
   }
 
   /** A command that only a mirror uses. */
-  sealed interface OfFollower<R> extends Command<R> {}
+  sealed interface OfMirror<R> extends Command<R> {}
 
   /**
    * Applies changes from the source to the mirror, in the order of the parameters below. If the
@@ -200,7 +200,7 @@ public sealed interface Command<R> {
       List<Event> events,
       Set<Long> ended,
       long compactRevision)
-      implements OfFollower<Set<Long>> {
+      implements OfMirror<Set<Long>> {
     @Override
     public int sizeBytes() {
       long bytes = events.stream().mapToLong(Event::getSerializedSize).sum();
@@ -209,7 +209,7 @@ public sealed interface Command<R> {
   }
 
   /** Returns the TTLs of all leases in seconds, by lease id. */
-  record ListLeases() implements OfFollower<Map<Long, Long>> {}
+  record ListLeases() implements OfMirror<Map<Long, Long>> {}
 
   /**
    * Replaces the ownership if it still equals {@code from}, and returns the stored ownership.
@@ -219,7 +219,7 @@ public sealed interface Command<R> {
    *     existing leases
    */
   record MoveOwnership(Ownership from, Ownership to, @Nullable Map<Long, Long> leases)
-      implements OfFollower<Ownership> {}
+      implements OfMirror<Ownership> {}
 
   /** Stores an opaque meta row, which no command interprets, and returns the row. */
   record PutMeta(MetaRow row) implements Command<MetaRow> {}

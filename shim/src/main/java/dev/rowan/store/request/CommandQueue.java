@@ -27,14 +27,15 @@ public interface CommandQueue {
    * Configures how commands are forwarded to the leader. Must be called before the sequencer
    * starts.
    */
-  void forwardTo(Forwarding there);
+  void forwardTo(Forwarding forwarding);
 
   /**
    * Queues a command that another instance has forwarded. The command is never forwarded again.
    *
-   * @param atMost the timeout after which the command is rejected
+   * @param timeout the timeout after which the command is rejected
    */
-  <R> void submitHere(Command<R> command, Caller caller, StreamObserver<R> reply, Duration atMost);
+  <R> void submitLocally(
+      Command<R> command, Caller caller, StreamObserver<R> reply, Duration timeout);
 
   /** Queues a command locally, even if it was originally meant for the leader. */
   void queue(QueuedCommand<?> queued);

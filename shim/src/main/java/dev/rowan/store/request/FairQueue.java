@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * for such requests. If fairness is disabled, all items belong to a single first-in, first-out
  * flow.
  */
-public final class FairQueue<T extends Queued> {
+public final class FairQueue<T extends QueuedWork> {
   /**
    * A fixed cost in bytes that is added to each item, so that a flood of tiny items is also limited
    * to its fair share.
@@ -51,7 +51,7 @@ public final class FairQueue<T extends Queued> {
   private final Flow root = new Flow(WITHOUT_KEY, 0);
   private int size;
   private long bytes;
-  private long flows;
+  private long flowsCreated;
   private @Nullable ByteString lastOwner;
   private int contended;
 
@@ -61,7 +61,7 @@ public final class FairQueue<T extends Queued> {
    */
   private final class Flow {
     final ByteString name;
-    final long arrival = flows++;
+    final long arrival = flowsCreated++;
     final Deque<T> items = new ArrayDeque<>();
     final Map<ByteString, Flow> children = new HashMap<>();
     final PriorityQueue<Flow> turns =
@@ -126,9 +126,9 @@ public final class FairQueue<T extends Queued> {
       return item;
     }
 
-    void removeIf(Predicate<T> which) {
-      items.removeIf(item -> which.test(item) && uncount(item));
-      turns.forEach(child -> child.removeIf(which));
+    void removeIf(Predicate<T> filter) {
+      items.removeIf(item -> filter.test(item) && subtractFromTotals(item));
+      turns.forEach(child -> child.removeIf(filter));
       turns.removeIf(child -> child.cost == 0);
       children.values().removeIf(child -> child.cost == 0);
       cost =
@@ -154,7 +154,7 @@ public final class FairQueue<T extends Queued> {
     this.fair = fair;
   }
 
-  private static long cost(Queued item) {
+  private static long cost(QueuedWork item) {
     return (long) ITEM_BYTES + item.sizeBytes();
   }
 
@@ -169,7 +169,7 @@ public final class FairQueue<T extends Queued> {
     while ((size > itemsMax || bytes > limit) && !rejected.contains(item)) {
       rejected = rejected.isEmpty() ? new ArrayList<>() : rejected;
       rejected.add(root.removeCostliest());
-      uncount(rejected.getLast());
+      subtractFromTotals(rejected.getLast());
     }
     return rejected;
   }
@@ -207,7 +207,7 @@ public final class FairQueue<T extends Queued> {
     return flow;
   }
 
-  private boolean uncount(T item) {
+  private boolean subtractFromTotals(T item) {
     size--;
     bytes -= item.sizeBytes();
     return true;
@@ -224,14 +224,14 @@ public final class FairQueue<T extends Queued> {
       return null;
     }
     T item = root.removeFirst();
-    uncount(item);
+    subtractFromTotals(item);
     return item;
   }
 
   /** Removes the matching items, and returns whether there were any. */
-  public boolean removeIf(Predicate<T> which) {
+  public boolean removeIf(Predicate<T> filter) {
     int before = size;
-    root.removeIf(which);
+    root.removeIf(filter);
     return size < before;
   }
 

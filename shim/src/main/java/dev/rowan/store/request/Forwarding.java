@@ -12,17 +12,17 @@ public interface Forwarding {
   Forwarding NONE =
       new Forwarding() {
         @Override
-        public boolean appendsHere() {
+        public boolean appendsLocally() {
           return true;
         }
 
         @Override
-        public boolean take(QueuedCommand<?> queued) {
+        public boolean tryForward(QueuedCommand<?> queued) {
           return false;
         }
 
         @Override
-        public void takeBack(List<QueuedCommand<?>> batch) {}
+        public void forwardUnappended(List<QueuedCommand<?>> batch) {}
 
         @Override
         public void published(long position) {}
@@ -33,7 +33,7 @@ public interface Forwarding {
         }
 
         @Override
-        public int waiting() {
+        public int pendingCount() {
           return 0;
         }
 
@@ -42,21 +42,21 @@ public interface Forwarding {
       };
 
   /** Returns whether this instance appends its own batches to the log. */
-  boolean appendsHere();
+  boolean appendsLocally();
 
   /**
    * Offers a command for forwarding. If the command is accepted, its response is sent later.
    *
    * @return whether the command was accepted
    */
-  boolean take(QueuedCommand<?> queued);
+  boolean tryForward(QueuedCommand<?> queued);
 
   /**
    * Offers commands that this instance could not append because another member has become the
    * leader. Accepted commands are removed from the list, and the sequencer retries the rest. Called
    * on the sequencer thread.
    */
-  void takeBack(List<QueuedCommand<?>> batch);
+  void forwardUnappended(List<QueuedCommand<?>> batch);
 
   /** Called on the sequencer thread when the index has been published at the given log position. */
   void published(long position);
@@ -68,7 +68,7 @@ public interface Forwarding {
   long rejectLate(long nowNanos);
 
   /** Returns the number of accepted commands that don't have a response yet. */
-  int waiting();
+  int pendingCount();
 
   /** Fails all accepted commands with "server stopped", and declines any further commands. */
   void close();

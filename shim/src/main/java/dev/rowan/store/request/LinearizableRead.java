@@ -33,7 +33,7 @@ public interface LinearizableRead {
    * Returns a read that reports all errors to the given call, including any rejection that {@code
    * run} throws.
    */
-  static LinearizableRead answering(StreamObserver<?> call, Runnable run) {
+  static LinearizableRead reportingErrorsTo(StreamObserver<?> call, Runnable run) {
     return of(
         () -> {
           try {

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * A command that is queued for the sequencer, together with the client call that is waiting for its
  * response.
  */
-public final class QueuedCommand<R> extends Queued {
+public final class QueuedCommand<R> extends QueuedWork {
   private static final Logger log = LoggerFactory.getLogger(QueuedCommand.class);
 
   private final Command<R> command;
@@ -30,7 +30,7 @@ public final class QueuedCommand<R> extends Queued {
 
   /**
    * When the command was first postponed, or null if it never was. Accessed only by the
-   * synchronized methods of {@link Postponed}.
+   * synchronized methods of {@link PostponedCommands}.
    */
   private @Nullable Long postponedNanos;
 
@@ -44,7 +44,7 @@ public final class QueuedCommand<R> extends Queued {
      *
      * @param refused receives the fair quota policy's refusals, once they are final
      */
-    record Local(Postponed postponed, Consumer<EtcdException> refused) implements Sender {}
+    record Local(PostponedCommands postponed, Consumer<EtcdException> refused) implements Sender {}
   }
 
   public QueuedCommand(
@@ -151,7 +151,7 @@ public final class QueuedCommand<R> extends Queued {
   /** Sends the response, unless the command has timed out. */
   public void respond(R response) {
     if (claim()) {
-      toClient(() -> Replies.answer(reply, response));
+      toClient(() -> Replies.respond(reply, response));
     }
   }
 
@@ -164,7 +164,7 @@ public final class QueuedCommand<R> extends Queued {
   }
 
   @Override
-  protected void answerError(EtcdException error) {
+  protected void respondWithError(EtcdException error) {
     toClient(() -> reply.onError(error));
   }
 

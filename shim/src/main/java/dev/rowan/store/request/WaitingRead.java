@@ -13,18 +13,18 @@ public final class WaitingRead extends TimedCall {
   private static final Logger log = LoggerFactory.getLogger(WaitingRead.class);
 
   private final LinearizableRead read;
-  private final Executor home;
+  private final Executor eventLoop;
 
-  public WaitingRead(LinearizableRead read, Executor home, long deadlineNanos) {
+  public WaitingRead(LinearizableRead read, Executor eventLoop, long deadlineNanos) {
     super(deadlineNanos, CallTrace.current());
     this.read = read;
-    this.home = home;
+    this.eventLoop = eventLoop;
     trace().enter(CallTrace.Stage.CONFIRM_NEWEST);
   }
 
   /** Returns the event loop that the read came from, and on which it must run. */
-  public Executor home() {
-    return home;
+  public Executor eventLoop() {
+    return eventLoop;
   }
 
   /** Runs the read, unless it has already timed out. */
@@ -39,12 +39,12 @@ public final class WaitingRead extends TimedCall {
       read.run();
     } catch (RuntimeException e) {
       log.atError().setCause(e).log("a read failed");
-      answerError(EtcdError.INTERNAL.exception());
+      respondWithError(EtcdError.INTERNAL.exception());
     }
   }
 
   @Override
-  protected void answerError(EtcdException error) {
+  protected void respondWithError(EtcdException error) {
     try {
       read.reject(error);
     } catch (RuntimeException e) {

@@ -23,7 +23,7 @@ final class ResourceSizes {
   private static final int GROUPS_MAX = 10_000;
 
   /** A suffix that makes any prefix at least as deep as the deepest possible group. */
-  private static final ByteString DEEPER = ByteString.copyFromUtf8("a/a/a/a");
+  private static final ByteString DEEPEST_SUFFIX = ByteString.copyFromUtf8("a/a/a/a");
 
   private final KeyIndexView view;
   private final UnaryOperator<ByteString> groupOf;
@@ -33,7 +33,7 @@ final class ResourceSizes {
    * The contiguous group at which the last scan stopped, or null if the scan reached the end of the
    * range.
    */
-  private @Nullable ByteString whole;
+  private @Nullable ByteString contiguousGroup;
 
   /**
    * The size of a group.
@@ -80,13 +80,13 @@ final class ResourceSizes {
    * Returns the first key after the group.
    */
   private byte @Nullable [] addNext(byte[] from, byte @Nullable [] to) {
-    whole = null;
+    contiguousGroup = null;
     view.forEach(from, to, this::addSingle);
-    if (whole == null) {
+    if (contiguousGroup == null) {
       return null;
     }
-    KeyRange group = KeyRange.withPrefix(whole);
-    add(whole, group.from(), group.to());
+    KeyRange group = KeyRange.withPrefix(contiguousGroup);
+    add(contiguousGroup, group.from(), group.to());
     return group.to();
   }
 
@@ -96,8 +96,8 @@ final class ResourceSizes {
    */
   private boolean addSingle(KeyEntry entry) {
     ByteString group = groupOf.apply(UnsafeByteOperations.unsafeWrap(entry.key()));
-    if (!totals.containsKey(group) && groupOf.apply(group.concat(DEEPER)).equals(group)) {
-      whole = group;
+    if (!totals.containsKey(group) && groupOf.apply(group.concat(DEEPEST_SUFFIX)).equals(group)) {
+      contiguousGroup = group;
       return false;
     }
     Total total = Total.of(entry.deleted() ? 0 : 1, entry.liveBytes(), entry.keptBytes());

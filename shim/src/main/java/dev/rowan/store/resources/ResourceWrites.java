@@ -57,7 +57,7 @@ public final class ResourceWrites {
   }
 
   private void count(ByteString key) {
-    ByteString part = ResourceName.counted(key, parts.keySet(), PARTS_MAX);
+    ByteString part = ResourceName.countingPrefix(key, parts.keySet(), PARTS_MAX);
     Count count = parts.get(part);
     if (count == null) {
       // Copy the prefix, because a substring would keep the whole key in memory.

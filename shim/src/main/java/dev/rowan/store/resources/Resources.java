@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
 /** Reports the size and write rate of each resource, such as pods. Thread-safe. */
 public final class Resources {
   /** The maximum number of resources in one response. */
-  private static final int SHOWN_MAX = 1_000;
+  private static final int LISTED_MAX = 1_000;
 
   /**
    * The maximum number of resources that get their own metric label. Additional resources share the
@@ -62,7 +62,7 @@ public final class Resources {
             Comparator.comparingLong(Resource.Builder::getBytes)
                 .thenComparingLong(Resource.Builder::getWrites)
                 .reversed())
-        .limit(SHOWN_MAX)
+        .limit(LISTED_MAX)
         .forEach(response::addResources);
     return response;
   }

@@ -34,7 +34,7 @@ final class CatchUp implements Runnable {
   private final WatchedStore store;
   private final Watcher watcher;
   private final KeyIndexView view;
-  private final Consumer<End> ended;
+  private final Consumer<Result> onFinished;
   private long next;
   private @Nullable MissedEvents unsent;
   private long tooLargeRevision;
@@ -47,7 +47,7 @@ final class CatchUp implements Runnable {
    *     send, or 0
    * @param unsent the next events to send, if they have already been looked up
    */
-  record End(long sentRevision, long tooLargeRevision, @Nullable MissedEvents unsent) {}
+  record Result(long sentRevision, long tooLargeRevision, @Nullable MissedEvents unsent) {}
 
   /**
    * Creates a task for one catch-up run.
@@ -59,13 +59,13 @@ final class CatchUp implements Runnable {
       Watcher watcher,
       KeyIndexView view,
       @Nullable MissedEvents unsent,
-      Consumer<End> ended) {
+      Consumer<Result> onFinished) {
     this.store = store;
     this.watcher = watcher;
     this.view = view;
-    this.ended = ended;
+    this.onFinished = onFinished;
     this.next = watcher.nextRevision();
-    this.unsent = unsent != null && unsent.holdFor(view) ? unsent : null;
+    this.unsent = unsent != null && unsent.isValidFor(view) ? unsent : null;
   }
 
   @Override
@@ -92,7 +92,7 @@ final class CatchUp implements Runnable {
       store.metrics().backgroundFailed("watch-hub");
       pause();
     } finally {
-      ended.accept(new End(next - 1, tooLargeRevision, unsent));
+      onFinished.accept(new Result(next - 1, tooLargeRevision, unsent));
     }
   }
 

@@ -70,7 +70,7 @@ final class MissedEvents {
    * Returns whether these events are still valid for a later view. A compaction invalidates them,
    * because it removes previous values.
    */
-  boolean holdFor(KeyIndexView view) {
+  boolean isValidFor(KeyIndexView view) {
     return view.compactRevision() == compactRevision;
   }
 

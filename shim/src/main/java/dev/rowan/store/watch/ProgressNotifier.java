@@ -72,7 +72,7 @@ final class ProgressNotifier {
    * Responds to a client's progress request, provided that all watchers on its stream are synced
    * (W-15).
    */
-  void answer(WatchStream stream) {
+  void respondToProgressRequest(WatchStream stream) {
     if (!stream.watchers().isEmpty()
         && stream.ready()
         && stream.watchers().values().stream().allMatch(synced::upToDate)) {

@@ -14,7 +14,7 @@ final class UnsentEvents {
   /** The maximum number of cached events, which corresponds to about 4 MB. */
   static final int EVENTS_MAX = 100_000;
 
-  private final Map<Watcher, MissedEvents> kept = new HashMap<>();
+  private final Map<Watcher, MissedEvents> byWatcher = new HashMap<>();
   private int events;
 
   /**
@@ -23,18 +23,18 @@ final class UnsentEvents {
    */
   void keep(Watcher watcher, MissedEvents unsent) {
     if (events + unsent.size() <= EVENTS_MAX) {
-      kept.put(watcher, unsent);
+      byWatcher.put(watcher, unsent);
       events += unsent.size();
     }
   }
 
   boolean has(Watcher watcher) {
-    return kept.containsKey(watcher);
+    return byWatcher.containsKey(watcher);
   }
 
   /** Removes and returns a watcher's cached events, or returns null if there are none. */
   @Nullable MissedEvents take(Watcher watcher) {
-    MissedEvents unsent = kept.remove(watcher);
+    MissedEvents unsent = byWatcher.remove(watcher);
     events -= unsent == null ? 0 : unsent.size();
     return unsent;
   }

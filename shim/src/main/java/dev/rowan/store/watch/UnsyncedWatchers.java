@@ -150,7 +150,7 @@ final class UnsyncedWatchers {
             watcher,
             synced.view(),
             unsent.take(watcher),
-            end -> hub.execute(() -> readerEnded(watcher, end)));
+            end -> hub.execute(() -> catchUpFinished(watcher, end)));
     try {
       readers.execute(catchUp);
       watcher.setCatchingUp(true);
@@ -159,7 +159,7 @@ final class UnsyncedWatchers {
     }
   }
 
-  private void readerEnded(Watcher watcher, CatchUp.End end) {
+  private void catchUpFinished(Watcher watcher, CatchUp.Result end) {
     watcher.setCatchingUp(false);
     watcher.sentThrough(end.sentRevision());
     watcher.setIdle(false);
@@ -167,7 +167,7 @@ final class UnsyncedWatchers {
       unsent.keep(watcher, end.unsent());
     }
     if (end.tooLargeRevision() > 0 && !watcher.closed()) {
-      giveUp(watcher, end.tooLargeRevision());
+      cancelAsTooLarge(watcher, end.tooLargeRevision());
     } else {
       catchUp(watcher);
     }
@@ -177,7 +177,7 @@ final class UnsyncedWatchers {
    * Cancels a watcher as if its revision had been compacted, so that the client relists and starts
    * a new watch.
    */
-  private void giveUp(Watcher watcher, long revision) {
+  private void cancelAsTooLarge(Watcher watcher, long revision) {
     log.atWarn()
         .addKeyValue("revision", revision)
         .log("ended a watcher: the previous values of a revision need too much memory");

@@ -39,7 +39,7 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
    */
   public interface Access {
     /** Runs a check as soon as this instance has the current permissions. */
-    void whenKnown(LinearizableRead check);
+    void whenPermissionsCurrent(LinearizableRead check);
 
     /** Throws an exception unless the client may read the given range. */
     void require(ByteString key, ByteString rangeEnd);
@@ -68,7 +68,7 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
   public void onNext(WatchRequest request) {
     Runnable accept = () -> execute(streams -> handle(streams, request));
     if (request.hasCreateRequest()) {
-      access.whenKnown(LinearizableRead.of(accept, this::reject));
+      access.whenPermissionsCurrent(LinearizableRead.of(accept, this::reject));
     } else {
       accept.run();
     }

@@ -38,7 +38,7 @@ final class WatchStream {
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private long nextId;
   private long nextProgressNanos;
-  private boolean nextWaits;
+  private boolean nextRequestDeferred;
   private boolean ended;
 
   /**
@@ -72,9 +72,9 @@ final class WatchStream {
    * Returns the id for a new watcher: the requested id, or the next unused id if the requested id
    * is 0 (W-2).
    */
-  long idFor(long wanted) {
-    if (wanted != 0) {
-      return wanted;
+  long idFor(long requestedId) {
+    if (requestedId != 0) {
+      return requestedId;
     }
     while (watchers.containsKey(nextId)) {
       nextId++;
@@ -92,15 +92,15 @@ final class WatchStream {
 
   /** Accepts the client's next request as soon as the stream is ready to send the response. */
   void acceptNext() {
-    nextWaits = !ready();
-    if (!nextWaits) {
+    nextRequestDeferred = !ready();
+    if (!nextRequestDeferred) {
       call.request(1);
     }
   }
 
   /** Resumes accepting requests. Must be called when the stream becomes ready again. */
   void resume() {
-    if (nextWaits) {
+    if (nextRequestDeferred) {
       acceptNext();
     }
   }
@@ -185,25 +185,25 @@ final class WatchStream {
   }
 
   private static WatchFrame frame(Watcher watcher, byte[] header, List<EncodedEvent> events) {
-    WatchFrame frame = new WatchFrame().add(header).add(watcher.idPiece());
+    WatchFrame frame = new WatchFrame().add(header).add(watcher.encodedId());
     events.forEach(event -> frame.add(event.bytes));
     return frame;
   }
 
   private void sendFragments(Watcher watcher, byte[] header, List<EncodedEvent> events) {
-    List<EncodedEvent> some = new ArrayList<>();
-    int empty = frame(watcher, header, some).add(EventEncoder.fragment()).size();
+    List<EncodedEvent> fragmentEvents = new ArrayList<>();
+    int empty = frame(watcher, header, fragmentEvents).add(EventEncoder.fragment()).size();
     int size = empty;
     for (EncodedEvent event : events) {
-      if (!some.isEmpty() && size + event.bytes.length >= fragmentBytes) {
-        send(frame(watcher, header, some).add(EventEncoder.fragment()));
-        some.clear();
+      if (!fragmentEvents.isEmpty() && size + event.bytes.length >= fragmentBytes) {
+        send(frame(watcher, header, fragmentEvents).add(EventEncoder.fragment()));
+        fragmentEvents.clear();
         size = empty;
       }
-      some.add(event);
+      fragmentEvents.add(event);
       size += event.bytes.length;
     }
-    send(frame(watcher, header, some));
+    send(frame(watcher, header, fragmentEvents));
   }
 
   /** Closes a watcher and sends its cancellation response. */

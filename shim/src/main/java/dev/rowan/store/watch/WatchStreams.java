@@ -120,7 +120,7 @@ final class WatchStreams {
   }
 
   void requestProgress(WatchStream stream) {
-    progress.answer(stream);
+    progress.respondToProgressRequest(stream);
   }
 
   /** Closes all streams at server shutdown. */

@@ -18,7 +18,7 @@ final class Watcher {
   private final long id;
   private final KeyRange range;
   private final WatchOptions options;
-  private final byte[] idPiece;
+  private final byte[] encodedId;
 
   /** This watcher's encoded events from the commit that is currently being delivered. */
   private final List<EncodedEvent> pending = new ArrayList<>(1);
@@ -45,7 +45,7 @@ final class Watcher {
     this.range = range;
     this.options = options;
     this.nextRevision = nextRevision;
-    this.idPiece = EventEncoder.watchId(id);
+    this.encodedId = EventEncoder.watchId(id);
   }
 
   WatchStream stream() {
@@ -56,8 +56,8 @@ final class Watcher {
     return id;
   }
 
-  byte[] idPiece() {
-    return idPiece;
+  byte[] encodedId() {
+    return encodedId;
   }
 
   KeyRange range() {

@@ -47,7 +47,7 @@ public final class Logging {
    * Noisy loggers. Their warnings either can be triggered by any client or duplicate other log
    * messages.
    */
-  private static final List<String> LOUD =
+  private static final List<String> NOISY_LOGGERS =
       List.of(
           // This logger prints a stack trace for each oversized message.
           "io.grpc.netty.NettyServerStream",
@@ -78,15 +78,15 @@ public final class Logging {
       root.addAppender(appender(output, log.json(), fatalOnly));
     }
     for (String name : THIRD_PARTIES) {
-      CONTEXT.getLogger(name).setLevel(fewer(root.getLevel(), Level.WARN));
+      CONTEXT.getLogger(name).setLevel(stricterLevel(root.getLevel(), Level.WARN));
     }
-    for (String name : LOUD) {
+    for (String name : NOISY_LOGGERS) {
       CONTEXT.getLogger(name).setLevel(Level.ERROR);
     }
     bridgeJavaLogging();
   }
 
-  private static Level fewer(Level one, Level other) {
+  private static Level stricterLevel(Level one, Level other) {
     return one.isGreaterOrEqual(other) ? one : other;
   }
 

@@ -20,40 +20,41 @@ public final class OutageLog {
 
   private static final long NONE = Long.MIN_VALUE;
 
-  private final String of;
+  private final String callKind;
   private final LongSupplier nanoTime;
-  private final AtomicLong lastTold = new AtomicLong(NONE);
+  private final AtomicLong lastLoggedNanos = new AtomicLong(NONE);
 
   /** The time at which a full disk was last logged. */
-  private volatile long lastFull = NONE;
+  private volatile long lastDiskFullNanos = NONE;
 
   /**
    * Creates an outage log.
    *
-   * @param of the kind of call being monitored, as shown in the log line
+   * @param callKind the kind of call being monitored, as shown in the log line
    */
-  public OutageLog(String of, LongSupplier nanoTime) {
-    this.of = of;
+  public OutageLog(String callKind, LongSupplier nanoTime) {
+    this.callKind = callKind;
     this.nanoTime = nanoTime;
   }
 
   /** Records a failed call. Returns whether a line was logged. */
   public boolean failed(LogException e) {
     long now = nanoTime.getAsLong();
-    long told = lastTold.get();
-    boolean due = told == NONE || now - told >= INTERVAL.toNanos();
+    long lastLogged = lastLoggedNanos.get();
+    boolean due = lastLogged == NONE || now - lastLogged >= INTERVAL.toNanos();
     boolean full = e instanceof LogException.Full;
     // Small writes occasionally succeed on a full disk. Each of them ends the outage, so full-disk
     // errors need their own rate limit.
-    boolean repeated = full && lastFull != NONE && now - lastFull < INTERVAL.toNanos();
-    if (!due || repeated || !lastTold.compareAndSet(told, now)) {
+    boolean repeated =
+        full && lastDiskFullNanos != NONE && now - lastDiskFullNanos < INTERVAL.toNanos();
+    if (!due || repeated || !lastLoggedNanos.compareAndSet(lastLogged, now)) {
       return false;
     }
     if (full) {
-      lastFull = now;
+      lastDiskFullNanos = now;
     }
     log.atWarn()
-        .addKeyValue("for", of)
+        .addKeyValue("for", callKind)
         .addKeyValue("error", e.getMessage())
         .log("the database is not available");
     return true;
@@ -63,11 +64,11 @@ public final class OutageLog {
    * Records a successful call, and returns whether it ended an outage. This is cheap if there was
    * no outage.
    */
-  public boolean over() {
-    if (lastTold.get() == NONE || lastTold.getAndSet(NONE) == NONE) {
+  public boolean succeeded() {
+    if (lastLoggedNanos.get() == NONE || lastLoggedNanos.getAndSet(NONE) == NONE) {
       return false;
     }
-    log.atInfo().addKeyValue("for", of).log("the database is available again");
+    log.atInfo().addKeyValue("for", callKind).log("the database is available again");
     return true;
   }
 }

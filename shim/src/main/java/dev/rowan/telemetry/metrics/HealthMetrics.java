@@ -42,7 +42,7 @@ public final class HealthMetrics {
   }
 
   /** Records a response to /health. */
-  public void answered(boolean healthy) {
+  public void responded(boolean healthy) {
     (healthy ? successes : failures).inc();
   }
 

@@ -41,20 +41,21 @@ final class MethodCalls {
   private final LongAdder sent = new LongAdder();
   private final @Nullable DistributionDataPoint duration;
   private final @Nullable DistributionDataPoint handling;
-  private final @Nullable DistributionDataPoint ownSuccesses;
+  private final @Nullable DistributionDataPoint successDurations;
 
   /**
    * Creates the counters for a method.
    *
    * @param durations the latency histogram for unary methods
    * @param handling the latency histogram for all methods, or null
-   * @param ownSuccesses a latency histogram for only the successful calls of this method, or null
+   * @param successDurations a latency histogram for only the successful calls of this method, or
+   *     null
    */
   MethodCalls(
       MethodDescriptor<?, ?> method,
       Histogram durations,
       @Nullable Histogram handling,
-      @Nullable DistributionDataPoint ownSuccesses) {
+      @Nullable DistributionDataPoint successDurations) {
     String name = method.getFullMethodName();
     labels =
         new String[] {
@@ -66,7 +67,7 @@ final class MethodCalls {
     Arrays.setAll(ended, code -> new LongAdder());
     duration = unary ? durations.labelValues(name) : null;
     this.handling = handling == null ? null : handling.labelValues(labels);
-    this.ownSuccesses = ownSuccesses;
+    this.successDurations = successDurations;
   }
 
   private static String type(MethodType type) {
@@ -88,7 +89,7 @@ final class MethodCalls {
     return unary;
   }
 
-  void began() {
+  void callStarted() {
     started.increment();
   }
 
@@ -112,8 +113,8 @@ final class MethodCalls {
     if (handling != null) {
       handling.observe(seconds);
     }
-    if (ownSuccesses != null && code == Status.Code.OK) {
-      ownSuccesses.observe(seconds);
+    if (successDurations != null && code == Status.Code.OK) {
+      successDurations.observe(seconds);
     }
   }
 

@@ -47,7 +47,7 @@ public final class RpcMetrics implements CallTracers {
   private final Map<String, MethodCalls> methods = new ConcurrentHashMap<>();
 
   /** The methods whose durations etcd exports as separate metrics. */
-  private final Map<String, DistributionDataPoint> apart;
+  private final Map<String, DistributionDataPoint> dedicatedHistograms;
 
   private final Histogram durations;
   private final LongAdder unknownCalls;
@@ -76,7 +76,7 @@ public final class RpcMetrics implements CallTracers {
     sentBytes =
         register.counter(
             "Bytes of messages sent to clients.", "etcd_network_client_grpc_sent_bytes_total");
-    apart = apart(register);
+    dedicatedHistograms = dedicatedHistograms(register);
     counter("grpc_server_started_total", "Calls started.", MethodCalls::started);
     counter(
         "grpc_server_msg_received_total", "Messages received from clients.", MethodCalls::received);
@@ -89,7 +89,7 @@ public final class RpcMetrics implements CallTracers {
         .register(registry);
   }
 
-  private static Map<String, DistributionDataPoint> apart(Registrar register) {
+  private static Map<String, DistributionDataPoint> dedicatedHistograms(Registrar register) {
     return Map.of(
         "etcdserverpb.Maintenance/Snapshot",
         register.histogram(
@@ -140,7 +140,8 @@ public final class RpcMetrics implements CallTracers {
         MethodDescriptor<?, ?> descriptor = method.getMethodDescriptor();
         methods.computeIfAbsent(
             descriptor.getFullMethodName(),
-            name -> new MethodCalls(descriptor, durations, handling, apart.get(name)));
+            name ->
+                new MethodCalls(descriptor, durations, handling, dedicatedHistograms.get(name)));
       }
     }
   }
@@ -162,7 +163,7 @@ public final class RpcMetrics implements CallTracers {
       unknownCalls.increment();
       return new ServerStreamTracer() {};
     }
-    method.began();
+    method.callStarted();
     return new Call(method);
   }
 

@@ -21,7 +21,7 @@ final class SlowWork {
   private static final Logger log = LoggerFactory.getLogger(SlowWork.class);
 
   /** The minimum interval between two log lines of the same kind. */
-  static final Duration PAUSE = Duration.ofSeconds(1);
+  static final Duration MIN_LOG_INTERVAL = Duration.ofSeconds(1);
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
 
@@ -32,8 +32,8 @@ final class SlowWork {
 
   private final long callNanos;
   private final long applyNanos;
-  private final Lines calls;
-  private final Lines applies;
+  private final RateLimitedLog calls;
+  private final RateLimitedLog applies;
 
   /**
    * Creates a logger for work that exceeds the given thresholds.
@@ -44,26 +44,26 @@ final class SlowWork {
   SlowWork(Duration call, Duration apply, LongSupplier nanoTime) {
     callNanos = call.toNanos();
     applyNanos = apply.toNanos();
-    calls = new Lines(nanoTime);
-    applies = new Lines(nanoTime);
+    calls = new RateLimitedLog(nanoTime);
+    applies = new RateLimitedLog(nanoTime);
   }
 
   /** Rate-limits the log lines of one kind. */
-  private static final class Lines {
+  private static final class RateLimitedLog {
     private final Throttle throttle;
-    private final AtomicLong leftOut = new AtomicLong();
+    private final AtomicLong suppressed = new AtomicLong();
 
-    Lines(LongSupplier nanoTime) {
-      throttle = new Throttle(PAUSE, nanoTime);
+    RateLimitedLog(LongSupplier nanoTime) {
+      throttle = new Throttle(MIN_LOG_INTERVAL, nanoTime);
     }
 
     /** Starts a log line, or returns null if the previous line was logged too recently. */
     @Nullable LoggingEventBuilder next() {
-      if (!throttle.passes()) {
-        leftOut.incrementAndGet();
+      if (!throttle.tryAcquire()) {
+        suppressed.incrementAndGet();
         return null;
       }
-      return log.atWarn().addKeyValue("left out", leftOut.getAndSet(0));
+      return log.atWarn().addKeyValue("left out", suppressed.getAndSet(0));
     }
   }
 
@@ -92,7 +92,7 @@ final class SlowWork {
     LoggingEventBuilder line = calls.next();
     if (line != null) {
       line.addKeyValue("start time", Instant.now().minusNanos(nanos))
-          .addKeyValue("time spent", text(nanos))
+          .addKeyValue("time spent", formatDuration(nanos))
           .addKeyValue("remote", remote == null ? "" : remote.toString().replaceFirst("^/", ""))
           .addKeyValue("response type", method)
           .addKeyValue("code", MethodCalls.name(code))
@@ -124,14 +124,14 @@ final class SlowWork {
   }
 
   private void logSlowApply(LoggingEventBuilder line, long nanos, String prefix) {
-    line.addKeyValue("took", text(nanos))
-        .addKeyValue("expected-duration", text(applyNanos))
+    line.addKeyValue("took", formatDuration(nanos))
+        .addKeyValue("expected-duration", formatDuration(applyNanos))
         .addKeyValue("prefix", prefix)
         .log("apply request took too long");
   }
 
   /** Formats a duration the way Go does. The duration must be less than a minute. */
-  private static String text(long nanos) {
+  private static String formatDuration(long nanos) {
     boolean seconds = nanos >= NANOS_PER_SECOND;
     return BigDecimal.valueOf(nanos, seconds ? SECONDS_SCALE : MILLIS_SCALE)
             .stripTrailingZeros()

@@ -23,7 +23,7 @@ final class TracedCall extends ServerStreamTracer implements CallTrace {
   private final Tracer tracer;
   private final Span call;
   private @Nullable Span stage;
-  private boolean over;
+  private boolean finished;
 
   TracedCall(Tracer tracer, Span call) {
     this.tracer = tracer;
@@ -46,7 +46,7 @@ final class TracedCall extends ServerStreamTracer implements CallTrace {
   @Override
   public synchronized void enter(Stage next) {
     leave();
-    if (over) {
+    if (finished) {
       return;
     }
     stage = tracer.spanBuilder(next.spanName()).setParent(Context.root().with(call)).startSpan();
@@ -72,7 +72,7 @@ final class TracedCall extends ServerStreamTracer implements CallTrace {
   @Override
   public synchronized void streamClosed(Status status) {
     leave();
-    over = true;
+    finished = true;
     call.setAttribute(CODE, status.getCode().name());
     switch (status.getCode()) {
       case UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS ->

@@ -47,7 +47,7 @@ public final class Tracing implements CallTracers, AutoCloseable {
   private static final Headers HEADERS = new Headers();
 
   /** The maximum time to spend exporting the remaining spans at shutdown. */
-  private static final Duration CLOSE_MAX = Duration.ofSeconds(2);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
 
   private final SdkTracerProvider provider;
   private final Tracer tracer;
@@ -138,7 +138,7 @@ public final class Tracing implements CallTracers, AutoCloseable {
   /** Exports the remaining spans. */
   @Override
   public void close() {
-    provider.shutdown().join(CLOSE_MAX.toMillis(), TimeUnit.MILLISECONDS);
+    provider.shutdown().join(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     disconnect.run();
   }
 }

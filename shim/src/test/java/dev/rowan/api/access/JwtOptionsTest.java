@@ -30,7 +30,7 @@ class JwtOptionsTest {
   /** All RSA methods share one key pair, because generating a pair is slow. */
   private static KeyPair rsaPair;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @BeforeAll
   static void generateRsaPair() throws GeneralSecurityException {
@@ -57,7 +57,7 @@ class JwtOptionsTest {
   }
 
   private String pem(String label, byte[] der) throws IOException {
-    Path file = Files.createTempFile(folder, "key", ".pem");
+    Path file = Files.createTempFile(directory, "key", ".pem");
     String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     return Files.writeString(
             file, "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n")
@@ -94,9 +94,10 @@ class JwtOptionsTest {
     String token = both.sign("alice", 12);
 
     assertThat(token.split("\\.")).hasSize(3);
-    assertThat(both.holder(token)).isEqualTo(new Caller.Named("alice", 12, Caller.Proof.SIGNED));
+    assertThat(both.holder(token))
+        .isEqualTo(new Caller.AuthenticatedUser("alice", 12, Caller.Proof.SIGNED));
     assertThat(verifies.holder(token))
-        .isEqualTo(new Caller.Named("alice", 12, Caller.Proof.SIGNED));
+        .isEqualTo(new Caller.AuthenticatedUser("alice", 12, Caller.Proof.SIGNED));
     assertThatThrownBy(() -> verifies.sign("alice", 12))
         .isSameAs(EtcdError.VERIFY_ONLY.exception());
   }
@@ -104,11 +105,11 @@ class JwtOptionsTest {
   @ParameterizedTest
   @ValueSource(strings = {"HS256", "HS384", "HS512"})
   void everyHmacMethodSignsAndVerifiesTokens(String method) throws IOException {
-    Path secret = Files.write(folder.resolve("secret"), new byte[64]);
+    Path secret = Files.write(directory.resolve("secret"), new byte[64]);
     JwtKey key = key("sign-method", method, "priv-key", secret.toString());
 
     assertThat(key.holder(key.sign("alice", 12)))
-        .isEqualTo(new Caller.Named("alice", 12, Caller.Proof.SIGNED));
+        .isEqualTo(new Caller.AuthenticatedUser("alice", 12, Caller.Proof.SIGNED));
   }
 
   @ParameterizedTest
@@ -119,7 +120,7 @@ class JwtOptionsTest {
     JwtKey other = key("sign-method", method, "pub-key", publicPem(pair));
 
     assertThat(other.holder(one.sign("alice", 3)))
-        .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
+        .isEqualTo(new Caller.AuthenticatedUser("alice", 3, Caller.Proof.SIGNED));
   }
 
   /** PKCS#8 is a wrapper around PKCS#1, so the test unwraps a PKCS#8 key. */
@@ -133,7 +134,7 @@ class JwtOptionsTest {
     JwtKey key = key("sign-method", "RS256", "priv-key", secret, "pub-key", shown);
 
     assertThat(key.holder(key.sign("alice", 3)))
-        .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
+        .isEqualTo(new Caller.AuthenticatedUser("alice", 3, Caller.Proof.SIGNED));
   }
 
   /** Older versions of OpenSSL write EC keys in the SEC1 format. */
@@ -147,7 +148,7 @@ class JwtOptionsTest {
     JwtKey key = key("sign-method", method, "priv-key", secret, "pub-key", publicPem(pair));
 
     assertThat(key.holder(key.sign("alice", 3)))
-        .isEqualTo(new Caller.Named("alice", 3, Caller.Proof.SIGNED));
+        .isEqualTo(new Caller.AuthenticatedUser("alice", 3, Caller.Proof.SIGNED));
   }
 
   /** Returns the content of one element of a DER sequence. The index is zero-based. */
@@ -179,7 +180,7 @@ class JwtOptionsTest {
     String rsa = privatePem(pair("RS256"));
     String other = publicPem(newRsaPair());
     String curve = privatePem(pair("ES256"));
-    String shortSecret = Files.write(folder.resolve("short"), new byte[31]).toString();
+    String shortSecret = Files.write(directory.resolve("short"), new byte[31]).toString();
 
     assertThatThrownBy(() -> key()).hasMessageContaining("sign-method must be one of ES256,");
     assertThatThrownBy(() -> key("sign-method", "none")).hasMessageContaining("sign-method");

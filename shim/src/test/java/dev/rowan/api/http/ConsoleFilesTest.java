@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the console's source files. */
 class ConsoleFilesTest {
-  private static final Path FOLDER = Path.of("src/main/resources/dev/rowan/api/http/console");
+  private static final Path DIRECTORY = Path.of("src/main/resources/dev/rowan/api/http/console");
   private static final int LINES_MAX = 400;
 
   /** Matches a reference from one console file to another file that it loads. */
@@ -35,7 +35,7 @@ class ConsoleFilesTest {
       LOADED.matcher(text(name)).results().map(found -> found.group(1)).forEach(loaded::add);
     }
 
-    try (Stream<Path> files = Files.list(FOLDER)) {
+    try (Stream<Path> files = Files.list(DIRECTORY)) {
       assertThat(files.map(file -> String.valueOf(file.getFileName())).collect(Collectors.toSet()))
           .containsExactlyInAnyOrderElementsOf(Console.FILES)
           .isEqualTo(loaded);
@@ -52,12 +52,12 @@ class ConsoleFilesTest {
   @Test
   void consoleFilesStayWithinLineLimit() throws IOException {
     for (String name : Console.FILES) {
-      List<String> lines = Files.readAllLines(FOLDER.resolve(name));
+      List<String> lines = Files.readAllLines(DIRECTORY.resolve(name));
       assertThat(lines).as(name).hasSizeLessThanOrEqualTo(LINES_MAX);
     }
   }
 
   private static String text(String name) throws IOException {
-    return Files.readString(FOLDER.resolve(name));
+    return Files.readString(DIRECTORY.resolve(name));
   }
 }

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP connection without a socket. Everything runs on the test's thread, and the clock only
- * advances in {@link #pass}.
+ * advances in {@link #advanceTime}.
  */
 final class EmbeddedHttp implements AutoCloseable {
   static final int MESSAGE_BYTES_MAX = 100_000;
@@ -51,7 +51,7 @@ final class EmbeddedHttp implements AutoCloseable {
   final Queue<LinearizableRead> reads = new ArrayDeque<>();
 
   /** The tasks that the connection submitted to other threads. The test runs them explicitly. */
-  final Queue<Runnable> elsewhere = new ArrayDeque<>();
+  final Queue<Runnable> backgroundTasks = new ArrayDeque<>();
 
   final Leases leases = new Leases();
   final EmbeddedChannel channel = new EmbeddedChannel();
@@ -66,7 +66,7 @@ final class EmbeddedHttp implements AutoCloseable {
             CallTracers.none(),
             new ForwardedCredentials());
     var gateway =
-        new Gateway(services.channel(), MESSAGE_BYTES_MAX, elsewhere::add, MESSAGE_TIME_MAX);
+        new Gateway(services.channel(), MESSAGE_BYTES_MAX, backgroundTasks::add, MESSAGE_TIME_MAX);
     var metrics = new Metrics("test").registry();
     var health =
         new Health(
@@ -79,7 +79,7 @@ final class EmbeddedHttp implements AutoCloseable {
         new Pages(
             health,
             metrics,
-            elsewhere::add,
+            backgroundTasks::add,
             () -> new Pages.Versions("3.7.3", "3.7.0", "3.7.0"),
             JsonObject::new);
     channel.freezeTime();
@@ -115,7 +115,7 @@ final class EmbeddedHttp implements AutoCloseable {
   }
 
   /** Advances the clock and runs the tasks that have become due. */
-  EmbeddedHttp pass(Duration time) {
+  EmbeddedHttp advanceTime(Duration time) {
     channel.advanceTimeBy(time.toNanos(), TimeUnit.NANOSECONDS);
     channel.runPendingTasks();
     return this;
@@ -171,7 +171,7 @@ final class EmbeddedHttp implements AutoCloseable {
      * Whether keepalives are accepted as they arrive. If false, the test must request each
      * keepalive from the call.
      */
-    boolean takesAll = true;
+    boolean autoRequest = true;
 
     boolean ended;
     boolean cancelled;
@@ -201,7 +201,7 @@ final class EmbeddedHttp implements AutoCloseable {
         StreamObserver<LeaseKeepAliveResponse> reply) {
       var call = (ServerCallStreamObserver<LeaseKeepAliveResponse>) reply;
       call.setOnCancelHandler(() -> cancelled = true);
-      if (!takesAll) {
+      if (!autoRequest) {
         call.disableAutoRequest();
       }
       keepAlives = call;

@@ -20,7 +20,7 @@ class GatewayExchangeTest {
 
   /** A message that is too large to be parsed on the event loop. */
   private static final String LARGE =
-      "{\"ID\":7,\"unknown\":\"" + "x".repeat(GatewayExchange.IN_PLACE_BYTES_MAX) + "\"}";
+      "{\"ID\":7,\"unknown\":\"" + "x".repeat(GatewayExchange.INLINE_BYTES_MAX) + "\"}";
 
   private EmbeddedHttp http;
 
@@ -82,7 +82,7 @@ class GatewayExchangeTest {
     http.send(LAST);
     assertThat(http.leases.received).isEmpty();
 
-    http.elsewhere.remove().run();
+    http.backgroundTasks.remove().run();
     http.received();
 
     assertThat(http.leases.received).containsExactly(7L);
@@ -93,7 +93,7 @@ class GatewayExchangeTest {
     http.send(GRANT + "Grpc-Timeout: 5S\r\n\r\n" + LAST);
     assertThat(http.leases.received).hasSize(1);
 
-    http.pass(Duration.ofSeconds(5));
+    http.advanceTime(Duration.ofSeconds(5));
 
     assertThat(http.received())
         .startsWith("HTTP/1.1 504 ")
@@ -107,7 +107,7 @@ class GatewayExchangeTest {
     http.send(GRANT + "Grpc-Timeout: 5S\r\n\r\n");
     http.chunk("{\"ID\":");
 
-    http.pass(Duration.ofSeconds(5));
+    http.advanceTime(Duration.ofSeconds(5));
 
     assertThat(http.received()).startsWith("HTTP/1.1 504 ");
     assertThat(http.chunk("7}")).isEmpty();
@@ -121,10 +121,10 @@ class GatewayExchangeTest {
     http.send(GRANT + "Grpc-Timeout: 5S\r\n\r\n");
     http.chunk(LARGE);
     http.send(LAST);
-    http.pass(Duration.ofSeconds(5));
+    http.advanceTime(Duration.ofSeconds(5));
     assertThat(http.received()).startsWith("HTTP/1.1 504 ");
 
-    http.elsewhere.remove().run();
+    http.backgroundTasks.remove().run();
 
     assertThat(http.received()).isEmpty();
     assertThat(http.leases.received).isEmpty();
@@ -138,7 +138,7 @@ class GatewayExchangeTest {
     assertThat(http.leases.received).containsExactly(6L);
     assertThat(http.leases.ended).isFalse();
 
-    http.elsewhere.remove().run();
+    http.backgroundTasks.remove().run();
     http.received();
 
     assertThat(http.leases.received).containsExactly(6L, 7L, 8L);
@@ -151,7 +151,7 @@ class GatewayExchangeTest {
    */
   @Test
   void streamMessagesAreHeldUntilServiceRequestsThem() {
-    http.leases.takesAll = false;
+    http.leases.autoRequest = false;
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":6}{\"ID\":7}");
     http.chunk("{\"ID\":8}");
@@ -213,12 +213,12 @@ class GatewayExchangeTest {
   void incompleteStreamMessageTimesOut() {
     http.send(KEEP_ALIVE);
     http.chunk("{\"ID\":7}");
-    http.pass(EmbeddedHttp.MESSAGE_TIME_MAX);
+    http.advanceTime(EmbeddedHttp.MESSAGE_TIME_MAX);
     http.chunk("{\"ID\":");
-    http.pass(EmbeddedHttp.MESSAGE_TIME_MAX.dividedBy(2));
+    http.advanceTime(EmbeddedHttp.MESSAGE_TIME_MAX.dividedBy(2));
     assertThat(http.received()).isEmpty();
 
-    http.pass(EmbeddedHttp.MESSAGE_TIME_MAX.dividedBy(2));
+    http.advanceTime(EmbeddedHttp.MESSAGE_TIME_MAX.dividedBy(2));
 
     assertThat(http.received()).contains("\"code\":4").endsWith(LAST);
   }

@@ -81,10 +81,10 @@ class GatewayStreamTest {
 
   @Test
   void streamFailsWhenIncompleteMessageTimesOut() throws Exception {
-    assertEndsForItsTime();
+    assertIncompleteMessageTimesOut();
   }
 
-  private void assertEndsForItsTime() throws Exception {
+  private void assertIncompleteMessageTimesOut() throws Exception {
     try (var connection = new RawConnection(address)) {
       connection.send(
           "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -103,7 +103,7 @@ class GatewayStreamTest {
       connection.send(chunk("{\"ID\":")).send(chunk("7}")).readUntil("\"ID\":\"7\"}}\n\r\n");
       // To be sure that the time limit has elapsed, wait until a stream on another connection times
       // out.
-      assertEndsForItsTime();
+      assertIncompleteMessageTimesOut();
 
       connection.send(chunk("{\"ID\":8}")).readUntil("\"ID\":\"8\"}}\n\r\n");
     }

@@ -17,7 +17,7 @@ class HttpConnectionTest {
   private static final String HELD = "GET /readyz/linearizable_read HTTP/1.1\r\nHost: a\r\n\r\n";
   private static final String STREAM =
       "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n";
-  private static final Duration MOMENT = Duration.ofMillis(1);
+  private static final Duration ONE_MILLI = Duration.ofMillis(1);
 
   private EmbeddedHttp http;
 
@@ -70,10 +70,10 @@ class HttpConnectionTest {
 
   @Test
   void connectionClosesIfNoRequestArrivesInTime() {
-    http.pass(HttpConnection.HEAD_MAX.minus(MOMENT));
+    http.advanceTime(HttpConnection.HEAD_TIMEOUT.minus(ONE_MILLI));
     assertThat(http.isOpen()).isTrue();
 
-    http.pass(MOMENT);
+    http.advanceTime(ONE_MILLI);
 
     assertThat(http.isOpen()).isFalse();
   }
@@ -81,10 +81,10 @@ class HttpConnectionTest {
   @Test
   void idleConnectionStaysOpenUntilIdleTimeout() {
     http.send(GET);
-    http.pass(HttpConnection.IDLE_MAX.minus(MOMENT));
+    http.advanceTime(HttpConnection.IDLE_MAX.minus(ONE_MILLI));
     assertThat(http.send(GET)).startsWith("HTTP/1.1 200 OK");
 
-    http.pass(HttpConnection.IDLE_MAX);
+    http.advanceTime(HttpConnection.IDLE_MAX);
 
     assertThat(http.isOpen()).isFalse();
   }
@@ -92,10 +92,10 @@ class HttpConnectionTest {
   @Test
   void connectionClosesWhenRequestBodyTimesOut() {
     http.send("POST /livez HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n{");
-    http.pass(HttpConnection.BODY_MAX.minus(MOMENT));
+    http.advanceTime(HttpConnection.BODY_TIMEOUT.minus(ONE_MILLI));
     assertThat(http.isOpen()).isTrue();
 
-    http.pass(MOMENT);
+    http.advanceTime(ONE_MILLI);
 
     assertThat(http.isOpen()).isFalse();
   }
@@ -103,11 +103,11 @@ class HttpConnectionTest {
   @Test
   void slowResponsesAndStreamBodiesDoNotTimeOut() {
     http.send(HELD);
-    http.pass(Duration.ofHours(1)).reads.remove().run();
+    http.advanceTime(Duration.ofHours(1)).reads.remove().run();
     assertThat(http.received()).startsWith("HTTP/1.1 200 OK");
 
     http.send(STREAM);
-    http.pass(Duration.ofHours(1));
+    http.advanceTime(Duration.ofHours(1));
 
     assertThat(http.chunk("{\"ID\":7}")).contains("\"ID\":\"7\"");
   }
@@ -141,10 +141,10 @@ class HttpConnectionTest {
   void rejectedBodyIsDrainedOnlyUntilTimeLimit() {
     http.send(STREAM);
     http.chunk("xyz");
-    http.pass(Duration.ofSeconds(4));
+    http.advanceTime(Duration.ofSeconds(4));
     assertThat(http.isOpen()).isTrue();
 
-    http.pass(Duration.ofSeconds(1));
+    http.advanceTime(Duration.ofSeconds(1));
 
     assertThat(http.isOpen()).isFalse();
   }

@@ -24,7 +24,7 @@ final class HttpPort {
             null,
             new Limits(128, 1_572_864, Integer.MAX_VALUE),
             new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
-            ClientPort.BEGIN_MAX),
+            ClientPort.DETECTION_TIMEOUT),
         loops,
         new Metrics("test").rpc(),
         pipeline -> {});

@@ -114,7 +114,7 @@ class JsonFuzzTest extends FuzzContract {
       found.add(e.getStatus().getCode());
     }
     objects.clear();
-    assertThat(budget.take(BYTES_MAX)).isTrue();
+    assertThat(budget.tryReserve(BYTES_MAX)).isTrue();
     return found;
   }
 

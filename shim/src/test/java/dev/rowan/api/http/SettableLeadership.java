@@ -5,25 +5,27 @@ import java.util.concurrent.CompletableFuture;
 
 /** A fake leadership state that tests can set. Initially, this member is the leader. */
 final class SettableLeadership implements Leadership {
-  private volatile Place place = new Place(2, 1, false, 5, 5);
+  private volatile LeaderStatus progress = new LeaderStatus(2, 1, false, 5, 5);
 
   void set(long leaderId, boolean learner) {
-    place = new Place(place.term(), leaderId, learner, place.index(), place.appliedIndex());
+    progress =
+        new LeaderStatus(
+            progress.term(), leaderId, learner, progress.index(), progress.appliedIndex());
   }
 
   @Override
-  public Place place() {
-    return place;
+  public LeaderStatus progress() {
+    return progress;
   }
 
   @Override
-  public boolean leads() {
-    return place.leaderId() == 1;
+  public boolean isLeader() {
+    return progress.leaderId() == 1;
   }
 
   @Override
-  public Seen seen() {
-    return new Seen(3, 4);
+  public Counters eventCounts() {
+    return new Counters(3, 4);
   }
 
   @Override

@@ -29,12 +29,12 @@ class ElectionServiceTest {
   /** The size of a large value. Several such values fill the connection's flow-control window. */
   private static final int LARGE_BYTES = 512 * 1024;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private RunningServer server;
 
   @BeforeEach
   void start() throws Exception {
-    server = new RunningServer(folder);
+    server = new RunningServer(directory);
     server.grant(1000, 1, 2, 3);
   }
 
@@ -107,7 +107,7 @@ class ElectionServiceTest {
 
   private ElectionBlockingStub election() {
     return ElectionGrpc.newBlockingStub(server.channel())
-        .withDeadlineAfter(RunningServer.ANSWER_MAX);
+        .withDeadlineAfter(RunningServer.RESPONSE_TIMEOUT);
   }
 
   private ListenableFuture<CampaignResponse> campaign(long leaseId, String value) {
@@ -120,7 +120,7 @@ class ElectionServiceTest {
   }
 
   private static LeaderKey elected(ListenableFuture<CampaignResponse> call) throws Exception {
-    return call.get(RunningServer.ANSWER_MAX.toSeconds(), TimeUnit.SECONDS).getLeader();
+    return call.get(RunningServer.RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).getLeader();
   }
 
   private static LeaderRequest request() {

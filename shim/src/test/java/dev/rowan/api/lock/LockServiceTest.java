@@ -28,12 +28,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Lock service (LK-1). */
 class LockServiceTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private RunningServer server;
 
   @BeforeEach
   void start() throws Exception {
-    server = new RunningServer(folder);
+    server = new RunningServer(directory);
   }
 
   @AfterEach
@@ -151,7 +151,7 @@ class LockServiceTest {
 
   private static String key(ListenableFuture<LockResponse> locked) throws Exception {
     return locked
-        .get(RunningServer.ANSWER_MAX.toSeconds(), TimeUnit.SECONDS)
+        .get(RunningServer.RESPONSE_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
         .getKey()
         .toStringUtf8();
   }

@@ -18,15 +18,15 @@ import java.util.List;
 
 /** A complete server backed by an empty SQLite file, together with a client channel to it. */
 final class RunningServer implements AutoCloseable {
-  static final Duration ANSWER_MAX = Duration.ofSeconds(30);
+  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   private final EmbeddedRowan server;
   private final ManagedChannel channel;
 
-  RunningServer(Path folder) throws Exception {
+  RunningServer(Path directory) throws Exception {
     List<String> flags =
         List.of(
-            "--data-dir=" + folder.resolve("data"),
+            "--data-dir=" + directory.resolve("data"),
             "--listen-client-urls=http://127.0.0.1:0",
             "--unsafe-no-fsync",
             "--bcrypt-cost=4");
@@ -56,7 +56,7 @@ final class RunningServer implements AutoCloseable {
     ByteString all = ByteString.copyFrom(new byte[1]);
     var range = RangeRequest.newBuilder().setKey(all).setRangeEnd(all).setKeysOnly(true).build();
     await()
-        .atMost(ANSWER_MAX)
+        .atMost(RESPONSE_TIMEOUT)
         .until(
             () ->
                 KVGrpc.newBlockingStub(channel).range(range).getKvsList().stream()

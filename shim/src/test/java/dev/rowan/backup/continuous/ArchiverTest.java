@@ -123,7 +123,7 @@ final class ArchiverTest extends BackedUpStores {
   void uploadWhoseResponseWasLostIsRetriedUnchanged() throws Exception {
     Machine machine = start("a");
     machine.put("a", "1");
-    machine.bucket.unanswered = call -> call.startsWith("put");
+    machine.bucket.responseLost = call -> call.startsWith("put");
     machine.tick();
     machine.put("b", "2");
     machine.tick();
@@ -201,7 +201,7 @@ final class ArchiverTest extends BackedUpStores {
   @Test
   void dailyGenerationRolloverKeepsEveryRevisionRestorable() throws Exception {
     Machine machine = start("a");
-    pass(Duration.ofDays(1));
+    advanceClock(Duration.ofDays(1));
     machine.put("a", "1");
     machine.put("a", "2");
 
@@ -215,7 +215,7 @@ final class ArchiverTest extends BackedUpStores {
   void oldGenerationContinuesUntilTheNewOneIsReady() throws Exception {
     Machine machine = start("a");
     machine.bucket.refused = call -> call.matches("put .*/snapshot");
-    pass(Duration.ofDays(1));
+    advanceClock(Duration.ofDays(1));
     for (int i = 0; i < 5; i++) {
       machine.put("key" + i, "x");
       machine.tick();
@@ -250,7 +250,7 @@ final class ArchiverTest extends BackedUpStores {
   @Test
   void missingDirectoryOfExistingArchiveIsNotRecreated() throws Exception {
     start("a").kill();
-    Files.move(root(), folder.resolve("unmounted"));
+    Files.move(root(), directory.resolve("unmounted"));
 
     Machine machine = start("a");
 
@@ -275,9 +275,9 @@ final class ArchiverTest extends BackedUpStores {
     }
     assertThat(follower.status().error(BackupTask.WRITER)).isNull();
 
-    pass(Duration.ofMinutes(1));
+    advanceClock(Duration.ofMinutes(1));
     follower.maintainGenerations();
-    pass(Duration.ofMinutes(2));
+    advanceClock(Duration.ofMinutes(2));
     follower.maintainGenerations();
 
     assertThat(follower.status().error(BackupTask.WRITER)).contains("no instance writes");
@@ -308,7 +308,7 @@ final class ArchiverTest extends BackedUpStores {
       Machine machine = open(disk);
       int odds = 3 + random.nextInt(60);
       machine.bucket.refused = _ -> random.nextInt(odds) == 0;
-      machine.bucket.unanswered = call -> !call.startsWith("get") && random.nextInt(odds) == 0;
+      machine.bucket.responseLost = call -> !call.startsWith("get") && random.nextInt(odds) == 0;
       long archived = 0;
       for (int steps = random.nextInt(40); steps > 0; steps--) {
         step(machine, random);
@@ -328,7 +328,7 @@ final class ArchiverTest extends BackedUpStores {
       assertThat(restored.keys()).as("seed %d", seed).isEqualTo(states.get(restored.revision()));
       disk = random.nextBoolean() ? "round" + round : disk;
     }
-    Machine last = succeed(disk);
+    Machine last = startAsSuccessor(disk);
     last.put("last", "1");
     last.tick();
     assertThat(restored(null)).as("seed %d", seed).isEqualTo(last.content());
@@ -339,7 +339,7 @@ final class ArchiverTest extends BackedUpStores {
     switch (random.nextInt(12)) {
       case 0 -> machine.compact();
       case 1, 2 -> machine.delete(key);
-      case 3 -> pass(Duration.ofHours(random.nextInt(12)));
+      case 3 -> advanceClock(Duration.ofHours(random.nextInt(12)));
       default -> machine.put(key, "" + random.nextInt());
     }
   }

@@ -59,7 +59,7 @@ abstract class BackedUpStores {
   static final Duration INTERVAL = Duration.ofSeconds(10);
   static final Duration RETENTION = Duration.ofDays(7);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
   final AtomicLong monotonic = new AtomicLong();
   final Clocks clocks = new Clocks(() -> now, monotonic::get);
@@ -76,24 +76,24 @@ abstract class BackedUpStores {
   }
 
   Path root() {
-    return folder.resolve("archive");
+    return directory.resolve("archive");
   }
 
   ArchiveConfig archive() {
-    return new ArchiveConfig(new BucketConfig.Folder(root()), keys);
+    return new ArchiveConfig(new BucketConfig.Directory(root()), keys);
   }
 
   Endpoint.Sqlite disk(String name) {
-    return new Endpoint.Sqlite(folder.resolve(name).resolve("rowan.db"));
+    return new Endpoint.Sqlite(directory.resolve(name).resolve("rowan.db"));
   }
 
-  void pass(Duration time) {
+  void advanceClock(Duration time) {
     now = now.plus(time);
     monotonic.addAndGet(time.toMillis());
   }
 
   BackupConfig config(Endpoint disk) {
-    return new BackupConfig(archive(), INTERVAL, RETENTION, disk.spoolFolder(), false);
+    return new BackupConfig(archive(), INTERVAL, RETENTION, disk.spoolDirectory(), false);
   }
 
   /**
@@ -106,7 +106,7 @@ abstract class BackedUpStores {
       if (restore.attempt(disk(disk))) {
         return true;
       }
-      pass(INTERVAL);
+      advanceClock(INTERVAL);
     }
     return false;
   }
@@ -129,7 +129,7 @@ abstract class BackedUpStores {
    * Opens a store that replaces a writer on another disk. Runs the store's archiver until the old
    * writer's heartbeat has timed out.
    */
-  Machine succeed(String disk) throws LogException {
+  Machine startAsSuccessor(String disk) throws LogException {
     Machine machine = open(disk);
     machine.tick(4);
     return machine;
@@ -137,7 +137,7 @@ abstract class BackedUpStores {
 
   /** Copies the disk of a stopped store. */
   void copyDisk(String from, String to) throws IOException {
-    Files.createDirectories(folder.resolve(to));
+    Files.createDirectories(directory.resolve(to));
     Files.copy(disk(from).file(), disk(to).file());
   }
 
@@ -240,7 +240,7 @@ abstract class BackedUpStores {
 
     /** Advances the clock by one backup interval, and runs every step of the archiver. */
     void tick() {
-      pass(INTERVAL);
+      advanceClock(INTERVAL);
       var _ = archiver.archiveChanges();
       archiver.maintainGenerations();
       archiver.beat();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveImage;
 import dev.rowan.backup.archive.ArchiveKeys;
-import dev.rowan.backup.archive.Chain;
 import dev.rowan.backup.archive.Generation;
+import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.continuous.SimulatedServer.World;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.dialects.LogException;
@@ -35,12 +35,12 @@ final class BackupPromises {
    * The result of a restore.
    *
    * @param keys the restored keys, or null if the restore failed
-   * @param says the error or warning, or an empty string if there was none
+   * @param message the error or warning, or an empty string if there was none
    */
-  private record Result(@Nullable Map<String, String> keys, String says) {}
+  private record Result(@Nullable Map<String, String> keys, String message) {}
 
   private final World world;
-  private final Path folder;
+  private final Path directory;
 
   /** The successive states of the store that clients are using, oldest first. */
   private final List<State> states = new ArrayList<>(List.of(new State(-1, Map.of())));
@@ -61,19 +61,19 @@ final class BackupPromises {
   private final List<String> earlyDeletions = new ArrayList<>();
 
   /** Whether an object of the latest generation has been lost. */
-  private boolean harmed;
+  private boolean damaged;
 
   /** Whether the writer might still be unaware of the lost object. */
   private boolean unnoticed;
 
   /** Whether the archive still contains evidence that an object was lost. */
-  private boolean traced;
+  private boolean lossDetectable;
 
   ArchiveKeys savedKeys = ArchiveKeys.NONE;
 
-  BackupPromises(World world, Path folder) {
+  BackupPromises(World world, Path directory) {
     this.world = world;
-    this.folder = folder;
+    this.directory = directory;
     world.bucket.stored = this::stored;
     world.bucket.deleting = this::deleting;
   }
@@ -81,7 +81,7 @@ final class BackupPromises {
   private void stored(String name) {
     if (name.endsWith("/ready")) {
       readyMillis.put(Generation.number(name), world.millis);
-      harmed = false;
+      damaged = false;
     } else if (name.startsWith("claims/")) {
       claims.add(new String(world.bucket.objects.get(name), StandardCharsets.UTF_8));
     }
@@ -135,7 +135,7 @@ final class BackupPromises {
   }
 
   /** Records that another store has started over with an empty archive. */
-  void beganAgain(SimulatedServer server) throws LogException {
+  void startedWithEmptyArchive(SimulatedServer server) throws LogException {
     readyMillis.clear();
     past.add(keys(server));
     begin(keys(server));
@@ -158,10 +158,10 @@ final class BackupPromises {
 
   void harm(List<String> names) {
     String newest = "%06d".formatted(readyMillis.lastKey());
-    harmed |=
+    damaged |=
         names.stream().anyMatch(name -> name.startsWith(newest) || name.equals("claims/" + newest));
-    unnoticed = harmed;
-    traced = world.bucket.objects.containsKey("alive");
+    unnoticed = damaged;
+    lossDetectable = world.bucket.objects.containsKey("alive");
     if (world.bucket.names("claims/.*").isEmpty()) {
       // Once all claim objects have been deleted, generation numbers may be reused.
       readyMillis
@@ -177,7 +177,7 @@ final class BackupPromises {
 
   /** Returns whether the metrics report that the archive contains every write. */
   boolean isCurrent(SimulatedServer server) {
-    return !harmed && archived == states.size() - 1 && isArchiving(server.state());
+    return !damaged && archived == states.size() - 1 && isArchiving(server.state());
   }
 
   private static boolean isArchiving(BackupState state) {
@@ -200,8 +200,8 @@ final class BackupPromises {
       assertThat(past).as("2: a restore gives a state of the store").contains(keys);
     }
     boolean newest = archived < 0 || (keys != null && isArchivedOrLater(keys));
-    if (harmed) {
-      assertThat(newest || !traced || !result.says.isEmpty())
+    if (damaged) {
+      assertThat(newest || !lossDetectable || !result.message.isEmpty())
           .as("2: a restore says what it lacks")
           .isTrue();
       assertThat(newest || unnoticed || !healthy).as("1: a loss is noticed").isTrue();
@@ -210,7 +210,7 @@ final class BackupPromises {
           .as(
               "%s; %s",
               healthy ? "1: healthy means restorable" : "2: a restore gives the newest state",
-              result.says)
+              result.message)
           .isTrue();
     }
   }
@@ -222,14 +222,15 @@ final class BackupPromises {
   }
 
   private Result restore() throws LogException {
-    Archive archive = new Archive(world.bucket.elsewhere(), savedKeys, "archive");
+    Archive archive = new Archive(world.bucket.fromAnotherHost(), savedKeys, "archive");
     try {
-      Chain chain = Chain.find(archive, null);
+      RestoreChain chain = RestoreChain.find(archive, null);
       if (chain == null) {
         return new Result(null, "there is no backup");
       }
       Map<String, String> keys = new TreeMap<>();
-      try (ArchiveImage image = ArchiveImage.download(archive, chain, folder, Progress.IGNORED)) {
+      try (ArchiveImage image =
+          ArchiveImage.download(archive, chain, directory, Progress.IGNORED)) {
         image.rows(
             row ->
                 keys.compute(
@@ -238,7 +239,7 @@ final class BackupPromises {
             Progress.IGNORED);
       }
       keys.remove(SimulatedServer.LEASED);
-      return new Result(keys, archive.unfinished());
+      return new Result(keys, archive.missingDataWarning());
     } catch (IOException e) {
       return new Result(null, String.valueOf(e.getMessage()));
     }

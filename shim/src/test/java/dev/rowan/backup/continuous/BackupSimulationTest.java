@@ -2,7 +2,7 @@ package dev.rowan.backup.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.harness.Seed;
 import dev.rowan.harness.Suite;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Ci
 final class BackupSimulationTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void backupGuaranteesHoldInRandomScenarios() throws InterruptedException {
@@ -38,7 +38,7 @@ final class BackupSimulationTest {
   /** In the scenario with this seed, the bucket rejects one listing during the first audit. */
   @Test
   void auditInterruptedByBucketErrorIsRetriedSoon() throws Exception {
-    SimulatedBackup.run(2257, folder);
+    SimulatedBackup.run(2257, directory);
   }
 
   private void check(int count) throws InterruptedException {
@@ -64,11 +64,11 @@ final class BackupSimulationTest {
   }
 
   private Path run(long seed) throws Exception {
-    Path own = folder.resolve("history-" + seed);
+    Path own = directory.resolve("history-" + seed);
     try {
       SimulatedBackup.run(seed, own);
     } finally {
-      Folders.delete(own);
+      Directories.delete(own);
     }
     return own;
   }

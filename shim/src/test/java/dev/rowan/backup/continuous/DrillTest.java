@@ -38,12 +38,13 @@ final class DrillTest extends BackedUpStores {
 
     machine.tick(6);
     long first = goodDrill(machine);
-    pass(Duration.ofHours(23));
+    advanceClock(Duration.ofHours(23));
     machine.tick();
 
     assertThat(first).isPositive().isEqualTo(goodDrill(machine));
-    assertThat(folder.resolve("a").toFile().list()).allMatch(name -> name.startsWith("rowan.db"));
-    pass(Duration.ofHours(1));
+    assertThat(directory.resolve("a").toFile().list())
+        .allMatch(name -> name.startsWith("rowan.db"));
+    advanceClock(Duration.ofHours(1));
     machine.tick();
     assertThat(goodDrill(machine)).isGreaterThan(first);
   }
@@ -70,7 +71,7 @@ final class DrillTest extends BackedUpStores {
     assertThat(machine.error(BackupTask.DRILL)).contains("segment 1 of generation", "is missing");
     assertThat(goodDrill(machine)).isZero();
     assertThat(restored(null)).isEqualTo(machine.content());
-    pass(Duration.ofHours(1));
+    advanceClock(Duration.ofHours(1));
     machine.tick();
     assertThat(machine.error(BackupTask.DRILL)).isNull();
     assertThat(goodDrill(machine)).isPositive();
@@ -100,7 +101,7 @@ final class DrillTest extends BackedUpStores {
   @Test
   void interruptedDownloadIsNotTreatedAsDamage() throws Exception {
     Machine machine = withChanges();
-    machine.bucket.unanswered = call -> call.matches("get .*/snapshot");
+    machine.bucket.responseLost = call -> call.matches("get .*/snapshot");
 
     machine.tick(7);
 

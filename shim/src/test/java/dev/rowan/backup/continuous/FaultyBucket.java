@@ -23,7 +23,7 @@ final class FaultyBucket implements Bucket {
   volatile Predicate<String> refused = _ -> false;
 
   /** Selects the calls that take effect and then fail. A selected download is truncated. */
-  volatile Predicate<String> unanswered = _ -> false;
+  volatile Predicate<String> responseLost = _ -> false;
 
   /** Whether putIfAbsent overwrites existing objects, as it does on some servers. */
   volatile boolean unconditional;
@@ -32,7 +32,7 @@ final class FaultyBucket implements Bucket {
    * Deleted directories that still appear in the root listing, as they do in a versioned MinIO
    * bucket.
    */
-  volatile List<Entry> deletedFolders = List.of();
+  volatile List<Entry> deletedDirectories = List.of();
 
   FaultyBucket(Bucket bucket) {
     this.bucket = bucket;
@@ -45,7 +45,7 @@ final class FaultyBucket implements Bucket {
   private void call(String name, Call call) throws BucketException {
     begin(name);
     call.run();
-    if (unanswered.test(name)) {
+    if (responseLost.test(name)) {
       throw new BucketException("no answer to " + name, null);
     }
   }
@@ -59,7 +59,7 @@ final class FaultyBucket implements Bucket {
 
   void repair() {
     refused = _ -> false;
-    unanswered = _ -> false;
+    responseLost = _ -> false;
   }
 
   @Override
@@ -86,17 +86,17 @@ final class FaultyBucket implements Bucket {
     begin("get " + name);
     InputStream in = bucket.get(name, from);
     boolean json = name.matches("claims/.*|.*/ready|alive");
-    return in != null && !json && unanswered.test("get " + name)
+    return in != null && !json && responseLost.test("get " + name)
         ? ByteStreams.limit(in, from == 0 ? 10 : 0)
         : in;
   }
 
   @Override
-  public List<Entry> list(String folder) throws BucketException {
-    begin("list " + folder);
-    List<Entry> entries = new ArrayList<>(bucket.list(folder));
-    if (folder.isEmpty()) {
-      entries.addAll(deletedFolders);
+  public List<Entry> list(String directory) throws BucketException {
+    begin("list " + directory);
+    List<Entry> entries = new ArrayList<>(bucket.list(directory));
+    if (directory.isEmpty()) {
+      entries.addAll(deletedDirectories);
     }
     return entries;
   }
@@ -107,8 +107,8 @@ final class FaultyBucket implements Bucket {
   }
 
   @Override
-  public void abortUploads(String folder) throws BucketException {
-    call("abort " + folder, () -> bucket.abortUploads(folder));
+  public void abortUploads(String directory) throws BucketException {
+    call("abort " + directory, () -> bucket.abortUploads(directory));
   }
 
   @Override

@@ -95,7 +95,7 @@ final class FenceTest extends BackedUpStores {
     first.tick();
     try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + disk("a").file());
         Statement statement = file.createStatement()) {
-      Files.createDirectory(folder.resolve("copy"));
+      Files.createDirectory(directory.resolve("copy"));
       statement.execute("VACUUM INTO '" + disk("copy").file() + "'");
     }
     Machine second = open("copy");
@@ -121,7 +121,7 @@ final class FenceTest extends BackedUpStores {
     var _ = archiveSome("old");
     restoreInto("new", revision(2));
 
-    Machine restored = succeed("new");
+    Machine restored = startAsSuccessor("new");
     restored.put("after", "the restore");
     restored.tick();
     Machine old = start("old");
@@ -157,7 +157,7 @@ final class FenceTest extends BackedUpStores {
     first.kill();
     restoreInto("second", null);
 
-    Machine second = succeed("second");
+    Machine second = startAsSuccessor("second");
 
     assertThat(second.error(BackupTask.SNAPSHOT)).isNull();
     assertThat(objects(".*/snapshot")).hasSize(2);
@@ -226,7 +226,7 @@ final class FenceTest extends BackedUpStores {
 
     assertThat(former.archiver.isWriting()).isTrue();
     try (Archive archive = archive().open()) {
-      assertThat(archive.pulse()).extracting(Pulse::getState).isEqualTo(Pulse.State.YIELDED);
+      assertThat(archive.heartbeat()).extracting(Pulse::getState).isEqualTo(Pulse.State.YIELDED);
     }
   }
 
@@ -236,7 +236,7 @@ final class FenceTest extends BackedUpStores {
     copyDisk("a", "b");
     var leads = new AtomicBoolean(true);
     roles = _ -> new WriterRole(leads::get, true, 0);
-    Machine former = succeed("a");
+    Machine former = startAsSuccessor("a");
     leads.set(false);
     former.archiver.beat();
     former.archiver.beat();
@@ -270,7 +270,8 @@ final class FenceTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void originalStoreReclaimsArchiveUnlessReplacementHasClientWrites(boolean written) throws Exception {
+  void originalStoreReclaimsArchiveUnlessReplacementHasClientWrites(boolean written)
+      throws Exception {
     archiveLeases("live");
     assertThat(restoreIfEmpty("spare")).isTrue();
     Machine spare = open("spare");
@@ -310,13 +311,13 @@ final class FenceTest extends BackedUpStores {
 
   @Test
   void keyFileReplacedWhileServerIsRunningIsReported() throws Exception {
-    Path file = Files.writeString(folder.resolve("key"), "11".repeat(32));
+    Path file = Files.writeString(directory.resolve("key"), "11".repeat(32));
     keys = ArchiveKeys.read(file);
     Machine machine = start("a");
     assertThat(machine.error(BackupTask.KEY)).isNull();
 
     Files.writeString(file, "22".repeat(32));
-    pass(Duration.ofHours(1));
+    advanceClock(Duration.ofHours(1));
     machine.tick();
 
     assertThat(machine.error(BackupTask.KEY)).contains("add that key");
@@ -411,7 +412,7 @@ final class FenceTest extends BackedUpStores {
 
     for (int i = 0; i < 5; i++) {
       again.tick(7);
-      pass(Duration.ofHours(1));
+      advanceClock(Duration.ofHours(1));
     }
 
     assertThat(again.error(BackupTask.DRILL)).contains("000001");
@@ -429,7 +430,7 @@ final class FenceTest extends BackedUpStores {
     Machine again = start("a");
     Files.delete(root().resolve(segments().getLast()));
 
-    pass(Duration.ofHours(1));
+    advanceClock(Duration.ofHours(1));
     again.tick();
 
     assertThat(again.error(BackupTask.AUDIT)).contains("has lost its last segments");
@@ -439,13 +440,13 @@ final class FenceTest extends BackedUpStores {
   void idleStoreReportsNoLossAfterGenerationsExpire() throws Exception {
     Machine live = start("a");
     for (int day = 0; day < 10; day++) {
-      pass(Duration.ofDays(1));
+      advanceClock(Duration.ofDays(1));
       live.tick(2);
     }
 
     assertThat(generations()).doesNotContain(1L);
     try (Archive archive = archive().open()) {
-      assertThat(archive.unfinished()).isEmpty();
+      assertThat(archive.missingDataWarning()).isEmpty();
     }
   }
 }

@@ -62,7 +62,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   private void useKeys(String text) throws IOException {
-    keys = ArchiveKeys.read(Files.writeString(folder.resolve("keys"), text));
+    keys = ArchiveKeys.read(Files.writeString(directory.resolve("keys"), text));
   }
 
   /** Creates a generation with three segments, which end at revisions 2, 3 and 4. */
@@ -79,7 +79,7 @@ final class RestoresTest extends BackedUpStores {
     assertThatThrownBy(() -> restoreInto("target", null))
         .isInstanceOf(CommandException.class)
         .hasMessageContainingAll(parts);
-    assertThat(folder.resolve("target")).doesNotExist();
+    assertThat(directory.resolve("target")).doesNotExist();
   }
 
   @Test
@@ -111,7 +111,7 @@ final class RestoresTest extends BackedUpStores {
 
     assertThat(restored.keys()).isEqualTo(then.keys());
     assertThat(restored.leases())
-        .containsExactly(then.leases().getFirst(), HistoryImage.endedLease(2));
+        .containsExactly(then.leases().getFirst(), HistoryImage.recreatedLease(2));
   }
 
   @Test
@@ -244,7 +244,7 @@ final class RestoresTest extends BackedUpStores {
     threeSegments().kill();
     Moment pinned = time(now);
     var _ = restoreMember("first", null);
-    Machine first = succeed("first");
+    Machine first = startAsSuccessor("first");
     first.put("key", "after the restore");
     first.tick();
 
@@ -263,7 +263,7 @@ final class RestoresTest extends BackedUpStores {
   private String restoreMember(String name, @Nullable Moment at) throws CommandException {
     List<QuorumConfig.Member> members =
         List.of(new QuorumConfig.Member(7, "m", List.of(PeerUrl.parse("http://127.0.0.1:2380"))));
-    var member = new SeededMember(disk(name).file(), folder.resolve(name + "/raft"), 7, members);
+    var member = new SeededMember(disk(name).file(), directory.resolve(name + "/raft"), 7, members);
     var target = new ArchiveRestore.Target(disk(name), member);
     return ArchiveRestore.restore(archive(), at, 0, target, Progress.IGNORED);
   }
@@ -301,7 +301,7 @@ final class RestoresTest extends BackedUpStores {
     Machine machine = threeSegments();
     machine.grant(5);
     machine.tick();
-    Path file = folder.resolve("exported.db");
+    Path file = directory.resolve("exported.db");
 
     var _ = ArchiveRestore.export(archive(), null, file, Progress.IGNORED);
 
@@ -317,7 +317,7 @@ final class RestoresTest extends BackedUpStores {
     machine.put("text", "abc".repeat(300_000));
     machine.put("noise", new String(noise, StandardCharsets.ISO_8859_1));
     machine.tick();
-    Path file = folder.resolve("plain.db");
+    Path file = directory.resolve("plain.db");
 
     Path stored = root().resolve(objects(".*/snapshot").getFirst());
     try (InputStream in = new GZIPInputStream(Files.newInputStream(stored))) {
@@ -359,7 +359,7 @@ final class RestoresTest extends BackedUpStores {
   void keyFileAcceptsBomCommentsHexAndUtf16() throws Exception {
     useKeys(OLD_KEY);
     String fingerprint = keys.current();
-    Path file = folder.resolve("keys");
+    Path file = directory.resolve("keys");
 
     for (String text :
         List.of(

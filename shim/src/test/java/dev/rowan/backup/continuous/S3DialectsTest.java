@@ -7,7 +7,7 @@ import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveConfig;
 import dev.rowan.backup.archive.ArchiveReport;
 import dev.rowan.backup.archive.ArchiveRestore;
-import dev.rowan.backup.archive.Chain;
+import dev.rowan.backup.archive.RestoreChain;
 import dev.rowan.backup.continuous.SimulatedS3.Refusal;
 import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.harness.Suite;
@@ -74,7 +74,7 @@ final class S3DialectsTest extends BackedUpStores {
     Machine machine = start("a");
     for (int day = 0; day < 3; day++) {
       machine.put("day", "" + day);
-      pass(RETENTION);
+      advanceClock(RETENTION);
       machine.tick(2);
     }
 
@@ -82,7 +82,7 @@ final class S3DialectsTest extends BackedUpStores {
     assertThat(generations()).containsExactly(1L, 2L, 3L, 4L, 5L);
     assertThat(restored(null)).isEqualTo(machine.content());
     s3.refusals = _ -> null;
-    pass(Duration.ofHours(1));
+    advanceClock(Duration.ofHours(1));
     machine.tick();
     assertThat(objects("(pulses/|claims/)?000001.*")).isEmpty();
   }
@@ -173,8 +173,8 @@ final class S3DialectsTest extends BackedUpStores {
     s3.refusals =
         call -> call.name().matches("000002-.*/ready") ? new Refusal(429, "SlowDown") : null;
     try (Archive archive = archive().open()) {
-      assertThatThrownBy(() -> Chain.find(archive, moment)).hasMessageContaining("429");
-      assertThatThrownBy(() -> Chain.find(archive, null)).hasMessageNotContaining("--at");
+      assertThatThrownBy(() -> RestoreChain.find(archive, moment)).hasMessageContaining("429");
+      assertThatThrownBy(() -> RestoreChain.find(archive, null)).hasMessageNotContaining("--at");
     }
 
     s3.refusals =

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.archive.Archive;
 import dev.rowan.backup.archive.ArchiveKeys;
-import dev.rowan.backup.continuous.SimulatedServer.Restoring;
+import dev.rowan.backup.continuous.SimulatedServer.RestoreAttempt;
 import dev.rowan.backup.continuous.SimulatedServer.World;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
@@ -37,7 +37,7 @@ final class SimulatedBackup {
   private static final String DATA = ".*/(snapshot|\\d{8}-.*)";
 
   private final Random random;
-  private final Path folder;
+  private final Path directory;
   private final boolean leases;
   private final World world = new World();
   private final BackupPromises promises;
@@ -52,15 +52,15 @@ final class SimulatedBackup {
 
   private int disks;
 
-  private SimulatedBackup(long seed, Path folder) {
+  private SimulatedBackup(long seed, Path directory) {
     this.random = new Random(new Random(seed).nextLong());
-    this.folder = folder;
+    this.directory = directory;
     leases = seed % 2 == 0;
-    promises = new BackupPromises(world, folder);
+    promises = new BackupPromises(world, directory);
   }
 
-  static void run(long seed, Path folder) throws Exception {
-    SimulatedBackup backup = new SimulatedBackup(seed, Files.createDirectories(folder));
+  static void run(long seed, Path directory) throws Exception {
+    SimulatedBackup backup = new SimulatedBackup(seed, Files.createDirectories(directory));
     try {
       backup.run();
     } catch (AssertionError | Exception e) {
@@ -103,8 +103,8 @@ final class SimulatedBackup {
       case 14 -> unmount();
       case 15 -> fillBucket();
       case 16 -> flapLeader();
-      case 17 -> loseAnswers();
-      default -> spoilReads();
+      case 17 -> loseResponses();
+      default -> failReads();
     }
   }
 
@@ -113,7 +113,7 @@ final class SimulatedBackup {
   }
 
   private Endpoint.Sqlite newDisk() {
-    return new Endpoint.Sqlite(folder.resolve("disk" + disks++).resolve("rowan.db"));
+    return new Endpoint.Sqlite(directory.resolve("disk" + disks++).resolve("rowan.db"));
   }
 
   private void start(Endpoint.Sqlite disk) throws Exception {
@@ -218,7 +218,7 @@ final class SimulatedBackup {
     server.link.refused =
         call -> {
           if (call.matches("put .*/snapshot")) {
-            server.leaveAndReturn();
+            server.loseAndRegainLeadership();
           }
           return false;
         };
@@ -231,9 +231,9 @@ final class SimulatedBackup {
    * Drops the responses to uploads of the "ready" object. The writer then doesn't know that a new
    * generation is ready, and keeps writing to the old generation.
    */
-  private void loseAnswers() throws Exception {
+  private void loseResponses() throws Exception {
     steps.add("no answer to ready");
-    main().link.unanswered = call -> call.matches("put .*/ready");
+    main().link.responseLost = call -> call.matches("put .*/ready");
     pass(Duration.ofDays(1));
     ticks(4);
     main().link.refused = call -> call.matches("put .*/snapshot");
@@ -251,7 +251,7 @@ final class SimulatedBackup {
     replace(disk, SimulatedServer.restoring(world, disk));
   }
 
-  private void replace(Endpoint.Sqlite disk, Restoring restoring) throws Exception {
+  private void replace(Endpoint.Sqlite disk, RestoreAttempt restoring) throws Exception {
     for (int i = 0; !restoring.attempt(); i++) {
       assertThat(i).as("3: a dead store is replaced").isLessThan(10);
       tick();
@@ -268,7 +268,7 @@ final class SimulatedBackup {
       settle();
     }
     Endpoint.Sqlite disk = newDisk();
-    Restoring restoring = SimulatedServer.restoring(world, disk);
+    RestoreAttempt restoring = SimulatedServer.restoring(world, disk);
     int ending = random.nextInt(3);
     long claims = promises.claimsOfOthers(main());
     for (int left = 2 + random.nextInt(6); left > 0; left--) {
@@ -302,7 +302,7 @@ final class SimulatedBackup {
     stopOther();
   }
 
-  private void attempt(Endpoint.Sqlite disk, Restoring restoring) throws Exception {
+  private void attempt(Endpoint.Sqlite disk, RestoreAttempt restoring) throws Exception {
     if (other == null && restoring.attempt()) {
       other = new SimulatedServer(world, disk);
     }
@@ -319,7 +319,7 @@ final class SimulatedBackup {
     }
     Endpoint.Sqlite disk = main().disk;
     Endpoint.Sqlite copy = newDisk();
-    Files.createDirectory(copy.spoolFolder());
+    Files.createDirectory(copy.spoolDirectory());
     try (Connection file = DriverManager.getConnection("jdbc:sqlite:" + disk.file());
         Statement statement = file.createStatement()) {
       statement.execute("VACUUM INTO '" + copy.file() + "'");
@@ -346,7 +346,7 @@ final class SimulatedBackup {
     }
     assertThat(promises.claims()).as("3: a copy takes no archive").isEqualTo(claims);
     if (stale && random.nextBoolean()) {
-      succeedByCopy(copy);
+      promoteCopy(copy);
     } else if (stale) {
       start(disk);
     }
@@ -356,11 +356,11 @@ final class SimulatedBackup {
    * Simulates an operator who decides to keep the copy that was refused, and moves the old archive
    * elsewhere.
    */
-  private void succeedByCopy(Endpoint.Sqlite copy) throws Exception {
+  private void promoteCopy(Endpoint.Sqlite copy) throws Exception {
     steps.add("move the archive away");
     world.bucket.objects.clear();
     start(copy);
-    promises.beganAgain(main());
+    promises.startedWithEmptyArchive(main());
     settle();
     restart();
   }
@@ -370,7 +370,7 @@ final class SimulatedBackup {
     settle();
     settle();
     steps.add("restore revision " + revision);
-    Archive archive = world.archive(world.bucket.elsewhere());
+    Archive archive = world.archive(world.bucket.fromAnotherHost());
     if (archive.generations().getLast().ready().getHead().getRevision() <= revision) {
       stop(random.nextBoolean());
       Endpoint.Sqlite disk = newDisk();
@@ -388,7 +388,7 @@ final class SimulatedBackup {
   }
 
   private ArchiveKeys useKeys(List<String> lines) throws IOException {
-    world.keys = ArchiveKeys.read(Files.write(folder.resolve("keys"), lines));
+    world.keys = ArchiveKeys.read(Files.write(directory.resolve("keys"), lines));
     return world.keys;
   }
 
@@ -430,7 +430,7 @@ final class SimulatedBackup {
     Random faults = new Random(random.nextLong());
     for (int round = random.nextInt(2); round >= 0; round--) {
       main().link.refused = _ -> faults.nextInt(odds) == 0;
-      main().link.unanswered = _ -> faults.nextInt(odds) == 0;
+      main().link.responseLost = _ -> faults.nextInt(odds) == 0;
       work();
       ticks(random.nextInt(4));
       if (round > 0) {
@@ -535,7 +535,7 @@ final class SimulatedBackup {
     restart();
   }
 
-  private void spoilReads() throws Exception {
+  private void failReads() throws Exception {
     if (random.nextBoolean()) {
       steps.add("downloads break");
       world.bucket.breaksAfter = 200;

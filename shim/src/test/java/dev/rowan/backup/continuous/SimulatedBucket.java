@@ -48,7 +48,7 @@ final class SimulatedBucket implements Bucket {
   }
 
   /** Returns a view of the same disk from another host. */
-  SimulatedBucket elsewhere() {
+  SimulatedBucket fromAnotherHost() {
     SimulatedBucket other = new SimulatedBucket(objects, unreadable);
     other.breaksAfter = breaksAfter;
     return other;
@@ -111,13 +111,13 @@ final class SimulatedBucket implements Bucket {
   }
 
   @Override
-  public List<Entry> list(String folder) throws BucketException {
+  public List<Entry> list(String directory) throws BucketException {
     Map<String, Entry> entries = new TreeMap<>();
     disk()
-        .subMap(folder, folder + "~")
+        .subMap(directory, directory + "~")
         .forEach((name, bytes) -> {
-          int slash = name.indexOf('/', folder.length());
-          String own = name.substring(folder.length(), slash < 0 ? name.length() : slash + 1);
+          int slash = name.indexOf('/', directory.length());
+          String own = name.substring(directory.length(), slash < 0 ? name.length() : slash + 1);
           entries.put(own, new Entry(own, bytes.length));
         });
     return List.copyOf(entries.values());
@@ -132,7 +132,7 @@ final class SimulatedBucket implements Bucket {
   }
 
   @Override
-  public void abortUploads(String folder) {}
+  public void abortUploads(String directory) {}
 
   @Override
   public void close() {}

@@ -44,7 +44,7 @@ final class SimulatedS3 implements AutoCloseable {
 
   SimulatedS3(Path root) throws IOException {
     this.root = root;
-    objects = new BucketConfig.Folder(root).open();
+    objects = new BucketConfig.Directory(root).open();
     objects.prepare();
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext("/backups", this::serve);
@@ -76,22 +76,22 @@ final class SimulatedS3 implements AutoCloseable {
       } else if (method.equals("GET") && !exists) {
         refuse(exchange, new Refusal(404, "NoSuchKey"));
       } else if (method.equals("GET")) {
-        answer(exchange, 200, Files.readAllBytes(root.resolve(name)));
+        respond(exchange, 200, Files.readAllBytes(root.resolve(name)));
       } else if (method.equals("DELETE")) {
         objects.delete(name);
-        answer(exchange, 204, new byte[0]);
+        respond(exchange, 204, new byte[0]);
       } else if (exists && exchange.getRequestHeaders().containsKey("If-None-Match")) {
         refuse(exchange, new Refusal(412, "PreconditionFailed"));
       } else {
         objects.put(name, ByteSource.wrap(body));
-        answer(exchange, 200, new byte[0]);
+        respond(exchange, 200, new byte[0]);
       }
     }
   }
 
   private void list(HttpExchange exchange, Map<String, List<String>> query) throws IOException {
     if (query.containsKey("uploads")) {
-      answer(exchange, 200, "<ListMultipartUploadsResult/>".getBytes(UTF_8));
+      respond(exchange, 200, "<ListMultipartUploadsResult/>".getBytes(UTF_8));
       return;
     }
     String prefix = query.getOrDefault("prefix", List.of("")).getFirst();
@@ -106,7 +106,7 @@ final class SimulatedS3 implements AutoCloseable {
                     : "<Contents><Key>%s</Key><Size>%d</Size></Contents>"
                         .formatted(prefix + entry.name(), entry.bytes()))
             .collect(Collectors.joining());
-    answer(
+    respond(
         exchange,
         200,
         "<ListBucketResult><Name>backups</Name>%s<IsTruncated>%b</IsTruncated></ListBucketResult>"
@@ -115,13 +115,13 @@ final class SimulatedS3 implements AutoCloseable {
   }
 
   private static void refuse(HttpExchange exchange, Refusal refusal) throws IOException {
-    answer(
+    respond(
         exchange,
         refusal.status,
         ("<Error><Code>" + refusal.code + "</Code></Error>").getBytes(UTF_8));
   }
 
-  private static void answer(HttpExchange exchange, int status, byte[] body) throws IOException {
+  private static void respond(HttpExchange exchange, int status, byte[] body) throws IOException {
     exchange.getResponseHeaders().set("Connection", "close");
     exchange.sendResponseHeaders(status, body.length == 0 ? -1 : body.length);
     exchange.getResponseBody().write(body);

@@ -63,8 +63,8 @@ final class SimulatedServer {
     }
 
     BackupConfig config(Endpoint disk) {
-      var archive = new ArchiveConfig(new BucketConfig.Folder(Path.of("/archive")), keys);
-      return new BackupConfig(archive, INTERVAL, retention, disk.spoolFolder(), false);
+      var archive = new ArchiveConfig(new BucketConfig.Directory(Path.of("/archive")), keys);
+      return new BackupConfig(archive, INTERVAL, retention, disk.spoolDirectory(), false);
     }
 
     Clocks clocks() {
@@ -73,7 +73,7 @@ final class SimulatedServer {
   }
 
   /** Runs one attempt of {@code --restore-if-empty}, and returns whether the server may start. */
-  interface Restoring {
+  interface RestoreAttempt {
     boolean attempt() throws StartException, LogException;
   }
 
@@ -98,7 +98,8 @@ final class SimulatedServer {
         Host.of(MemoryBudget.ofHeap(), _ -> {})
             .withClock(() -> System.nanoTime() + skippedNanos.get());
     server =
-        LocalServer.single(List.of("--data-dir=" + disk.spoolFolder(), "--unsafe-no-fsync"), host);
+        LocalServer.single(
+            List.of("--data-dir=" + disk.spoolDirectory(), "--unsafe-no-fsync"), host);
     store = server.store();
     link = new FaultyBucket(world.bucket);
     for (int i = 0; i < (world.shared ? 2 : 1); i++) {
@@ -114,7 +115,7 @@ final class SimulatedServer {
         store, world.archive(link), world.config(disk), world.clocks(), role, () -> {});
   }
 
-  static Restoring restoring(World world, Endpoint disk) {
+  static RestoreAttempt restoring(World world, Endpoint disk) {
     var restore =
         new EmptyStoreRestore(
             world.config(disk), () -> world.archive(world.bucket), world.clocks(), () -> false);
@@ -149,7 +150,7 @@ final class SimulatedServer {
   }
 
   /** Revokes the leadership of a shared store's leader for the duration of one heartbeat. */
-  void leaveAndReturn() {
+  void loseAndRegainLeadership() {
     if (world.shared) {
       int before = leader;
       leader = -1;

@@ -1,16 +1,15 @@
 package dev.rowan.backup.snapshot;
 
-import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.index.KeyIndex;
@@ -24,10 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RestoreTargetTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Endpoint endpoint() {
-    return new Endpoint.Sqlite(folder.resolve("rowan.db"));
+    return new Endpoint.Sqlite(directory.resolve("rowan.db"));
   }
 
   private static LogRow put(long revision, String value) {
@@ -41,28 +40,29 @@ class RestoreTargetTest {
   }
 
   /** A bulk load that silently drops all meta rows. */
-  private record Forgetful(Filling filling) implements Filling {
+  private record MetaRowDroppingLoad(BulkLoad bulkLoad) implements BulkLoad {
     @Override
     public void add(List<LogRow> rows, List<MetaRow> meta) throws LogException {
-      filling.add(rows, List.of());
+      bulkLoad.add(rows, List.of());
     }
 
     @Override
     public Head finish(long revision, long compactRevision, long prunedRevision)
         throws LogException {
-      return filling.finish(revision, compactRevision, prunedRevision);
+      return bulkLoad.finish(revision, compactRevision, prunedRevision);
     }
 
     @Override
     public void close() {
-      filling.close();
+      bulkLoad.close();
     }
   }
 
   @Test
   void verificationDetectsRowsThatWereNotStored() throws Exception {
     DatabaseLog log = endpoint().open(false);
-    try (RestoreTarget restoreTarget = new RestoreTarget("there", new Forgetful(log.fill()), log)) {
+    try (RestoreTarget restoreTarget =
+        new RestoreTarget("there", new MetaRowDroppingLoad(log.beginBulkLoad()), log)) {
       restoreTarget.add(put(2, "1"));
       restoreTarget.add(new MetaRow(LeaseRows.BUCKET, LeaseRows.id(7), LeaseRows.blob(7, 60)));
 
@@ -76,7 +76,7 @@ class RestoreTargetTest {
   @Test
   void emptinessCheckAcceptsOnlyMissingOrNewStore() throws Exception {
     RestoreTarget.checkEmpty(endpoint());
-    assertThat(Files.exists(folder.resolve("rowan.db"))).isFalse();
+    assertThat(Files.exists(directory.resolve("rowan.db"))).isFalse();
 
     try (DatabaseLog log = endpoint().open(false)) {
       assertThat(log.head().revision()).isEqualTo(1);

@@ -38,17 +38,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RestoreTest {
   private static final ByteString A = ByteString.copyFromUtf8("a");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private FileChannel channel;
   private BoltWriter writer;
   private BoltBucket keys;
 
   private Path file() {
-    return folder.resolve("snapshot.db");
+    return directory.resolve("snapshot.db");
   }
 
   private Endpoint target() {
-    return new Endpoint.Sqlite(folder.resolve("data").resolve("rowan.db"));
+    return new Endpoint.Sqlite(directory.resolve("data").resolve("rowan.db"));
   }
 
   @BeforeEach
@@ -186,7 +186,7 @@ class RestoreTest {
     assertThatThrownBy(() ->
             Restore.restore(
                 new RestoreSource(file(), true, Long.MAX_VALUE),
-                new Endpoint.Sqlite(folder.resolve("other.db")),
+                new Endpoint.Sqlite(directory.resolve("other.db")),
                 Progress.IGNORED))
         .hasMessageContaining("--bump-revision is too large");
   }
@@ -268,7 +268,7 @@ class RestoreTest {
         .hasMessageContaining("--skip-hash-check");
     assertThatThrownBy(() ->
             Restore.restore(
-                new RestoreSource(folder.resolve("none"), false, 0), target(), Progress.IGNORED))
+                new RestoreSource(directory.resolve("none"), false, 0), target(), Progress.IGNORED))
         .hasMessageContaining("no such file");
   }
 
@@ -288,7 +288,7 @@ class RestoreTest {
   }
 
   private SeededMember member(String name) {
-    Path data = folder.resolve(name);
+    Path data = directory.resolve(name);
     var only = new QuorumConfig.Member(7, "a", List.of(PeerUrl.parse("http://a:1")));
     return new SeededMember(data.resolve("rowan.db"), data.resolve("raft"), 7, List.of(only));
   }
@@ -333,7 +333,7 @@ class RestoreTest {
     put(2, 0, A);
     writer.finish();
     channel.close();
-    Files.createDirectories(member("m1").folder());
+    Files.createDirectories(member("m1").directory());
 
     assertThatThrownBy(() ->
             Restore.restore(new RestoreSource(file(), true, 0), member("m1"), Progress.IGNORED))

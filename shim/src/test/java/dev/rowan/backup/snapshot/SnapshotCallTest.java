@@ -15,13 +15,13 @@ final class SnapshotCallTest {
 
   @Test
   void clientDeadlineIsFiveMinutesPlusOneSecondPer256KiB() throws InterruptedException {
-    call.startTimeFor(FILE_BYTES);
+    call.setDeadlineFor(FILE_BYTES);
     Duration time = Duration.ofSeconds(300 + 1024);
 
-    assertThat(call.awaitRoom()).isTrue();
+    assertThat(call.awaitReady()).isTrue();
     now += time.toNanos() - 1;
-    assertThat(call.awaitRoom()).as("just in time").isTrue();
+    assertThat(call.awaitReady()).as("just in time").isTrue();
     now += 1;
-    assertThat(call.awaitRoom()).as("too late, though it is ready").isFalse();
+    assertThat(call.awaitReady()).as("too late, though it is ready").isFalse();
   }
 }

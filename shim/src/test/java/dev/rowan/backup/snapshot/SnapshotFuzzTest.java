@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.bolt.BoltReader;
 import dev.rowan.backup.snapshot.bolt.DamagedException;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
@@ -81,7 +81,7 @@ class SnapshotFuzzTest extends FuzzContract {
     try {
       BoltReader reader = BoltReader.of(file, input.length);
       SnapshotHeader header = SnapshotHeader.read(reader);
-      RestoreTarget target = new RestoreTarget("memory", new Checked(), null);
+      RestoreTarget target = new RestoreTarget("memory", new ValidatingLoad(), null);
       reader.forEach(EtcdBuckets.KEY, new RestoredHistory(header.compactRevision(), target::add));
       for (SnapshotBucket kept : SnapshotBucket.values()) {
         reader.<LogException>forEach(kept.bucket, (key, value) -> target.add(kept.row(key, value)));
@@ -110,7 +110,7 @@ class SnapshotFuzzTest extends FuzzContract {
   }
 
   /** A bulk load that validates the rows it receives, and then discards them. */
-  private static final class Checked implements Filling {
+  private static final class ValidatingLoad implements BulkLoad {
     private final Set<String> meta = new HashSet<>();
     private long newestId;
 

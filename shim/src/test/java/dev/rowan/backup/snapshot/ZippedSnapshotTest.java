@@ -21,21 +21,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ZippedSnapshotTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path snapshot;
   private Path zip;
 
   @BeforeEach
   void export() throws Exception {
-    try (SmallStore store = new SmallStore(folder.resolve("source"))) {
+    try (SmallStore store = new SmallStore(directory.resolve("source"))) {
       store.put("a", "1");
       store.put("b", "2");
     }
-    snapshot = folder.resolve("on-demand-server-1");
-    zip = folder.resolve("on-demand-server-1.zip");
+    snapshot = directory.resolve("on-demand-server-1");
+    zip = directory.resolve("on-demand-server-1.zip");
     var _ =
         Export.write(
-            Endpoint.parse("", folder.resolve("source")), snapshot, null, Progress.IGNORED);
+            Endpoint.parse("", directory.resolve("source")), snapshot, null, Progress.IGNORED);
   }
 
   private void compress(String... names) throws IOException {
@@ -48,13 +48,13 @@ class ZippedSnapshotTest {
   }
 
   private RestoreReport restore() throws CommandException {
-    Endpoint target = Endpoint.parse("", folder.resolve("new/target"));
+    Endpoint target = Endpoint.parse("", directory.resolve("new/target"));
     return Restore.restore(new RestoreSource(zip, false, 0), target, Progress.IGNORED);
   }
 
   private Head restoreMember(Path from, String name) throws CommandException {
     var member = new QuorumConfig.Member(1, "a", List.of(PeerUrl.parse("http://a:2380")));
-    Path data = folder.resolve(name);
+    Path data = directory.resolve(name);
     var target =
         new SeededMember(data.resolve("rowan.db"), data.resolve("raft"), 1, List.of(member));
     return Restore.restore(new RestoreSource(from, false, 0), target, Progress.IGNORED).head();

@@ -23,11 +23,11 @@ import org.junit.jupiter.api.io.TempDir;
 class CopyAtTest {
   private static final long LEASE = 7;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Endpoint from;
 
   private Endpoint endpoint(String name) {
-    return new Endpoint.Sqlite(folder.resolve(name));
+    return new Endpoint.Sqlite(directory.resolve(name));
   }
 
   private static Moment revision(long revision) {
@@ -40,8 +40,8 @@ class CopyAtTest {
    */
   @BeforeEach
   void fill() throws Exception {
-    from = Endpoint.parse("", folder);
-    try (SmallStore store = SmallStore.keeping(folder)) {
+    from = Endpoint.parse("", directory);
+    try (SmallStore store = SmallStore.withHistory(directory)) {
       store.run(
           new Command.LeaseGrant(LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(600).build()));
       store.put("a", "1");
@@ -75,7 +75,7 @@ class CopyAtTest {
 
   @Test
   void exportAtRevisionContainsStateOfThatRevision() throws Exception {
-    Path file = folder.resolve("snapshot.db");
+    Path file = directory.resolve("snapshot.db");
 
     assertThat(Export.write(from, file, revision(4), Progress.IGNORED).revision()).isEqualTo(4);
 
@@ -88,8 +88,8 @@ class CopyAtTest {
   /** A snapshot file requires its leases to be sorted by ID. */
   @Test
   void exportAtRevisionIncludesBothRevokedAndLiveLeases() throws Exception {
-    Endpoint store = Endpoint.parse("", folder.resolve("leases"));
-    try (SmallStore small = SmallStore.keeping(folder.resolve("leases"))) {
+    Endpoint store = Endpoint.parse("", directory.resolve("leases"));
+    try (SmallStore small = SmallStore.withHistory(directory.resolve("leases"))) {
       for (long lease = 1; lease <= 2; lease++) {
         small.run(
             new Command.LeaseGrant(
@@ -98,7 +98,7 @@ class CopyAtTest {
       }
       small.run(new Command.LeaseRevoke(LeaseRevokeRequest.newBuilder().setID(1).build()));
     }
-    Path file = folder.resolve("snapshot.db");
+    Path file = directory.resolve("snapshot.db");
 
     var _ = Export.write(store, file, revision(3), Progress.IGNORED);
 

@@ -1,18 +1,17 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.backup.snapshot.CommandException;
 import dev.rowan.backup.snapshot.RestoreReport;
-import dev.rowan.dialects.Filling;
+import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.LogScans;
 import dev.rowan.dialects.MetaRow;
-import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.store.model.LeaseRows;
@@ -25,10 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class CopyTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Endpoint.Sqlite endpoint(String name) {
-    return new Endpoint.Sqlite(folder.resolve(name));
+    return new Endpoint.Sqlite(directory.resolve(name));
   }
 
   static LogRow put(long revision, int sub, String key, String value, long lease) {
@@ -78,15 +77,15 @@ class CopyTest {
   private Endpoint filled() throws Exception {
     Endpoint from = endpoint("from.db");
     try (DatabaseLog log = from.open(false);
-        Filling filling = log.fill()) {
-      filling.add(
+        BulkLoad bulkLoad = log.beginBulkLoad()) {
+      bulkLoad.add(
           List.of(
               put(2, 0, "a", "old", 0),
               put(3, 0, "b", "1", 7),
               put(3, 1, "c", "x".repeat(100_000), 0),
               deletion(4, "b")),
           List.of(new MetaRow(LeaseRows.BUCKET, LeaseRows.id(7), LeaseRows.blob(7, 60))));
-      var _ = filling.finish(4, 2, 2);
+      var _ = bulkLoad.finish(4, 2, 2);
     }
     return from;
   }
@@ -94,14 +93,15 @@ class CopyTest {
   @Test
   void copyIncludesEveryRevisionAndLease() throws Exception {
     Endpoint from = filled();
-    List<Long> told = new ArrayList<>();
+    List<Long> reportedProgress = new ArrayList<>();
 
-    RestoreReport copied = Copy.copy(from, endpoint("to.db"), null, (done, all) -> told.add(done));
+    RestoreReport copied =
+        Copy.copy(from, endpoint("to.db"), null, (done, all) -> reportedProgress.add(done));
 
     assertThat(content(endpoint("to.db"))).isEqualTo(content(from)).hasSize(6);
     assertThat(copied.rows()).isEqualTo(4);
     assertThat(copied.text("copied")).contains("revision 4, compact revision 2, 4 changes of keys");
-    assertThat(told).containsExactly(2L, 3L, 3L, 4L);
+    assertThat(reportedProgress).containsExactly(2L, 3L, 3L, 4L);
   }
 
   @Test
@@ -122,8 +122,8 @@ class CopyTest {
             () -> Copy.copy(endpoint("from.db"), endpoint("to.db"), null, (done, all) -> {}))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("the file is missing or empty");
-    assertThat(Files.exists(folder.resolve("from.db"))).isFalse();
-    assertThat(Files.exists(folder.resolve("to.db"))).isFalse();
+    assertThat(Files.exists(directory.resolve("from.db"))).isFalse();
+    assertThat(Files.exists(directory.resolve("to.db"))).isFalse();
   }
 
   @Test
@@ -135,6 +135,6 @@ class CopyTest {
           .isInstanceOf(CommandException.class)
           .hasMessageContaining("from.db");
     }
-    assertThat(Files.exists(folder.resolve("to.db"))).isFalse();
+    assertThat(Files.exists(directory.resolve("to.db"))).isFalse();
   }
 }

@@ -1,6 +1,5 @@
 package dev.rowan.backup.transfer;
 
-import dev.rowan.dialects.DatabaseLog;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,8 +9,8 @@ import dev.rowan.backup.snapshot.Progress;
 import dev.rowan.backup.snapshot.Restore;
 import dev.rowan.backup.snapshot.RestoreReport;
 import dev.rowan.backup.snapshot.RestoreSource;
-import dev.rowan.dialects.Filling;
-import dev.rowan.dialects.RevisionLog;
+import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,29 +20,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ExportTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Endpoint endpoint(String name) {
-    return new Endpoint.Sqlite(folder.resolve(name));
+    return new Endpoint.Sqlite(directory.resolve(name));
   }
 
   @Test
   void exportedSnapshotRestoresToIdenticalStore() throws Exception {
     Endpoint from = endpoint("from.db");
     try (DatabaseLog log = from.open(false);
-        Filling filling = log.fill()) {
-      filling.add(
+        BulkLoad bulkLoad = log.beginBulkLoad()) {
+      bulkLoad.add(
           List.of(CopyTest.put(2, 0, "a", "1", 0), CopyTest.put(3, 0, "b", "2", 0)), List.of());
-      var _ = filling.finish(3, -1, 0);
+      var _ = bulkLoad.finish(3, -1, 0);
     }
-    Path file = folder.resolve("snapshot.db");
+    Path file = directory.resolve("snapshot.db");
 
     long bytes = Export.write(from, file, null, (done, all) -> {}).bytes();
 
     assertThat(bytes).isEqualTo(Files.size(file));
     assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
         .isEqualTo("rw-------");
-    assertThat(folder.toFile().list())
+    assertThat(directory.toFile().list())
         .noneMatch(name -> name.startsWith("rowan-export"))
         .hasSizeLessThan(6);
     RestoreReport report =
@@ -54,7 +53,7 @@ class ExportTest {
 
   @Test
   void exportRefusesToOverwriteExistingFileOrSymlink() throws Exception {
-    Path file = Files.writeString(folder.resolve("snapshot.db"), "mine");
+    Path file = Files.writeString(directory.resolve("snapshot.db"), "mine");
     try (DatabaseLog log = endpoint("from.db").open(false)) {
       assertThat(log.head().revision()).isEqualTo(1);
     }
@@ -64,16 +63,17 @@ class ExportTest {
         .hasMessageContaining("already exists");
     assertThat(Files.readString(file)).isEqualTo("mine");
 
-    Path link = Files.createSymbolicLink(folder.resolve("link.db"), folder.resolve("missing"));
+    Path link =
+        Files.createSymbolicLink(directory.resolve("link.db"), directory.resolve("missing"));
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), link, null, (done, all) -> {}))
         .hasMessageContaining("already exists");
     assertThat(link).isSymbolicLink();
-    assertThat(folder.resolve("missing")).doesNotExist();
+    assertThat(directory.resolve("missing")).doesNotExist();
   }
 
   @Test
   void exportOfMissingStoreFailsWithoutCreatingFile() {
-    Path file = folder.resolve("snapshot.db");
+    Path file = directory.resolve("snapshot.db");
 
     assertThatThrownBy(() -> Export.write(endpoint("from.db"), file, null, (done, all) -> {}))
         .isInstanceOf(CommandException.class)

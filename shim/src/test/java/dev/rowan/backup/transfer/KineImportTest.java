@@ -30,18 +30,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class KineImportTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Endpoint kine() {
-    return new Endpoint.Sqlite(folder.resolve("state.db"));
+    return new Endpoint.Sqlite(directory.resolve("state.db"));
   }
 
   private Endpoint target() {
-    return new Endpoint.Sqlite(folder.resolve("rowan.db"));
+    return new Endpoint.Sqlite(directory.resolve("rowan.db"));
   }
 
   private Connection connect() throws SQLException {
-    return DriverManager.getConnection("jdbc:sqlite:" + folder.resolve("state.db"));
+    return DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("state.db"));
   }
 
   /** Creates the table as kine does. */
@@ -111,7 +111,7 @@ class KineImportTest {
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("is empty");
-    assertThat(Files.exists(folder.resolve("rowan.db"))).isFalse();
+    assertThat(Files.exists(directory.resolve("rowan.db"))).isFalse();
   }
 
   @Test
@@ -131,7 +131,7 @@ class KineImportTest {
     assertThatThrownBy(() -> KineImport.read(kine(), target(), (done, all) -> {}))
         .isInstanceOf(CommandException.class)
         .hasMessageContaining("state.db");
-    assertThat(Files.exists(folder.resolve("state.db"))).isFalse();
+    assertThat(Files.exists(directory.resolve("state.db"))).isFalse();
   }
 
   @Test
@@ -140,8 +140,8 @@ class KineImportTest {
     row(1, "/a", true, false, 0, 0);
     var stopAsked = CompletableFuture.completedFuture(true);
 
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, stopAsked))
-        .isInstanceOf(KineImport.Takeover.Rejected.class);
+    assertThat(KineImport.importAtStartup(kine(), target(), Integer.MAX_VALUE, stopAsked))
+        .isInstanceOf(KineImport.ImportResult.Rejected.class);
     assertThat(target().findStore(List.of())).isNull();
   }
 
@@ -151,12 +151,16 @@ class KineImportTest {
     row(1, "compact_rev_key", true, false, 0, 0);
     row(2, "/a", true, false, 0, 0);
 
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
-        .isEqualTo(new KineImport.Takeover.Imported());
+    assertThat(
+            KineImport.importAtStartup(
+                kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+        .isEqualTo(new KineImport.ImportResult.Imported());
     // A second instance that starts later finds that the store isn't empty.
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+    assertThat(
+            KineImport.importAtStartup(
+                kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
         .isInstanceOfSatisfying(
-            KineImport.Takeover.DatabaseFailed.class,
+            KineImport.ImportResult.DatabaseFailed.class,
             failed -> assertThat(failed.cause()).isInstanceOf(LogException.Conflict.class));
 
     assertThat(CopyTest.content(target()))
@@ -176,14 +180,17 @@ class KineImportTest {
               () -> write(next.incrementAndGet()), 0, 100, TimeUnit.MILLISECONDS);
 
       assertThat(
-              KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+              KineImport.importAtStartup(
+                  kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
           .isInstanceOfSatisfying(
-              KineImport.Takeover.Rejected.class,
+              KineImport.ImportResult.Rejected.class,
               rejected ->
                   assertThat(rejected.message()).contains("a kine server is still writing to"));
     }
-    assertThat(KineImport.takeOver(kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
-        .isEqualTo(new KineImport.Takeover.Imported());
+    assertThat(
+            KineImport.importAtStartup(
+                kine(), target(), Integer.MAX_VALUE, new CompletableFuture<>()))
+        .isEqualTo(new KineImport.ImportResult.Imported());
 
     assertThat(CopyTest.content(target())).hasSize(1 + (int) next.get());
   }

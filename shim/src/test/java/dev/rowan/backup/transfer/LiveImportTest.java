@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Suite.Follow
 class LiveImportTest {
   @Test
-  void stalledDownloadIsAbortedWhenServerIsKnownToHaveFailed(@TempDir Path folder)
+  void stalledDownloadIsAbortedWhenServerIsKnownToHaveFailed(@TempDir Path directory)
       throws Exception {
     try (var silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         LiveEtcd etcd =
@@ -28,7 +28,7 @@ class LiveImportTest {
                     null,
                     null,
                     ByteString.EMPTY));
-        TempFile file = TempFile.open(folder, 0)) {
+        TempFile file = TempFile.open(directory, 0)) {
       assertThatThrownBy(() -> LiveImport.download(etcd, file, Progress.IGNORED, () -> true))
           .hasMessageContaining("received no data for 3 s");
     }

@@ -70,8 +70,10 @@ class KeySelectionTest {
                 .setNamespace(namespace)
                 .build());
     List<String> passed =
-        Stream.of(keys).filter(key -> filter.passes(key.getBytes(StandardCharsets.UTF_8))).toList();
-    assertThat(passed).allMatch(key -> key.contains(filter.required().toStringUtf8()));
+        Stream.of(keys)
+            .filter(key -> filter.matches(key.getBytes(StandardCharsets.UTF_8)))
+            .toList();
+    assertThat(passed).allMatch(key -> key.contains(filter.requiredSubstring().toStringUtf8()));
     return passed.stream();
   }
 
@@ -92,7 +94,7 @@ class KeySelectionTest {
                 .addWithoutPrefixes(ByteString.copyFromUtf8("/noise/"))
                 .build());
 
-    assertThat(filter.passes(key.getBytes(StandardCharsets.UTF_8))).isEqualTo(passes);
-    assertThat(filter.required()).isEmpty();
+    assertThat(filter.matches(key.getBytes(StandardCharsets.UTF_8))).isEqualTo(passes);
+    assertThat(filter.requiredSubstring()).isEmpty();
   }
 }

@@ -19,7 +19,7 @@ final class ManagedFieldsTest {
     ManagedFields created = managed("kubectl-create", "2026-01-01T10:00:00Z");
     ManagedFields restored = managed("kubectl", "2026-01-01T11:00:00Z");
 
-    assertThat(restored.changerSince(created, List.of(), false)).isEqualTo("kubectl");
-    assertThat(created.changerSince(restored, List.of(), false)).isEmpty();
+    assertThat(restored.managerOfChange(created, List.of(), false)).isEqualTo("kubectl");
+    assertThat(created.managerOfChange(restored, List.of(), false)).isEmpty();
   }
 }

@@ -37,7 +37,7 @@ class ManifestsTest {
     String version = dependentKind.equals("Pod") ? "v1" : "apps/v1";
 
     List<String> manifests =
-        Stored.manifests(
+        StoredObjects.manifests(
             "{apiVersion: apps/v1, kind: %s, metadata: {name: web, uid: u}, spec: %s, status: %s}%n"
                     .formatted(kind, spec, status)
                 + dependent.formatted(version, dependentKind, kind, "old")
@@ -82,7 +82,7 @@ class ManifestsTest {
   @Test
   void objectsAreOrderedAfterTheirDependencies() {
     List<String> documents =
-        Stored.manifests(
+        StoredObjects.manifests(
             """
             {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration,
               metadata: {name: a}}
@@ -114,7 +114,7 @@ class ManifestsTest {
 
   @Test
   void objectsThatAControllerRecreatesAreOmitted() {
-    List<String> documents = Stored.manifests(SHOP);
+    List<String> documents = StoredObjects.manifests(SHOP);
 
     assertThat(documents.stream().map(ManifestsTest::kindAndName))
         .containsExactly("Secret a", "Deployment a", "Shop a");
@@ -124,11 +124,11 @@ class ManifestsTest {
   @Test
   void referenceToExistingOwnerIsKept() {
     Manifests manifests = new Manifests(true);
-    List<KubernetesObject> objects = Stored.objects(SHOP);
+    List<KubernetesObject> objects = StoredObjects.objects(SHOP);
     manifests.addExisting(objects.getFirst());
     manifests.add(objects.getLast(), 0);
 
-    assertThat(Stored.documents(manifests))
+    assertThat(StoredObjects.documents(manifests))
         .containsExactly(
             """
             apiVersion: v1
@@ -144,16 +144,16 @@ class ManifestsTest {
   @Test
   void podWithoutItsControllerIsKept() {
     Manifests manifests = new Manifests(true);
-    manifests.add(Stored.objects(SHOP).get(3), 0);
+    manifests.add(StoredObjects.objects(SHOP).get(3), 0);
 
-    assertThat(Stored.documents(manifests)).hasSize(1);
+    assertThat(StoredObjects.documents(manifests)).hasSize(1);
   }
 
   @ParameterizedTest
   @CsvSource({"Always, 1", "OnFailure, 0", "Never, 0"})
   void deletedPodIsRestoredOnlyIfRestartPolicyIsAlways(String restartPolicy, int kept) {
     assertThat(
-            Stored.manifests(
+            StoredObjects.manifests(
                 """
                 apiVersion: v1
                 kind: Pod
@@ -168,7 +168,7 @@ class ManifestsTest {
 
   @Test
   void claimStaysBoundToVolumeThatIsAlsoRestored() {
-    assertThat(Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Retain")))
+    assertThat(StoredObjects.manifests(CLAIM + "---\n" + VOLUME.formatted("Retain")))
         .hasSize(2)
         .last()
         .asString()
@@ -177,7 +177,8 @@ class ManifestsTest {
 
   @Test
   void claimIsUnboundFromVolumeWhoseDiskWasDeleted() {
-    assertThat(String.join("", Stored.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete"))))
+    assertThat(
+            String.join("", StoredObjects.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete"))))
         .contains("a new, empty one", "its disk was deleted with it: PersistentVolume disk")
         .doesNotContain("volumeName");
   }
@@ -185,11 +186,12 @@ class ManifestsTest {
   @Test
   void claimKeepsAVolumeThatWasRetained() {
     Manifests manifests = new Manifests(true);
-    Stored.objects(CLAIM).forEach(each -> manifests.add(each, 0));
-    Stored.objects(VOLUME.formatted("Retain").replace("deletionTimestamp", "creationTimestamp"))
+    StoredObjects.objects(CLAIM).forEach(each -> manifests.add(each, 0));
+    StoredObjects.objects(
+            VOLUME.formatted("Retain").replace("deletionTimestamp", "creationTimestamp"))
         .forEach(manifests::addExisting);
 
-    assertThat(Stored.documents(manifests))
+    assertThat(StoredObjects.documents(manifests))
         .singleElement()
         .asString()
         .contains("volumeName: disk", "claimRef");
@@ -211,7 +213,7 @@ class ManifestsTest {
         """
             .formatted(version, kind);
 
-    assertThat(Stored.manifests(objects))
+    assertThat(StoredObjects.manifests(objects))
         .hasSize(2)
         .first()
         .asString()
@@ -222,7 +224,7 @@ class ManifestsTest {
   @CsvSource({"Suspended, 2", "Complete, 1"})
   void jobOfCronJobIsRestoredOnlyIfUnfinished(String condition, int kept) {
     assertThat(
-            Stored.manifests(
+            StoredObjects.manifests(
                 """
                 {apiVersion: batch/v1, kind: CronJob, metadata: {name: a, uid: cron}}
                 ---
@@ -238,9 +240,9 @@ class ManifestsTest {
   @Test
   void everyObjectHasAReportEntry() {
     Manifests manifests = new Manifests(true);
-    Stored.objects(SHOP).forEach(each -> manifests.add(each, 0));
+    StoredObjects.objects(SHOP).forEach(each -> manifests.add(each, 0));
 
-    assertThat(Stored.all(manifests))
+    assertThat(StoredObjects.all(manifests))
         .map(each -> Objects.requireNonNull(each.entry()))
         .map(entry -> Manifest.title(entry) + " " + entry.getFate())
         .containsExactlyInAnyOrder(
@@ -254,7 +256,7 @@ class ManifestsTest {
   @Test
   void limitsAndPoliciesAreOrderedAfterObjectsTheyCouldReject() {
     List<String> documents =
-        Stored.manifests(
+        StoredObjects.manifests(
             """
             {apiVersion: kyverno.io/v1, kind: Policy, metadata: {name: a}}
             ---
@@ -271,7 +273,8 @@ class ManifestsTest {
             {apiVersion: v1, kind: Pod, metadata: {name: a}}
             """);
 
-    assertThat(documents.stream().map(document -> Stored.objects(document).getFirst().kind()))
+    assertThat(
+            documents.stream().map(document -> StoredObjects.objects(document).getFirst().kind()))
         .containsExactly(
             "Namespace",
             "Pod",
@@ -291,10 +294,10 @@ class ManifestsTest {
   @Test
   void manifestOfSecretWithHiddenValuesIncludesWarning() {
     Manifests manifests = new Manifests(false);
-    Stored.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
+    StoredObjects.objects("{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {b: c3Vy}}")
         .forEach(each -> manifests.add(each, 0));
 
-    assertThat(Stored.documents(manifests))
+    assertThat(StoredObjects.documents(manifests))
         .containsExactly(
             """
             # The values are hidden. kube-apiserver refuses this Secret without them.
@@ -314,7 +317,7 @@ class ManifestsTest {
   @Test
   void serviceAccountTokenIsOmittedFromManifest() {
     Manifests manifests = new Manifests(false);
-    Stored.objects(
+    StoredObjects.objects(
             """
             apiVersion: v1
             kind: Secret
@@ -325,7 +328,7 @@ class ManifestsTest {
                 .formatted("a".repeat(101)))
         .forEach(each -> manifests.add(each, 0));
 
-    assertThat(Stored.documents(manifests))
+    assertThat(StoredObjects.documents(manifests))
         .containsExactly(
             """
             # It gets a new token. The old one is no longer valid.
@@ -349,7 +352,7 @@ class ManifestsTest {
             Objects.requireNonNull(KubernetesObject.of(value.substring(value.size() - 1), value)))
         .forEach(each -> manifests.add(each, 0));
 
-    assertThat(Stored.documents(manifests))
+    assertThat(StoredObjects.documents(manifests))
         .containsExactly(
             "# Left out, because Rowan can't decode it: c\n",
             "# Left out, because it is encrypted with aescbc:v1:key1: a\n",
@@ -375,7 +378,7 @@ class ManifestsTest {
             + " metadata: {name: a, annotations: {apf.kubernetes.io/autoupdate-spec: 'true'}}}"
       })
   void objectsGeneratedByKubernetesAreOmitted(String object) {
-    assertThat(Stored.manifests(object)).isEmpty();
+    assertThat(StoredObjects.manifests(object)).isEmpty();
   }
 
   @Test
@@ -384,8 +387,9 @@ class ManifestsTest {
         "{apiVersion: v1, kind: Endpoints, metadata: {name: a, namespace: b}}\n---\n";
     String service = "{apiVersion: v1, kind: Service, metadata: {name: a, namespace: b}";
 
-    assertThat(Stored.manifests(endpoints + service + ", spec: {selector: {c: d}}}")).hasSize(1);
-    assertThat(Stored.manifests(endpoints + service + "}")).hasSize(2);
+    assertThat(StoredObjects.manifests(endpoints + service + ", spec: {selector: {c: d}}}"))
+        .hasSize(1);
+    assertThat(StoredObjects.manifests(endpoints + service + "}")).hasSize(2);
   }
 
   /**
@@ -414,13 +418,13 @@ class ManifestsTest {
       String stored, String kind, String spec, String served, String servedSpec) {
     String object = "{apiVersion: %s, kind: %s, metadata: {name: a}, spec: %s}";
 
-    assertThat(Stored.manifests(object.formatted(stored, kind, spec)))
-        .isEqualTo(Stored.manifests(object.formatted(served, kind, servedSpec)))
+    assertThat(StoredObjects.manifests(object.formatted(stored, kind, spec)))
+        .isEqualTo(StoredObjects.manifests(object.formatted(served, kind, servedSpec)))
         .hasSize(1);
   }
 
   private static String kindAndName(String document) {
-    KubernetesObject object = Stored.objects(document).getFirst();
+    KubernetesObject object = StoredObjects.objects(document).getFirst();
     return object.kind() + " " + object.name();
   }
 }

@@ -97,7 +97,9 @@ class ServerFieldsTest {
   void fieldsSetByTheServerAreRemoved(String kind, String before, String after) {
     assertThat(manifest(object(kind, before)))
         .isEqualTo(
-            Stored.objects(object(kind, after == null ? "{}" : after)).getFirst().toYaml(true));
+            StoredObjects.objects(object(kind, after == null ? "{}" : after))
+                .getFirst()
+                .toYaml(true));
   }
 
   /**
@@ -131,7 +133,12 @@ class ServerFieldsTest {
         "batch/v1 Job | {spec: {}, status: {conditions: [{type: Failed, status: \"True\"}]}} | suspended"
       })
   void changesAreDescribedInALeadingComment(String kind, String fields, String words) {
-    assertThat(Stored.manifests(object(kind, fields)).getFirst().lines().findFirst().orElseThrow())
+    assertThat(
+            StoredObjects.manifests(object(kind, fields))
+                .getFirst()
+                .lines()
+                .findFirst()
+                .orElseThrow())
         .startsWith("# ")
         .contains(words);
   }
@@ -212,6 +219,6 @@ class ServerFieldsTest {
   }
 
   private static String manifest(String yaml) {
-    return String.join("---\n", Stored.manifests(yaml)).replaceAll("(?m)^# .*\n", "");
+    return String.join("---\n", StoredObjects.manifests(yaml)).replaceAll("(?m)^# .*\n", "");
   }
 }

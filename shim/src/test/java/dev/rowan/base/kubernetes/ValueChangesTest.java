@@ -23,7 +23,7 @@ class ValueChangesTest {
 
   @Test
   void valuesThatExceedDecodingLimitsAreComparedAsText() {
-    String before = Extremes.aliases().toStringUtf8();
+    String before = ExpensiveValues.aliases().toStringUtf8();
 
     assertThat(ValueChanges.between(before + "z: old\n", before + "z: new\n"))
         .containsExactly(
@@ -34,7 +34,8 @@ class ValueChangesTest {
   /** Written out in full, the paths of all fields would total 100 GB. */
   @Test
   void longPathSharedByManyFieldsIsShortened() {
-    String before = "{\"" + "k".repeat(1_000_000) + "\":" + Extremes.list("0", 100_000) + "}";
+    String before =
+        "{\"" + "k".repeat(1_000_000) + "\":" + ExpensiveValues.list("0", 100_000) + "}";
 
     assertThat(ValueChanges.between(before, before.replace('0', '1')))
         .hasSize(21)

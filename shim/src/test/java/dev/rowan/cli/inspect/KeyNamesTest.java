@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyNamesTest {
   private static List<KeyNames.Keys> meanings(String text, String namespace) {
-    return new KeyNames(text, namespace, KeyNames.REGISTRY).meanings(false);
+    return new KeyNames(text, namespace, KeyNames.REGISTRY).candidateRanges(false);
   }
 
   @ParameterizedTest
@@ -34,7 +34,7 @@ class KeyNamesTest {
   @ParameterizedTest
   @ValueSource(strings = {"/tenant1", "tenant1", "/tenant1/"})
   void customEtcdPrefixReplacesRegistryPrefix(String prefix) {
-    assertThat(new KeyNames("cm/a", "", prefix).meanings(false))
+    assertThat(new KeyNames("cm/a", "", prefix).candidateRanges(false))
         .extracting(KeyNames.Keys::name)
         .containsExactly("cm/a", "/tenant1/configmaps/a", "/tenant1/configmaps/default/a");
   }

@@ -76,7 +76,7 @@ class ClientPortTest {
 
   @Test
   void earlyClientsWaitUntilServicesAreReady() throws Exception {
-    ClientPort early = opening(ANY_PORT);
+    ClientPort early = openWithoutServices(ANY_PORT);
     URI url = early.urls().getFirst();
     try (var socket = new Socket(url.getHost(), url.getPort())) {
       var reply = KVGrpc.newFutureStub(channel(url)).put(put(7));
@@ -135,7 +135,7 @@ class ClientPortTest {
   void oversizedMessageIsRejectedInStreamSpanningManyFrames() throws Exception {
     var ended = new CompletableFuture<Throwable>();
     StreamObserver<WatchRequest> watch =
-        WatchGrpc.newStub(channel(port.urls().getFirst())).watch(new Ending(ended));
+        WatchGrpc.newStub(channel(port.urls().getFirst())).watch(new CompletionObserver(ended));
     for (int i = 0; i < 200; i++) {
       watch.onNext(watch(i * 997));
     }
@@ -181,7 +181,7 @@ class ClientPortTest {
   void stopRunsHookThatClosesOpenStreams() throws Exception {
     var ended = new CompletableFuture<Throwable>();
     StreamObserver<WatchRequest> watch =
-        WatchGrpc.newStub(channel(port.urls().getFirst())).watch(new Ending(ended));
+        WatchGrpc.newStub(channel(port.urls().getFirst())).watch(new CompletionObserver(ended));
     watch.onNext(watch(1));
     StreamObserver<WatchResponse> open = streams.opened.get(20, TimeUnit.SECONDS);
 
@@ -202,16 +202,17 @@ class ClientPortTest {
   }
 
   private ClientPort open(URI... urls) throws StartException {
-    ClientPort opened = opening(urls);
+    ClientPort opened = openWithoutServices(urls);
     opened.begin(List.of(new Sizes().bindService(), streams.bindService()));
     return opened;
   }
 
   /** Opens a port that has no services yet. */
-  private ClientPort opening(URI... urls) throws StartException {
+  private ClientPort openWithoutServices(URI... urls) throws StartException {
     ClientPort opened =
         new ClientPort(
-            new PortConfig(List.of(urls), List.of(), null, LIMITS, KEEPALIVE, ClientPort.BEGIN_MAX),
+            new PortConfig(
+                List.of(urls), List.of(), null, LIMITS, KEEPALIVE, ClientPort.DETECTION_TIMEOUT),
             loops,
             metrics.rpc(),
             (ChannelPipeline connection) -> {});
@@ -280,7 +281,7 @@ class ClientPortTest {
    * Completes a future with the error that terminates a stream, or with null if the stream
    * completes normally.
    */
-  private record Ending(CompletableFuture<Throwable> ended)
+  private record CompletionObserver(CompletableFuture<Throwable> ended)
       implements StreamObserver<WatchResponse> {
     @Override
     public void onNext(WatchResponse response) {}

@@ -75,10 +75,10 @@ class ConnectionMemoryTest {
   @Test
   void pendingResponsesCountTowardsLimitWhileEventLoopIsBusy() {
     ConnectionMemory memory = limit.of(large);
-    memory.making(6 << 20);
+    memory.countPendingResponse(6 << 20);
     assertThat(memory.isCut()).isFalse();
 
-    memory.making(6 << 20);
+    memory.countPendingResponse(6 << 20);
 
     assertThat(memory.isCut()).isTrue();
     run();
@@ -89,9 +89,9 @@ class ConnectionMemoryTest {
   @Test
   void pendingResponseBytesAreReleasedOnceEventLoopRuns() {
     ConnectionMemory memory = limit.of(large);
-    memory.making(6 << 20);
+    memory.countPendingResponse(6 << 20);
     run();
-    memory.making(6 << 20);
+    memory.countPendingResponse(6 << 20);
     run();
 
     assertThat(memory.isCut()).isFalse();

@@ -87,7 +87,7 @@ class LocalChannelTest {
   void oversizedMessageOnStreamCancelsServiceCall() throws Exception {
     var ended = new CompletableFuture<Status>();
     StreamObserver<WatchRequest> requests =
-        WatchGrpc.newStub(inner()).watch(new Ending<WatchResponse>(ended));
+        WatchGrpc.newStub(inner()).watch(new CompletionObserver<WatchResponse>(ended));
     var large = WatchRequest.newBuilder();
     large.getCreateRequestBuilder().setKey(ByteString.copyFrom(new byte[MESSAGE_BYTES_MAX]));
 
@@ -129,7 +129,7 @@ class LocalChannelTest {
   @Test
   void closeCancelsRunningCalls() throws Exception {
     var ended = new CompletableFuture<Status>();
-    var _ = WatchGrpc.newStub(inner()).watch(new Ending<WatchResponse>(ended));
+    var _ = WatchGrpc.newStub(inner()).watch(new CompletionObserver<WatchResponse>(ended));
 
     opened.getFirst().close();
 
@@ -153,7 +153,8 @@ class LocalChannelTest {
   }
 
   private List<ServerServiceDefinition> services() {
-    return List.of(ServerInterceptors.intercept(kv, new Listening()), new Watches().bindService());
+    return List.of(
+        ServerInterceptors.intercept(kv, new MetadataRecorder()), new Watches().bindService());
   }
 
   private static Metadata.Key<String> key(String name) {
@@ -198,12 +199,12 @@ class LocalChannelTest {
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> reply) {
       ((ServerCallStreamObserver<WatchResponse>) reply)
           .setOnCancelHandler(() -> watchCancelled.complete(true));
-      return new Ending<>(new CompletableFuture<>());
+      return new CompletionObserver<>(new CompletableFuture<>());
     }
   }
 
   /** Records the metadata of each call. */
-  private final class Listening implements ServerInterceptor {
+  private final class MetadataRecorder implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
         ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
@@ -213,7 +214,8 @@ class LocalChannelTest {
   }
 
   /** Completes a future with the final status of a call. */
-  private record Ending<T>(CompletableFuture<Status> ended) implements StreamObserver<T> {
+  private record CompletionObserver<T>(CompletableFuture<Status> ended)
+      implements StreamObserver<T> {
     @Override
     public void onNext(T message) {}
 

@@ -51,7 +51,7 @@ final class OpenPort implements AutoCloseable {
   /** The names of the handlers in the pipeline that received the latest HTTP request. */
   volatile List<String> httpHandlers = List.of();
 
-  OpenPort(Duration waits, @Nullable TlsContexts tls, List<URI> http, URI... urls)
+  OpenPort(Duration setupTimeout, @Nullable TlsContexts tls, List<URI> http, URI... urls)
       throws StartException {
     port =
         new ClientPort(
@@ -61,7 +61,7 @@ final class OpenPort implements AutoCloseable {
                 tls,
                 new Limits(128, 1_572_864, Integer.MAX_VALUE),
                 new Keepalive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ofSeconds(20)),
-                waits),
+                setupTimeout),
             loops,
             new Metrics("test").rpc(),
             this::http);
@@ -71,7 +71,7 @@ final class OpenPort implements AutoCloseable {
       loops.close();
       throw e;
     }
-    port.begin(List.of(ServerInterceptors.intercept(new Nothing(), new Callers())));
+    port.begin(List.of(ServerInterceptors.intercept(new EmptyKvService(), new Callers())));
   }
 
   ClientPort port() {
@@ -118,7 +118,7 @@ final class OpenPort implements AutoCloseable {
     }
   }
 
-  private static final class Nothing extends KVGrpc.KVImplBase {
+  private static final class EmptyKvService extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> replies) {
       replies.onNext(RangeResponse.getDefaultInstance());

@@ -48,7 +48,7 @@ class ProtocolDetectionFuzzTest extends FuzzContract {
     AtomicBoolean served = new AtomicBoolean();
     var http = new HttpConnections(pipeline -> served.set(true));
     var setup = new ConnectionSetup(true, null, new HeldConnections(), http, Duration.ofHours(1));
-    var channel = new EmbeddedChannel(setup.begin(null));
+    var channel = new EmbeddedChannel(setup.firstHandler(null));
     ByteBuf wire = Unpooled.wrappedBuffer(input);
     Choices cuts = new Choices(input);
 

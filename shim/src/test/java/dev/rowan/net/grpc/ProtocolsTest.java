@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class ProtocolsTest {
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
-  private static final Duration LONG = ClientPort.BEGIN_MAX;
+  private static final Duration LONG = ClientPort.DETECTION_TIMEOUT;
   private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
   @TempDir Path directory;
@@ -75,7 +75,7 @@ class ProtocolsTest {
       strings = {"\u0000\u0001\u0002", "\u0016\u0003\u0001", "pri", "é", " GET / HTTP/1.1"})
   void connectionWithUnknownProtocolIsClosedImmediately(String bytes) throws Exception {
     try (var port = new OpenPort(LONG, null, List.of(), ANY_PORT)) {
-      assertThat(isEnded(port.tcpPort(), bytes)).isTrue();
+      assertThat(isClosedByServer(port.tcpPort(), bytes)).isTrue();
       assertThat(range(port.tcpPort())).isNotNull();
     }
   }
@@ -86,10 +86,10 @@ class ProtocolsTest {
     // machine.
     var waits = Duration.ofSeconds(3);
     try (var port = new OpenPort(waits, null, List.of(), ANY_PORT);
-        var silent = sending(port.tcpPort(), "");
-        var begun = sending(port.tcpPort(), "PRI * HT")) {
-      assertThat(isEnded(silent)).isTrue();
-      assertThat(isEnded(begun)).isTrue();
+        var silent = connectAndSend(port.tcpPort(), "");
+        var begun = connectAndSend(port.tcpPort(), "PRI * HT")) {
+      assertThat(isClosedByServer(silent)).isTrue();
+      assertThat(isClosedByServer(begun)).isTrue();
       assertThat(range(port.tcpPort())).isNotNull();
     }
   }
@@ -100,9 +100,9 @@ class ProtocolsTest {
       URI http = port.port().httpUrls().getFirst();
 
       assertThat(httpStatus(http)).isEqualTo(404);
-      assertThat(isEnded(http.getPort(), PREFACE)).isTrue();
+      assertThat(isClosedByServer(http.getPort(), PREFACE)).isTrue();
       assertThat(range(port.tcpPort())).isNotNull();
-      assertThat(isEnded(port.tcpPort(), "GET / HTTP/1.1\r\n\r\n")).isTrue();
+      assertThat(isClosedByServer(port.tcpPort(), "GET / HTTP/1.1\r\n\r\n")).isTrue();
     }
   }
 
@@ -200,20 +200,20 @@ class ProtocolsTest {
   }
 
   /** Returns whether the server closes the connection after receiving these bytes. */
-  private static boolean isEnded(int port, String bytes) throws IOException {
-    try (var socket = sending(port, bytes)) {
-      return isEnded(socket);
+  private static boolean isClosedByServer(int port, String bytes) throws IOException {
+    try (var socket = connectAndSend(port, bytes)) {
+      return isClosedByServer(socket);
     }
   }
 
-  private static Socket sending(int port, String bytes) throws IOException {
+  private static Socket connectAndSend(int port, String bytes) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout(20_000);
     socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
     return socket;
   }
 
-  private static boolean isEnded(Socket socket) throws IOException {
+  private static boolean isClosedByServer(Socket socket) throws IOException {
     try {
       return socket.getInputStream().readAllBytes() != null;
     } catch (java.net.SocketException e) {

@@ -50,9 +50,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TlsPortTest {
   private static final URI HTTPS = URI.create("https://127.0.0.1:0");
   private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
-  private static final TlsConfig.Clients ANYBODY =
+  private static final TlsConfig.Clients NO_CLIENT_AUTH =
       new TlsConfig.Clients(false, null, null, List.of());
-  private static final Duration LONG = ClientPort.BEGIN_MAX;
+  private static final Duration LONG = ClientPort.DETECTION_TIMEOUT;
 
   private final Authority authority = new Authority();
   @TempDir Path directory;
@@ -66,7 +66,7 @@ class TlsPortTest {
 
   @Test
   void grpcAndHttpAreServedOverTls() throws Exception {
-    try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
+    try (var tls = TlsContexts.open(config(NO_CLIENT_AUTH, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, null)).isNotNull();
       assertThat(port.callers).containsExactly("anybody");
@@ -80,7 +80,7 @@ class TlsPortTest {
     int free = Ports.free();
     URI plain = URI.create("http://127.0.0.1:" + free);
     URI secure = URI.create("https://127.0.0.1:" + free);
-    try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
+    try (var tls = TlsContexts.open(config(NO_CLIENT_AUTH, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), plain, secure)) {
       assertThat(range(port, null)).isNotNull();
       ManagedChannel channel =
@@ -108,14 +108,14 @@ class TlsPortTest {
   void certificateIsRejectedOnceAddedToRevocationList() throws Exception {
     X509Bundle alice = authority.client("alice");
     X509Bundle bob = authority.client("bob");
-    Path list = Files.write(directory.resolve("crl"), authority.revoking(bob));
+    Path list = Files.write(directory.resolve("crl"), authority.revocationList(bob));
     var clients = new TlsConfig.Clients(true, root, list, List.of());
     try (var tls = TlsContexts.open(config(clients, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, alice)).isNotNull();
       assertRejected(port, bob);
 
-      Files.write(list, authority.revoking(alice, bob));
+      Files.write(list, authority.revocationList(alice, bob));
 
       assertRejected(port, alice);
     }
@@ -177,7 +177,7 @@ class TlsPortTest {
 
   @Test
   void rotatedCertificateAppliesOnlyToNewConnections() throws Exception {
-    try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
+    try (var tls = TlsContexts.open(config(NO_CLIENT_AUTH, PROTOCOLS));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       ManagedChannel before = channel(port, authority, null);
       assertThat(KVGrpc.newBlockingStub(before).range(RangeRequest.getDefaultInstance()))
@@ -213,7 +213,7 @@ class TlsPortTest {
 
   @Test
   void tlsVersionBelowMinimumIsRejected() throws Exception {
-    try (var tls = TlsContexts.open(config(ANYBODY, List.of("TLSv1.3")));
+    try (var tls = TlsContexts.open(config(NO_CLIENT_AUTH, List.of("TLSv1.3")));
         var port = new OpenPort(LONG, tls, List.of(), HTTPS)) {
       assertThat(range(port, null)).isNotNull();
       SSLContext context = authority.clientContext(null);
@@ -233,11 +233,12 @@ class TlsPortTest {
     // The timeout is long enough for the final client to complete its handshake, even on a busy
     // machine.
     var waits = Duration.ofSeconds(5);
-    try (var tls = TlsContexts.open(config(ANYBODY, PROTOCOLS));
+    try (var tls = TlsContexts.open(config(NO_CLIENT_AUTH, PROTOCOLS));
         var port = new OpenPort(waits, tls, List.of(), HTTPS);
-        var begun = sending(port, new byte[] {0x16, 3, 1, 2, 0, 1});
-        var silent = sending(port, new byte[0]);
-        var plain = sending(port, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII))) {
+        var begun = connectAndSend(port, new byte[] {0x16, 3, 1, 2, 0, 1});
+        var silent = connectAndSend(port, new byte[0]);
+        var plain =
+            connectAndSend(port, "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII))) {
       for (Socket socket : List.of(begun, silent, plain)) {
         assertThat(socket.getInputStream().readAllBytes())
             .as("nothing, or a TLS alert")
@@ -250,7 +251,7 @@ class TlsPortTest {
     }
   }
 
-  private static Socket sending(OpenPort port, byte[] bytes) throws IOException {
+  private static Socket connectAndSend(OpenPort port, byte[] bytes) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), port.tcpPort());
     socket.setSoTimeout(20_000);
     socket.getOutputStream().write(bytes);

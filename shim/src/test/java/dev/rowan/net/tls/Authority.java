@@ -88,7 +88,7 @@ public final class Authority {
   }
 
   /** Issues a client certificate without a common name. */
-  public X509Bundle nameless() {
+  public X509Bundle clientWithoutCommonName() {
     return built(() ->
         TEMPLATE.copy().subject("O=Rowan").addExtendedKeyUsageClientAuth().buildIssuedBy(root));
   }
@@ -128,7 +128,7 @@ public final class Authority {
   }
 
   /** Revokes certificates. Returns the revocation list in DER. */
-  public byte[] revoking(X509Bundle... revoked) {
+  public byte[] revocationList(X509Bundle... revoked) {
     return built(() -> {
       X509v2CRLBuilder list =
           new JcaX509v2CRLBuilder(root.getCertificate(), Date.from(Instant.now()));

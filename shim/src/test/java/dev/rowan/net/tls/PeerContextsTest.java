@@ -89,7 +89,7 @@ class PeerContextsTest {
   @Test
   void revokedCertificatesAreRejectedOnBothSides() throws Exception {
     X509Bundle revoked = authority.server();
-    Path crl = Files.write(directory.resolve("crl"), authority.revoking(revoked));
+    Path crl = Files.write(directory.resolve("crl"), authority.revocationList(revoked));
     PeerContexts gone = open(member("gone", revoked), required(null, List.of()), List.of());
     PeerContexts member =
         open(member("one", authority.server()), required(crl, List.of()), List.of());
@@ -182,9 +182,9 @@ class PeerContextsTest {
   }
 
   private PeerTlsConfig selfSigned(String name) {
-    Path folder = directory.resolve(name);
+    Path dir = directory.resolve(name);
     return config(
-        List.of(folder.resolve("cert.pem"), folder.resolve("key.pem")),
+        List.of(dir.resolve("cert.pem"), dir.resolve("key.pem")),
         new TlsConfig.SelfSigned(1, List.of("localhost")),
         new TlsConfig.Clients(false, null, null, List.of()),
         List.of());

@@ -17,7 +17,7 @@ class SelfSignedCertificateTest {
   @TempDir Path directory;
 
   private void make() throws StartException {
-    SelfSignedCertificate.make(
+    SelfSignedCertificate.createIfMissing(
         new TlsConfig.SelfSigned(1, List.of("localhost")),
         SelfSignedCertificate.KeyType.P256,
         directory.resolve("cert.pem"),

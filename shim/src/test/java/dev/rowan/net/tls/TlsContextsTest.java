@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TlsContextsTest {
   private static final List<String> PROTOCOLS = List.of("TLSv1.2", "TLSv1.3");
-  private static final TlsConfig.Clients ANYBODY =
+  private static final TlsConfig.Clients NO_CLIENT_AUTH =
       new TlsConfig.Clients(false, null, null, List.of());
 
   private final Authority authority = new Authority();
@@ -29,7 +29,7 @@ class TlsContextsTest {
   @Test
   void changedCertificateFilesAreReloaded() throws Exception {
     Authority.write(directory, "server", authority.server());
-    try (TlsContexts contexts = TlsContexts.open(config(ANYBODY))) {
+    try (TlsContexts contexts = TlsContexts.open(config(NO_CLIENT_AUTH))) {
       SslContext first = contexts.current(true);
       assertThat(contexts.current(true)).isSameAs(first);
 
@@ -42,7 +42,7 @@ class TlsContextsTest {
   @Test
   void previousContextStaysInUseWhenNewFilesAreInvalid() throws Exception {
     Authority.write(directory, "server", authority.server());
-    try (TlsContexts contexts = TlsContexts.open(config(ANYBODY))) {
+    try (TlsContexts contexts = TlsContexts.open(config(NO_CLIENT_AUTH))) {
       SslContext first = contexts.current(true);
 
       Files.writeString(directory.resolve("server.pem"), "nothing");
@@ -60,12 +60,12 @@ class TlsContextsTest {
 
   @Test
   void unusableTlsFileFailsStartupAndIsNamedInError() throws Exception {
-    assertThatThrownBy(() -> TlsContexts.open(config(ANYBODY)))
+    assertThatThrownBy(() -> TlsContexts.open(config(NO_CLIENT_AUTH)))
         .isInstanceOf(StartException.class)
         .hasMessage("there is no file " + directory.resolve("server.pem"));
     Authority.write(directory, "server", authority.server());
     Files.writeString(directory.resolve("server.key"), authority.server().getPrivateKeyPEM());
-    assertThatThrownBy(() -> TlsContexts.open(config(ANYBODY)))
+    assertThatThrownBy(() -> TlsContexts.open(config(NO_CLIENT_AUTH)))
         .hasMessage(
             "the key in "
                 + directory.resolve("server.key")
@@ -90,7 +90,7 @@ class TlsContextsTest {
             certFile,
             keyFile,
             new TlsConfig.SelfSigned(2, List.of("etcd_1", "1a.2b.", "127.0.0.1", "::1")),
-            ANYBODY,
+            NO_CLIENT_AUTH,
             PROTOCOLS,
             List.of());
 

@@ -19,7 +19,8 @@ class CommandCodecFuzzTest extends FuzzContract {
     List<byte[]> samples = new ArrayList<>(super.samples());
     Command<?> put =
         new Command.Put(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build());
-    Caller caller = new Caller.Named("u", 3, new Caller.Proof.Token(ByteString.copyFromUtf8("d")));
+    Caller caller =
+        new Caller.AuthenticatedUser("u", 3, new Caller.Proof.Token(ByteString.copyFromUtf8("d")));
     samples.add(CommandCodec.encode(put, caller).toByteArray());
     return samples;
   }

@@ -56,9 +56,9 @@ final class CommandCodecTest {
     return Stream.of(
         Caller.NOBODY,
         Caller.INTERNAL,
-        new Caller.Named("u", 3, Caller.Proof.CERTIFICATE),
-        new Caller.Named("u", 3, new Caller.Proof.Token(ByteString.copyFromUtf8("d"))),
-        new Caller.Named("u", 3, Caller.Proof.SIGNED));
+        new Caller.AuthenticatedUser("u", 3, Caller.Proof.CERTIFICATE),
+        new Caller.AuthenticatedUser("u", 3, new Caller.Proof.Token(ByteString.copyFromUtf8("d"))),
+        new Caller.AuthenticatedUser("u", 3, Caller.Proof.SIGNED));
   }
 
   @ParameterizedTest
@@ -73,7 +73,7 @@ final class CommandCodecTest {
         List.of(
             new Command.ExpireLeases(1, Duration.ZERO),
             new Command.BeginTerm(2),
-            new Command.Auth<>(new AuthCommand.EndTokens()))) {
+            new Command.Auth<>(new AuthCommand.ExpireTokens()))) {
       assertThatThrownBy(() -> CommandCodec.encode(command, Caller.INTERNAL))
           .isInstanceOf(IllegalArgumentException.class);
     }

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.rowanpb.Reply;
-import dev.rowan.quorum.Orderless;
+import dev.rowan.quorum.UnreplicatedMembers;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
@@ -22,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 final class CommandRelayTest {
   private static final Duration LONG = Duration.ofSeconds(20);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static CommandRelay relay(long id) {
     return new CommandRelay(id, () -> ByteString.copyFromUtf8("member " + id));
   }
 
-  private static Reply get(Carrier carrier, long to) throws Exception {
+  private static Reply get(PeerClient carrier, long to) throws Exception {
     return Reply.parseFrom(
         carrier.carry(to, ByteString.EMPTY, LONG).get(LONG.toSeconds(), TimeUnit.SECONDS));
   }
@@ -36,11 +36,11 @@ final class CommandRelayTest {
   /** A member that isn't serving yet or isn't the leader replies that it has executed nothing. */
   @Test
   void callReachesRunningMemberAndFailsAsUnsentOnceItStops() throws Exception {
-    List<Peer> peers = Orderless.peers(1, 2);
-    RaftMember one = Orderless.open(1, peers, relay(1), folder);
-    RaftMember other = Orderless.open(2, peers, relay(2), folder);
+    List<Peer> peers = UnreplicatedMembers.peers(1, 2);
+    RaftMember one = UnreplicatedMembers.open(1, peers, relay(1), directory);
+    RaftMember other = UnreplicatedMembers.open(2, peers, relay(2), directory);
     try {
-      Carrier carrier = other::call;
+      PeerClient carrier = other::call;
       await()
           .atMost(LONG)
           .ignoreExceptions()

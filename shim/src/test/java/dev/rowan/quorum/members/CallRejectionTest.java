@@ -47,7 +47,7 @@ class CallRejectionTest {
   private volatile boolean learner;
   private volatile boolean leaderKnown = true;
   private final CallGate requirement = CallGate.requiringLeader(() -> leaderKnown);
-  private final AtomicInteger carriedOut = new AtomicInteger();
+  private final AtomicInteger executedCalls = new AtomicInteger();
   private final AtomicInteger cancelled = new AtomicInteger();
   private final AtomicReference<ServerCallStreamObserver<WatchResponse>> watch =
       new AtomicReference<>();
@@ -58,7 +58,7 @@ class CallRejectionTest {
   void open() throws Exception {
     String name = InProcessServerBuilder.generateName();
     var builder = InProcessServerBuilder.forName(name).directExecutor();
-    for (BindableService service : List.of(new Keys(), new Watches(), new Upkeep())) {
+    for (BindableService service : List.of(new Keys(), new Watches(), new Maintenance())) {
       builder.addService(
           ServerInterceptors.interceptForward(
               service, new LearnerRejection(() -> learner), requirement));
@@ -76,20 +76,20 @@ class CallRejectionTest {
   private final class Keys extends KVGrpc.KVImplBase {
     @Override
     public void range(RangeRequest request, StreamObserver<RangeResponse> reply) {
-      carriedOut.incrementAndGet();
+      executedCalls.incrementAndGet();
       reply.onNext(RangeResponse.getDefaultInstance());
       reply.onCompleted();
     }
 
     @Override
     public void put(PutRequest request, StreamObserver<PutResponse> reply) {
-      carriedOut.incrementAndGet();
+      executedCalls.incrementAndGet();
       reply.onNext(PutResponse.getDefaultInstance());
       reply.onCompleted();
     }
   }
 
-  private static final class Upkeep extends MaintenanceGrpc.MaintenanceImplBase {
+  private static final class Maintenance extends MaintenanceGrpc.MaintenanceImplBase {
     @Override
     public void status(StatusRequest request, StreamObserver<StatusResponse> reply) {
       reply.onNext(StatusResponse.getDefaultInstance());
@@ -111,12 +111,12 @@ class CallRejectionTest {
       call.setOnCancelHandler(cancelled::incrementAndGet);
       watch.set(call);
       reply.onNext(WatchResponse.getDefaultInstance());
-      return new Answers<>();
+      return new RecordingObserver<>();
     }
   }
 
   /** Records how many messages a stream received and how it terminated. */
-  private static final class Answers<T> implements StreamObserver<T> {
+  private static final class RecordingObserver<T> implements StreamObserver<T> {
     private final AtomicInteger received = new AtomicInteger();
     private final AtomicReference<Throwable> end = new AtomicReference<>();
 
@@ -170,22 +170,22 @@ class CallRejectionTest {
             MaintenanceGrpc.newBlockingStub(with("true"))
                 .snapshot(SnapshotRequest.getDefaultInstance())
                 .next());
-    assertThat(carriedOut).hasValue(0);
+    assertThat(executedCalls).hasValue(0);
     for (Channel indifferent : List.of(channel, with("false"), with("TRUE"))) {
       KVGrpc.newBlockingStub(indifferent).put(PutRequest.getDefaultInstance());
     }
-    assertThat(carriedOut).hasValue(3);
+    assertThat(executedCalls).hasValue(3);
 
     leaderKnown = true;
     KVGrpc.newBlockingStub(with("true")).put(PutRequest.getDefaultInstance());
-    assertThat(carriedOut).hasValue(4);
+    assertThat(executedCalls).hasValue(4);
   }
 
   @Test
   void streamsRequiringLeaderAreClosedAfterThreeLeaderlessChecks() {
-    Answers<WatchResponse> requiring = new Answers<>();
+    RecordingObserver<WatchResponse> requiring = new RecordingObserver<>();
     WatchGrpc.newStub(with("true")).watch(requiring);
-    Answers<WatchResponse> indifferent = new Answers<>();
+    RecordingObserver<WatchResponse> indifferent = new RecordingObserver<>();
     ServerCallStreamObserver<WatchResponse> ended = newest();
     WatchGrpc.newStub(channel).watch(indifferent);
     leaderKnown = false;
@@ -214,7 +214,7 @@ class CallRejectionTest {
 
   @Test
   void leaderCheckIgnoresAlreadyClosedStream() {
-    Answers<WatchResponse> answers = new Answers<>();
+    RecordingObserver<WatchResponse> answers = new RecordingObserver<>();
     WatchGrpc.newStub(with("true")).watch(answers);
     newest().onError(EtcdError.STOPPED.exception());
     leaderKnown = false;
@@ -230,25 +230,25 @@ class CallRejectionTest {
   void learnerServesOnlySerializableRangesStatusAndSnapshots() {
     learner = true;
     var keys = KVGrpc.newBlockingStub(channel);
-    var upkeep = MaintenanceGrpc.newBlockingStub(channel);
+    var maintenance = MaintenanceGrpc.newBlockingStub(channel);
 
     keys.range(RangeRequest.newBuilder().setSerializable(true).build());
-    upkeep.status(StatusRequest.getDefaultInstance());
-    assertThat(upkeep.snapshot(SnapshotRequest.getDefaultInstance()).hasNext()).isTrue();
-    assertThat(carriedOut).hasValue(1);
+    maintenance.status(StatusRequest.getDefaultInstance());
+    assertThat(maintenance.snapshot(SnapshotRequest.getDefaultInstance()).hasNext()).isTrue();
+    assertThat(executedCalls).hasValue(1);
     rejected(EtcdError.NOT_FOR_LEARNERS, () -> keys.range(RangeRequest.getDefaultInstance()));
     rejected(EtcdError.NOT_FOR_LEARNERS, () -> keys.put(PutRequest.getDefaultInstance()));
     rejected(
         EtcdError.NOT_FOR_LEARNERS,
         () -> keys.rangeStream(RangeRequest.newBuilder().setSerializable(true).build()).next());
-    Answers<WatchResponse> answers = new Answers<>();
+    RecordingObserver<WatchResponse> answers = new RecordingObserver<>();
     WatchGrpc.newStub(channel).watch(answers);
     await().until(() -> answers.end.get() != null);
     is(EtcdError.NOT_FOR_LEARNERS, answers.end.get());
-    assertThat(carriedOut).hasValue(1);
+    assertThat(executedCalls).hasValue(1);
 
     learner = false;
     keys.put(PutRequest.getDefaultInstance());
-    assertThat(carriedOut).hasValue(2);
+    assertThat(executedCalls).hasValue(2);
   }
 }

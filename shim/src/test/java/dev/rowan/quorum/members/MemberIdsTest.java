@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class MemberIdsTest {
   @Test
   void singleMemberAndClusterIdsMatchEtcd() {
-    long id = MemberIds.first(List.of("http://127.0.0.1:33380"), "etcd-cluster");
+    long id = MemberIds.initialMemberId(List.of("http://127.0.0.1:33380"), "etcd-cluster");
 
     assertThat(id).isEqualTo(6662698563040693991L);
     assertThat(MemberIds.cluster(List.of(id))).isEqualTo(6012025715201963436L);
@@ -24,7 +24,7 @@ class MemberIdsTest {
   void idsOfThreeMembersWithClusterTokenMatchEtcd() {
     List<Long> ids = new ArrayList<>();
     for (int port = 23801; port <= 23803; port++) {
-      ids.add(MemberIds.first(List.of("http://127.0.0.1:" + port), "rowan-golden"));
+      ids.add(MemberIds.initialMemberId(List.of("http://127.0.0.1:" + port), "rowan-golden"));
     }
 
     assertThat(ids.stream().map(Long::toUnsignedString))
@@ -36,10 +36,10 @@ class MemberIdsTest {
   void memberIdDoesNotDependOnUrlOrder() {
     List<String> urls = List.of("http://localhost:23805", "http://127.0.0.1:23804");
 
-    long id = MemberIds.first(urls, "etcd-cluster");
+    long id = MemberIds.initialMemberId(urls, "etcd-cluster");
 
     assertThat(Long.toUnsignedString(id)).isEqualTo("11544027516912610388");
-    assertThat(MemberIds.first(urls.reversed(), "etcd-cluster")).isEqualTo(id);
+    assertThat(MemberIds.initialMemberId(urls.reversed(), "etcd-cluster")).isEqualTo(id);
     assertThat(MemberIds.cluster(List.of(id))).isEqualTo(349930202485110330L);
   }
 
@@ -55,12 +55,12 @@ class MemberIdsTest {
     List<Long> taken = new ArrayList<>();
 
     for (int i = 0; i < 3; i++) {
-      taken.add(MemberIds.added(urls, now, taken::contains));
+      taken.add(MemberIds.addedMemberId(urls, now, taken::contains));
     }
 
     assertThat(taken).doesNotHaveDuplicates().doesNotContain(0L);
     assertThat(taken.getFirst())
         .as("of the URL and the seconds alone")
-        .isEqualTo(MemberIds.first(urls, "" + now.getEpochSecond()));
+        .isEqualTo(MemberIds.initialMemberId(urls, "" + now.getEpochSecond()));
   }
 }

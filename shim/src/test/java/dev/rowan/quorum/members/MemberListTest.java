@@ -112,7 +112,7 @@ class MemberListTest {
     assertThat(apply(change().setRemove(1))).isNull();
 
     assertThat(members.member(1)).isNull();
-    assertThat(members.knows(1)).isTrue();
+    assertThat(members.isIdUsed(1)).isTrue();
     assertThat(apply(change().setRemove(1))).isEqualTo(EtcdError.MEMBER_NOT_FOUND);
     assertThat(apply(change().setAdd(voter(1)))).isEqualTo(EtcdError.MEMBER_NOT_FOUND);
     assertThat(apply(change().setPublish(voter(1)))).isEqualTo(EtcdError.MEMBER_NOT_FOUND);
@@ -168,13 +168,13 @@ class MemberListTest {
     members = MemberList.first(List.of(voter(5)));
 
     assertThat(apply(change().setAdd(voter(6)))).isEqualTo(EtcdError.MEMBER_NOT_FOUND);
-    assertThat(members.begun()).isFalse();
+    assertThat(members.initialized()).isFalse();
     assertThat(members.members()).containsExactly(voter(5));
     assertThat(apply(change().setBegin(begun.toProto()))).isNull();
     assertThat(apply(change().setBegin(MemberList.first(List.of()).toProto())))
         .isEqualTo(EtcdError.MEMBER_EXISTS);
 
-    assertThat(members.begun()).isTrue();
+    assertThat(members.initialized()).isTrue();
     assertThat(members.members()).hasSize(3);
   }
 

@@ -69,7 +69,7 @@ class MemberRequestsTest {
             },
             timer,
             options)
-        .ask(REMOVAL);
+        .request(REMOVAL);
   }
 
   /** This can happen on a busy host, where a follower may respond to the leader late. */

@@ -17,7 +17,7 @@ import dev.rowan.proto.etcdserverpb.MemberUpdateRequest;
 import dev.rowan.quorum.MemberGroup;
 import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
-import dev.rowan.raft.RaftStop;
+import dev.rowan.raft.StopReason;
 import io.grpc.StatusRuntimeException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests CL-1 to CL-6 and M-7 against running members. */
 @Suite.Ci
 class QuorumMembersTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static MemberAddResponse add(MemberGroup group, long asked, String url, boolean learner) {
     return group
@@ -67,21 +67,21 @@ class QuorumMembersTest {
 
   @Test
   void addedMemberIsListedAsUnstartedAndJoinsOnceStarted() throws Exception {
-    try (MemberGroup group = MemberGroup.of(1, folder)) {
+    try (MemberGroup group = MemberGroup.of(1, directory)) {
       InetSocketAddress listen = Ports.freeAddress();
-      MemberAddResponse added = add(group, 1, MemberGroup.place(listen), false);
+      MemberAddResponse added = add(group, 1, MemberGroup.peerUrl(listen), false);
       long id = added.getMember().getID();
 
       assertThat(added.getHeader().getRevision()).isZero();
       assertThat(added.getHeader().getRaftTerm()).isPositive();
-      assertThat(added.getMember().getPeerURLsList()).containsExactly(MemberGroup.place(listen));
+      assertThat(added.getMember().getPeerURLsList()).containsExactly(MemberGroup.peerUrl(listen));
       assertThat(added.getMembersList()).hasSize(2).contains(added.getMember());
       assertThat(group.member(1).raft().peers()).hasSize(1);
 
       group.open(id, listen);
       group.awaitRole(id, Peer.Role.VOTER);
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .untilAsserted(() ->
               assertThat(list(group, id))
                   .allMatch(
@@ -92,43 +92,45 @@ class QuorumMembersTest {
 
   @Test
   void learnerCanBePromotedViaFollowerOnceInSync() throws Exception {
-    try (MemberGroup group = MemberGroup.of(2, folder)) {
+    try (MemberGroup group = MemberGroup.of(2, directory)) {
       long follower = group.aFollower();
       InetSocketAddress listen = Ports.freeAddress();
-      long id = add(group, follower, MemberGroup.place(listen), true).getMember().getID();
+      long id = add(group, follower, MemberGroup.peerUrl(listen), true).getMember().getID();
 
       rejected(EtcdError.LEARNER_NOT_READY, () -> promote(group, follower, id));
       rejected(EtcdError.MEMBER_NOT_FOUND, () -> promote(group, follower, 404));
       rejected(EtcdError.NO_LEARNER, () -> promote(group, follower, follower));
       rejected(
-          EtcdError.TOO_MANY_LEARNERS, () -> add(group, follower, MemberGroup.nowhere(), true));
+          EtcdError.TOO_MANY_LEARNERS,
+          () -> add(group, follower, MemberGroup.unusedPeerUrl(), true));
 
       group.open(id, listen);
       group.awaitRole(id, Peer.Role.LEARNER);
       await()
-          .atMost(MemberGroup.PATIENCE)
-          .until(() -> group.member(id).members().leadership().place().learner());
+          .atMost(MemberGroup.WAIT_MAX)
+          .until(() -> group.member(id).members().leadership().progress().learner());
       rejected(EtcdError.NOT_FOR_LEARNERS, () -> list(group, id));
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .ignoreException(StatusRuntimeException.class)
           .until(() -> promote(group, follower, id), members -> members.size() == 3);
       group.awaitRole(id, Peer.Role.VOTER);
 
       assertThat(group.member(group.awaitLeader()).raft().peers())
           .allMatch(peer -> peer.role() == Peer.Role.VOTER);
-      assertThat(group.member(group.awaitLeader()).members().leadership().seen().promotions())
+      assertThat(
+              group.member(group.awaitLeader()).members().leadership().eventCounts().promotions())
           .isEqualTo(1);
       await()
-          .atMost(MemberGroup.PATIENCE)
-          .until(() -> !group.member(id).members().leadership().place().learner());
+          .atMost(MemberGroup.WAIT_MAX)
+          .until(() -> !group.member(id).members().leadership().progress().learner());
       assertThat(list(group, id)).noneMatch(Member::getIsLearner);
     }
   }
 
   @Test
   void removedMemberStopsAndItsUrlsCanBeReused() throws Exception {
-    try (MemberGroup group = MemberGroup.of(3, folder)) {
+    try (MemberGroup group = MemberGroup.of(3, directory)) {
       long follower = group.aFollower();
       long leader = group.awaitLeader();
       String url = group.url(follower);
@@ -136,7 +138,7 @@ class QuorumMembersTest {
       assertThat(remove(group, follower, follower)).hasSize(2);
 
       assertThat(group.member(follower).raft().stopped().get(20, TimeUnit.SECONDS))
-          .isInstanceOf(RaftStop.Removed.class);
+          .isInstanceOf(StopReason.Removed.class);
       group.close(follower);
       rejected(EtcdError.MEMBER_NOT_FOUND, () -> remove(group, leader, follower));
       assertThat(add(group, leader, url, true).getMembersList()).hasSize(3);
@@ -145,14 +147,14 @@ class QuorumMembersTest {
 
   @Test
   void leaderCanBeRemoved() throws Exception {
-    try (MemberGroup group = MemberGroup.of(3, folder)) {
+    try (MemberGroup group = MemberGroup.of(3, directory)) {
       long follower = group.aFollower();
       long leader = group.awaitLeader();
 
       assertThat(remove(group, follower, leader)).hasSize(2);
 
       assertThat(group.member(leader).raft().stopped().get(20, TimeUnit.SECONDS))
-          .isInstanceOf(RaftStop.Removed.class);
+          .isInstanceOf(StopReason.Removed.class);
       group.close(leader);
       group.awaitLeader();
       assertThat(list(group, follower)).extracting(Member::getID).doesNotContain(leader);
@@ -165,13 +167,13 @@ class QuorumMembersTest {
    */
   @Test
   void soleVoterIsRemovedOnlyAfterAnotherMemberBecomesVoter() throws Exception {
-    try (MemberGroup group = MemberGroup.of(1, folder, false)) {
+    try (MemberGroup group = MemberGroup.of(1, directory, false)) {
       InetSocketAddress address = Ports.freeAddress();
-      long second = add(group, 1, MemberGroup.place(address), false).getMember().getID();
+      long second = add(group, 1, MemberGroup.peerUrl(address), false).getMember().getID();
       group.open(second, address);
-      CompletableFuture<RaftStop> stopped = group.member(1).raft().stopped();
+      CompletableFuture<StopReason> stopped = group.member(1).raft().stopped();
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .pollInterval(1, TimeUnit.MILLISECONDS)
           .ignoreException(StatusRuntimeException.class)
           .untilAsserted(() -> {
@@ -181,7 +183,7 @@ class QuorumMembersTest {
             assertThat(stopped).isDone();
           });
 
-      assertThat(stopped.get()).isInstanceOf(RaftStop.Removed.class);
+      assertThat(stopped.get()).isInstanceOf(StopReason.Removed.class);
       group.close(1);
       assertThat(group.awaitLeader()).isEqualTo(second);
       assertThat(group.member(second).raft().voters()).containsExactly(second);
@@ -192,35 +194,35 @@ class QuorumMembersTest {
   /** Tests --strict-reconfig-check. */
   @Test
   void changesThatWouldBreakQuorumAreRejected() throws Exception {
-    try (MemberGroup group = MemberGroup.of(3, folder)) {
+    try (MemberGroup group = MemberGroup.of(3, directory)) {
       long leader = group.awaitLeader();
       long away = group.aFollower();
       long other = 6 - leader - away;
       group.close(away);
-      group.awaitMissed(away);
+      group.awaitDisconnected(away);
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .ignoreException(StatusRuntimeException.class)
           .untilAsserted(() -> rejected(EtcdError.UNHEALTHY, () -> remove(group, other, leader)));
 
-      rejected(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.nowhere(), false));
-      rejected(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.nowhere(), true));
+      rejected(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.unusedPeerUrl(), false));
+      rejected(EtcdError.UNHEALTHY, () -> add(group, other, MemberGroup.unusedPeerUrl(), true));
       assertThat(list(group, other)).hasSize(3);
       assertThat(remove(group, other, away)).hasSize(2);
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .untilAsserted(() -> assertThat(group.member(leader).raft().peers()).hasSize(2));
     }
   }
 
   @Test
   void changesAreRejectedIfTooFewMembersHaveStarted() throws Exception {
-    try (MemberGroup group = MemberGroup.of(1, folder)) {
+    try (MemberGroup group = MemberGroup.of(1, directory)) {
       rejected(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
       rejected(EtcdError.PEER_URL_EXISTS, () -> add(group, 1, group.url(1), true));
-      long second = add(group, 1, MemberGroup.nowhere(), false).getMember().getID();
+      long second = add(group, 1, MemberGroup.unusedPeerUrl(), false).getMember().getID();
 
-      rejected(EtcdError.TOO_FEW_MEMBERS, () -> add(group, 1, MemberGroup.nowhere(), false));
+      rejected(EtcdError.TOO_FEW_MEMBERS, () -> add(group, 1, MemberGroup.unusedPeerUrl(), false));
       rejected(EtcdError.TOO_FEW_MEMBERS, () -> remove(group, 1, 1));
       rejected(EtcdError.LEARNER_NOT_READY, () -> promote(group, 1, second));
       assertThat(remove(group, 1, second)).hasSize(1);
@@ -229,17 +231,17 @@ class QuorumMembersTest {
 
   @Test
   void withoutStrictCheckSeveralUnstartedMembersCanBeAdded() throws Exception {
-    try (MemberGroup group = MemberGroup.of(1, folder, false)) {
-      add(group, 1, MemberGroup.nowhere(), false);
+    try (MemberGroup group = MemberGroup.of(1, directory, false)) {
+      add(group, 1, MemberGroup.unusedPeerUrl(), false);
 
-      assertThat(add(group, 1, MemberGroup.nowhere(), false).getMembersList()).hasSize(3);
+      assertThat(add(group, 1, MemberGroup.unusedPeerUrl(), false).getMembersList()).hasSize(3);
       rejected(EtcdError.BAD_MEMBER_URLS, () -> add(group, 1, "127.0.0.1:3", false));
     }
   }
 
   @Test
   void movedMemberIsReachedAtItsUpdatedPeerUrl() throws Exception {
-    try (MemberGroup group = MemberGroup.of(3, folder)) {
+    try (MemberGroup group = MemberGroup.of(3, directory)) {
       long follower = group.aFollower();
       InetSocketAddress listen = Ports.freeAddress();
       group.close(follower);
@@ -247,20 +249,20 @@ class QuorumMembersTest {
       var request =
           MemberUpdateRequest.newBuilder()
               .setID(follower)
-              .addPeerURLs(MemberGroup.place(listen))
+              .addPeerURLs(MemberGroup.peerUrl(listen))
               .build();
       assertThat(group.member(leader).cluster().memberUpdate(request).getMembersList())
           .filteredOn(member -> member.getID() == follower)
-          .allMatch(member -> member.getPeerURLs(0).equals(MemberGroup.place(listen)));
+          .allMatch(member -> member.getPeerURLs(0).equals(MemberGroup.peerUrl(listen)));
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .until(() ->
               group.member(leader).raft().peers().stream()
-                  .anyMatch(peer -> MemberGroup.place(listen).endsWith(peer.address())));
+                  .anyMatch(peer -> MemberGroup.peerUrl(listen).endsWith(peer.address())));
 
-      group.moved(follower, listen);
+      group.setListenAddress(follower, listen);
       group.open(follower, RaftConfig.Start.NEW);
-      await().atMost(MemberGroup.PATIENCE).until(() -> list(group, follower).size() == 3);
+      await().atMost(MemberGroup.WAIT_MAX).until(() -> list(group, follower).size() == 3);
       rejected(
           EtcdError.MEMBER_NOT_FOUND,
           () -> group.member(leader).cluster().memberUpdate(request.toBuilder().setID(4).build()));
@@ -269,11 +271,11 @@ class QuorumMembersTest {
 
   @Test
   void newLeaderCompletesPendingMemberAddition() throws Exception {
-    try (MemberGroup group = MemberGroup.ofLongElections(3, folder)) {
+    try (MemberGroup group = MemberGroup.ofLongElections(3, directory)) {
       long leader = group.awaitLeader();
       long next = group.aFollower();
       InetSocketAddress listen = Ports.freeAddress();
-      long id = add(group, leader, MemberGroup.place(listen), false).getMember().getID();
+      long id = add(group, leader, MemberGroup.peerUrl(listen), false).getMember().getID();
       group.member(leader).members().leadership().moveTo(next).get(60, TimeUnit.SECONDS);
       group.close(leader);
 
@@ -290,14 +292,14 @@ class QuorumMembersTest {
   /** The voter has only just stopped, so the leader still considers it connected. */
   @Test
   void learnerIsNotPromotedWhileAVoterIsDown() throws Exception {
-    try (MemberGroup group = MemberGroup.ofLongElections(3, folder)) {
+    try (MemberGroup group = MemberGroup.ofLongElections(3, directory)) {
       long leader = group.awaitLeader();
       long voter = group.aFollower();
       InetSocketAddress listen = Ports.freeAddress();
-      long id = add(group, leader, MemberGroup.place(listen), true).getMember().getID();
+      long id = add(group, leader, MemberGroup.peerUrl(listen), true).getMember().getID();
       group.open(id, listen);
       group.awaitRole(id, Peer.Role.LEARNER);
-      await().atMost(MemberGroup.PATIENCE).until(group.member(id).members().published()::isDone);
+      await().atMost(MemberGroup.WAIT_MAX).until(group.member(id).members().published()::isDone);
 
       group.close(voter);
 
@@ -310,10 +312,10 @@ class QuorumMembersTest {
   /** Tests MoveLeader (M-7). */
   @Test
   void onlyLeaderCanTransferLeadershipAndOnlyToVoter() throws Exception {
-    try (MemberGroup group = MemberGroup.ofLongElections(2, folder)) {
+    try (MemberGroup group = MemberGroup.ofLongElections(2, directory)) {
       long leader = group.awaitLeader();
       long follower = group.aFollower();
-      long learner = add(group, leader, MemberGroup.nowhere(), true).getMember().getID();
+      long learner = add(group, leader, MemberGroup.unusedPeerUrl(), true).getMember().getID();
       var ofLeader = group.member(leader).members().leadership();
 
       assertThat(group.member(follower).members().leadership().moveTo(follower))
@@ -329,33 +331,33 @@ class QuorumMembersTest {
             .isSameAs(EtcdError.BAD_TRANSFEREE.exception());
       }
       assertThat(ofLeader.moveTo(leader)).succeedsWithin(1, TimeUnit.SECONDS);
-      assertThat(ofLeader.moveTo(follower)).succeedsWithin(MemberGroup.PATIENCE);
+      assertThat(ofLeader.moveTo(follower)).succeedsWithin(MemberGroup.WAIT_MAX);
 
-      assertThat(ofLeader.place().leaderId()).isEqualTo(follower);
-      assertThat(ofLeader.leads()).isFalse();
-      assertThat(ofLeader.seen().leaderChanges()).isGreaterThan(1);
+      assertThat(ofLeader.progress().leaderId()).isEqualTo(follower);
+      assertThat(ofLeader.isLeader()).isFalse();
+      assertThat(ofLeader.eventCounts().leaderChanges()).isGreaterThan(1);
     }
   }
 
   @Test
   void membershipChangesFailWithoutLeader() throws Exception {
-    try (MemberGroup group = MemberGroup.of(2, folder)) {
+    try (MemberGroup group = MemberGroup.of(2, directory)) {
       long left = group.aFollower();
       group.close(group.awaitLeader());
       await()
-          .atMost(MemberGroup.PATIENCE)
-          .until(() -> !group.member(left).members().leadership().place().leaderKnown());
+          .atMost(MemberGroup.WAIT_MAX)
+          .until(() -> !group.member(left).members().leadership().progress().leaderKnown());
 
-      rejected(EtcdError.UNHEALTHY, () -> add(group, left, MemberGroup.nowhere(), false));
+      rejected(EtcdError.UNHEALTHY, () -> add(group, left, MemberGroup.unusedPeerUrl(), false));
       rejected(EtcdError.TIMED_OUT, () -> remove(group, left, left));
-      assertThat(group.member(left).members().leadership().place().appliedIndex()).isPositive();
+      assertThat(group.member(left).members().leadership().progress().appliedIndex()).isPositive();
     }
   }
 
   /** Tests --force-new-cluster. */
   @Test
   void forceNewClusterRemovesAllOtherMembers() throws Exception {
-    try (MemberGroup group = MemberGroup.of(3, folder)) {
+    try (MemberGroup group = MemberGroup.of(3, directory)) {
       long left = group.aFollower();
       for (long id = 1; id <= 3; id++) {
         group.close(id);
@@ -364,7 +366,7 @@ class QuorumMembersTest {
       group.open(left, RaftConfig.Start.FORCE_NEW);
 
       await()
-          .atMost(MemberGroup.PATIENCE)
+          .atMost(MemberGroup.WAIT_MAX)
           .untilAsserted(
               () -> assertThat(list(group, left)).extracting(Member::getID).containsExactly(left));
       long other = left == 1 ? 2 : 1;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.rowanpb.Member;
 import dev.rowan.proto.rowanpb.MemberChange;
-import dev.rowan.quorum.members.ReconfigurationCheck.Seen;
+import dev.rowan.quorum.members.ReconfigurationCheck.ClusterProgress;
 import dev.rowan.raft.PeerProgress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ class ReconfigurationCheckTest {
 
   private @Nullable EtcdError rejection(boolean strict, MemberChange.Builder change) {
     return new ReconfigurationCheck(
-            1, () -> new Seen(LAST_INDEX, voters, progress), ELECTION, strict)
+            1, () -> new ClusterProgress(LAST_INDEX, voters, progress), ELECTION, strict)
         .rejection(change.build(), MemberList.first(listed));
   }
 

@@ -17,7 +17,7 @@ class DocumentedFlagsTest {
     List<List<String>> expected = new ArrayList<>();
     for (Flag.Group group : Flag.Group.values()) {
       Stream.of(Flag.values())
-          .filter(flag -> flag.group == group && flag.isServed())
+          .filter(flag -> flag.group == group && flag.isSupported())
           .map(flag -> List.of("`" + flag.dashed() + "`", fallback(flag), flag.help))
           .forEach(expected::add);
     }
@@ -27,7 +27,7 @@ class DocumentedFlagsTest {
   }
 
   private static String fallback(Flag flag) {
-    return flag.fallback.isEmpty() ? "-" : flag.fallback;
+    return flag.defaultValue.isEmpty() ? "-" : flag.defaultValue;
   }
 
   /**
@@ -50,7 +50,7 @@ class DocumentedFlagsTest {
   }
 
   private static String idleValues(Flag flag) {
-    boolean any = flag.support == Flag.Support.NOT_SERVED && !flag.idleValues.isEmpty();
-    return !any ? "" : " (" + String.join(", ", flag.idleValues) + ")";
+    boolean any = flag.support == Flag.Support.NOT_SERVED && !flag.noOpValues.isEmpty();
+    return !any ? "" : " (" + String.join(", ", flag.noOpValues) + ")";
   }
 }

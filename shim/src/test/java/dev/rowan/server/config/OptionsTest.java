@@ -396,7 +396,7 @@ class OptionsTest {
     String help = ((Invocation.Print) parse(line, Map.of(), false)).text();
 
     for (Flag flag : Flag.values()) {
-      if (flag.isServed()) {
+      if (flag.isSupported()) {
         assertThat(help).contains("  " + flag.dashed());
       } else {
         assertThat(help).doesNotContain("  " + flag.dashed() + "\n");

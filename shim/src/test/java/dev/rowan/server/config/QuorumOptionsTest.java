@@ -47,7 +47,7 @@ class QuorumOptionsTest {
     assertThat(quorum.name()).isEqualTo("a");
     assertThat(quorum.start()).isEqualTo(Start.NEW);
     assertThat(quorum.listen()).hasToString("[http://127.0.0.1:2380]");
-    assertThat(quorum.folder()).isEqualTo(Path.of("a.rowan", "raft").toAbsolutePath());
+    assertThat(quorum.directory()).isEqualTo(Path.of("a.rowan", "raft").toAbsolutePath());
     assertThat(quorum.strictReconfig()).isTrue();
     assertThat(quorum.learnersMax()).isEqualTo(1);
     assertThat(quorum.tls()).isNull();
@@ -99,7 +99,7 @@ class QuorumOptionsTest {
 
     assertThat(quorum.start()).isEqualTo(Start.JOIN);
     assertThat(quorum.listen()).containsExactly(PeerUrl.parse("http://0.0.0.0:1"));
-    assertThat(quorum.folder()).isEqualTo(Path.of("/d/raft"));
+    assertThat(quorum.directory()).isEqualTo(Path.of("/d/raft"));
     assertThat(quorum.timing())
         .isEqualTo(
             new RaftConfig.Timing(
@@ -112,13 +112,15 @@ class QuorumOptionsTest {
 
   @Test
   void raftDirectoryIsNextToTheSqliteFile() throws UsageException {
-    assertThat(quorum(ONE + "--endpoint=sqlite:///a/b.db").folder()).isEqualTo(Path.of("/a/raft"));
+    assertThat(quorum(ONE + "--endpoint=sqlite:///a/b.db").directory())
+        .isEqualTo(Path.of("/a/raft"));
   }
 
   /** As in etcd, 0 selects the default. Rowan caps numbers that exceed its maximum. */
   @ParameterizedTest
   @CsvSource({"0, 10000", "1, 1", "18446744073709, 2147483647"})
-  void zeroSnapshotCountSelectsDefaultAndLargeValuesAreCapped(String given, int entries) throws UsageException {
+  void zeroSnapshotCountSelectsDefaultAndLargeValuesAreCapped(String given, int entries)
+      throws UsageException {
     assertThat(quorum(ONE + "--snapshot-count=" + given).limits().snapshotEntries())
         .isEqualTo(entries);
   }
@@ -129,7 +131,7 @@ class QuorumOptionsTest {
     RaftConfig.Limits limits = quorum(ONE + "--max-request-bytes=" + requestBytes).limits();
 
     assertThat(limits.entryBytesMax() / 2L).isEqualTo((1L << 20) + requestBytes);
-    assertThat(limits.waitingBytesMax()).isGreaterThanOrEqualTo(2L * limits.entryBytesMax());
+    assertThat(limits.pendingBytesMax()).isGreaterThanOrEqualTo(2L * limits.entryBytesMax());
   }
 
   @ParameterizedTest
@@ -280,12 +282,12 @@ class QuorumOptionsTest {
 
   @Test
   void singleServerRefusesDataDirectoryThatContainsRaftDirectory() throws Exception {
-    Path folder = Files.createDirectory(directory.resolve("raft"));
+    Path dir = Files.createDirectory(directory.resolve("raft"));
 
     assertThatThrownBy(() -> serve("--data-dir=" + directory))
         .isInstanceOf(UsageException.class)
-        .hasMessageStartingWith(folder + " is the log directory of a quorum member");
-    assertThat(quorum(ONE + "--data-dir=" + directory).folder()).isEqualTo(folder);
+        .hasMessageStartingWith(dir + " is the log directory of a quorum member");
+    assertThat(quorum(ONE + "--data-dir=" + directory).directory()).isEqualTo(dir);
   }
 
   @ParameterizedTest
@@ -346,7 +348,8 @@ class QuorumOptionsTest {
   }
 
   private static Member member(String name, String url) {
-    return new Member(MemberIds.first(List.of(url), "token-1"), name, List.of(PeerUrl.parse(url)));
+    return new Member(
+        MemberIds.initialMemberId(List.of(url), "token-1"), name, List.of(PeerUrl.parse(url)));
   }
 
   private static QuorumConfig quorum(String line) throws UsageException {

@@ -26,7 +26,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
  * and Rowan must accept the flags and environment variables that those systems pass to etcd.
  */
 class SystemPagesTest {
-  private static final Path FOLDER = Documents.CONFIGURATION.resolveSibling("systems");
+  private static final Path DIRECTORY = Documents.CONFIGURATION.resolveSibling("systems");
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```yaml\n(.*?)^```$");
 
   private static List<Object> files(Path page) throws IOException {
@@ -37,7 +37,7 @@ class SystemPagesTest {
         .toList();
   }
 
-  private static Object in(Object file, String... keys) {
+  private static Object valueAt(Object file, String... keys) {
     Object found = file;
     for (String key : keys) {
       found = Objects.requireNonNull(((Map<?, ?>) found).get(key), key);
@@ -47,7 +47,7 @@ class SystemPagesTest {
 
   @Test
   void yamlExamplesAreValid() throws IOException {
-    try (Stream<Path> pages = Files.list(FOLDER)) {
+    try (Stream<Path> pages = Files.list(DIRECTORY)) {
       for (Path page : pages.toList()) {
         assertThat(files(page))
             .as("%s", page)
@@ -58,9 +58,9 @@ class SystemPagesTest {
 
   @Test
   void apisixEnvironmentVariablesAreAccepted() throws Exception {
-    Object compose = files(FOLDER.resolve("apisix.md")).getLast();
+    Object compose = files(DIRECTORY.resolve("apisix.md")).getLast();
     Map<String, String> variables = new HashMap<>();
-    ((Map<?, ?>) in(compose, "services", "etcd", "environment"))
+    ((Map<?, ?>) valueAt(compose, "services", "etcd", "environment"))
         .forEach((name, value) -> variables.put(name.toString(), value.toString()));
 
     Invocation.Serve serve = (Invocation.Serve) CommandLine.parse(List.of(), variables, false);
@@ -93,8 +93,8 @@ class SystemPagesTest {
     assertThat(serve.config().store().compaction().retention())
         .isEqualTo(new Retention.Revisions(1000));
     assertThat(serve.config().store().quotaBytes()).isEqualTo(4L << 30);
-    Object override = files(FOLDER.resolve("milvus.md")).getFirst();
-    assertThat(in(override, "services", "etcd", "user")).isEqualTo("0:0");
-    assertThat(in(override, "services", "etcd", "image").toString()).contains("/rowan:");
+    Object override = files(DIRECTORY.resolve("milvus.md")).getFirst();
+    assertThat(valueAt(override, "services", "etcd", "user")).isEqualTo("0:0");
+    assertThat(valueAt(override, "services", "etcd", "image").toString()).contains("/rowan:");
   }
 }

@@ -127,7 +127,7 @@ final class Fixtures {
     }
 
     /** Returns the name of the data set that the server is serving. */
-    String which() {
+    String servedDataSet() {
       RangeResponse response =
           kv().range(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(WHICH)).build());
       return response.getKvsCount() == 0 ? "empty" : response.getKvs(0).getValue().toStringUtf8();

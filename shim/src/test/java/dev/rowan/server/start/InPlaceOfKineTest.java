@@ -39,14 +39,14 @@ import org.junit.jupiter.api.io.TempDir;
  * KineSwapIT does the same with a real kine server.
  */
 class InPlaceOfKineTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path file;
   private Path legacy;
 
   @BeforeEach
-  void name() {
-    file = folder.resolve("state.db");
-    legacy = folder.resolve("state.db.rowan");
+  void setUpPaths() {
+    file = directory.resolve("state.db");
+    legacy = directory.resolve("state.db.rowan");
   }
 
   private static Running start(Path file) throws Exception {
@@ -55,13 +55,13 @@ class InPlaceOfKineTest {
 
   private static String served(Path file) throws Exception {
     try (Running running = start(file)) {
-      return running.which();
+      return running.servedDataSet();
     }
   }
 
   /** Backs up a file as k0s does, and returns the copy, which is in a separate directory. */
   private Path backUp(Path database) throws Exception {
-    Path copy = Files.createTempDirectory(folder, "restored").resolve("state.db");
+    Path copy = Files.createTempDirectory(directory, "restored").resolve("state.db");
     Fixtures.execute(database, "VACUUM INTO '" + copy + "'");
     return copy;
   }
@@ -87,7 +87,7 @@ class InPlaceOfKineTest {
 
     assertThat(served(backup)).isEqualTo("later");
     assertThat(legacy).doesNotExist();
-    assertThat(new Endpoint.Sqlite(folder.resolve("state.db.kine")).findKine())
+    assertThat(new Endpoint.Sqlite(directory.resolve("state.db.kine")).findKine())
         .isEqualTo(new KineSummary(3, 3));
 
     Files.copy(beforeImport, file, StandardCopyOption.REPLACE_EXISTING);
@@ -99,7 +99,7 @@ class InPlaceOfKineTest {
     serveInTheLegacyFile();
 
     try (Running rowan = start(file)) {
-      assertThat(rowan.which()).isEqualTo("legacy");
+      assertThat(rowan.servedDataSet()).isEqualTo("legacy");
       var _ = rowan.put(Fixtures.WHICH, "later");
 
       assertThat(served(backUp(legacy))).isEqualTo("later");
@@ -207,7 +207,7 @@ class InPlaceOfKineTest {
 
   @Test
   void startupIsRefusedIfStoreIsMissingButRetainedKineFileExists() throws Exception {
-    Fixtures.kine(folder.resolve("state.db.kine"), 1);
+    Fixtures.kine(directory.resolve("state.db.kine"), 1);
 
     assertThatThrownBy(() -> served(file))
         .hasMessageContaining("state.db.kine has the data of a kine");
@@ -219,7 +219,7 @@ class InPlaceOfKineTest {
     try (Running rowan = start(file)) {
       var _ = rowan.put(Fixtures.WHICH, value);
 
-      assertThat(rowan.which()).hasSameSizeAs(value);
+      assertThat(rowan.servedDataSet()).hasSameSizeAs(value);
     }
   }
 
@@ -288,7 +288,7 @@ class InPlaceOfKineTest {
         .hasMessageContaining("malformed");
 
     try (Running rowan = start(file)) {
-      assertThat(rowan.which()).isEqualTo("kine");
+      assertThat(rowan.servedDataSet()).isEqualTo("kine");
     }
 
     assertThat(new Endpoint.Sqlite(file).countKeys()).isEqualTo(302);

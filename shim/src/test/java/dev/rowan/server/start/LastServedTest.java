@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import dev.rowan.cli.Main;
 import dev.rowan.dialects.RowId;
-import dev.rowan.harness.Folders;
+import dev.rowan.harness.Directories;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.server.start.Fixtures.Running;
 import java.io.OutputStream;
@@ -25,17 +25,18 @@ import org.junit.jupiter.api.io.TempDir;
 class LastServedTest {
   private static final long SKIPPED = 1_000_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file() {
-    return folder.resolve("data/rowan.db");
+    return directory.resolve("data/rowan.db");
   }
 
   private Running start(String... more) throws Exception {
     List<String> flags =
         new ArrayList<>(
             List.of(
-                "--data-dir=" + folder.resolve("data"), "--listen-client-urls=http://127.0.0.1:0"));
+                "--data-dir=" + directory.resolve("data"),
+                "--listen-client-urls=http://127.0.0.1:0"));
     flags.addAll(List.of(more));
     return Running.start(flags, Map.of());
   }
@@ -47,9 +48,9 @@ class LastServedTest {
   }
 
   /** Replaces the store's file with an older copy, and returns the revision that was lost. */
-  private long putBackOlderFile(String... flags) throws Exception {
+  private long restoreOlderFile(String... flags) throws Exception {
     long _ = put("old", flags);
-    Path copy = Files.copy(file(), folder.resolve("copy"));
+    Path copy = Files.copy(file(), directory.resolve("copy"));
     long lost = put("lost", flags);
     Files.copy(copy, file(), StandardCopyOption.REPLACE_EXISTING);
     return lost;
@@ -57,7 +58,7 @@ class LastServedTest {
 
   private int bump(String... flags) {
     List<String> arguments =
-        new ArrayList<>(List.of("bump", "--data-dir=" + folder.resolve("data")));
+        new ArrayList<>(List.of("bump", "--data-dir=" + directory.resolve("data")));
     arguments.addAll(List.of(flags));
     var ignored = new PrintStream(OutputStream.nullOutputStream());
     return Main.run(arguments, Map.of(), ignored, ignored);
@@ -70,11 +71,11 @@ class LastServedTest {
 
   @Test
   void restoringAnOlderFileSkipsTheLostRevisionsOnlyOnce() throws Exception {
-    long lost = putBackOlderFile();
+    long lost = restoreOlderFile();
 
     long raised;
     try (Running running = start()) {
-      assertThat(running.which()).isEqualTo("old");
+      assertThat(running.servedDataSet()).isEqualTo("old");
       var atLost =
           RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("any")).setRevision(lost);
       assertThatThrownBy(() -> running.kv().range(atLost.build()))
@@ -87,7 +88,7 @@ class LastServedTest {
 
   @Test
   void stopPolicyRefusesAnOlderFileUntilItsRevisionIsBumped() throws Exception {
-    long lost = putBackOlderFile();
+    long lost = restoreOlderFile();
 
     for (int attempt = 0; attempt < 2; attempt++) {
       assertThatThrownBy(() -> put("new", "--on-lost-writes=stop"))
@@ -99,8 +100,8 @@ class LastServedTest {
 
   @Test
   void newerArchiveRaisesTheRevisionEvenWithoutLocalRecord() throws Exception {
-    String backup = "--backup-url=file://" + Files.createDirectory(folder.resolve("bucket"));
-    long lost = putBackOlderFile(backup);
+    String backup = "--backup-url=file://" + Files.createDirectory(directory.resolve("bucket"));
+    long lost = restoreOlderFile(backup);
     Files.delete(Path.of(file() + "-served"));
 
     try (Running running = start(backup)) {
@@ -121,7 +122,7 @@ class LastServedTest {
     long lost;
     try (Running running = start()) {
       lost = running.put("old", "");
-      Folders.delete(folder.resolve("data"));
+      Directories.delete(directory.resolve("data"));
     }
 
     assertThatThrownBy(() -> put("new")).hasMessageContaining("disappeared while Rowan served it");
@@ -132,7 +133,7 @@ class LastServedTest {
 
   @Test
   void kineBackupIsImportedAfterStoreWasDeletedWhileRunning() throws Exception {
-    Path file = folder.resolve("state.db");
+    Path file = directory.resolve("state.db");
     long lost = 0;
     try (Running running = Running.start(Fixtures.asKine(file), Map.of())) {
       while (lost < 5) {
@@ -149,7 +150,7 @@ class LastServedTest {
     Fixtures.kine(file, 1);
 
     try (Running running = Running.start(Fixtures.asKine(file), Map.of())) {
-      assertThat(running.which()).isEqualTo("kine");
+      assertThat(running.servedDataSet()).isEqualTo("kine");
       assertThat(running.put("new", "")).isGreaterThan(lost + SKIPPED);
     }
   }

@@ -236,7 +236,7 @@ class PlannerTest {
         && survey.displaced() == null
         && (!(survey.named() instanceof RowanStore store)
             || ((store.owner() || flags.role() == Role.MIRROR)
-                && (flags.isMember() || !store.summary().ofMember())));
+                && (flags.isMember() || !store.summary().memberFile())));
   }
 
   private static @Nullable String hidesData(Survey survey, StartFlags flags) {
@@ -256,7 +256,7 @@ class PlannerTest {
     if (!store.owner() && flags.role() != Role.MIRROR) {
       return "a mirror is served only with --follow";
     }
-    if (store.summary().ofMember() && !flags.isMember()) {
+    if (store.summary().memberFile() && !flags.isMember()) {
       return "a member's first state is served only by a member";
     }
     if (flags.ignoreNewerSource()) {

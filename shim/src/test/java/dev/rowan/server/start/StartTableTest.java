@@ -166,7 +166,7 @@ class StartTableTest {
       for (Map.Entry<String, Setup> finding : findings().entrySet()) {
         List<String> cells = new ArrayList<>();
         for (Mode mode : Mode.values()) {
-          cells.add(answer(finding.getValue(), mode));
+          cells.add(outcome(finding.getValue(), mode));
         }
         table.append(row(finding.getKey(), cells));
       }
@@ -200,7 +200,7 @@ class StartTableTest {
     return "file://" + parent.resolve("archive");
   }
 
-  private String answer(Setup setup, Mode mode) throws Exception {
+  private String outcome(Setup setup, Mode mode) throws Exception {
     Path parent = Files.createTempDirectory(root, "start");
     var site = new Site(Files.createDirectory(parent.resolve("data")), mode);
     setup.write(site);
@@ -236,7 +236,7 @@ class StartTableTest {
 
   private static String served(List<String> arguments, Map<String, String> env) throws Exception {
     try (Running running = Running.start(arguments, env)) {
-      return running.which();
+      return running.servedDataSet();
     } catch (StartException | UsageException e) {
       assertThat(e.getCause() instanceof RuntimeException).as(e.getMessage()).isFalse();
       return "-";

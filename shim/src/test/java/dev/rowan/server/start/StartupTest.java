@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Rowan has locked the store.
  */
 class StartupTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private interface Change {
     void make() throws Exception;
@@ -35,7 +35,7 @@ class StartupTest {
 
   /** Runs the startup of {@code rowan kine}, and returns the store's revision. */
   private long start(Change beforeFirstLock) throws Exception {
-    List<String> arguments = Fixtures.asKine(folder.resolve("state.db"));
+    List<String> arguments = Fixtures.asKine(directory.resolve("state.db"));
     ServerConfig config =
         ((Invocation.Serve) CommandLine.parse(arguments, Map.of(), false)).config();
     Host host = SmallStore.host();
@@ -58,12 +58,13 @@ class StartupTest {
 
   @Test
   void storeThatAppearsAfterPlanningIsServedInsteadOfAnEmptyStore() throws Exception {
-    assertThat(start(() -> Fixtures.store(folder.resolve("state.db.rowan"), "late"))).isEqualTo(3);
+    assertThat(start(() -> Fixtures.store(directory.resolve("state.db.rowan"), "late")))
+        .isEqualTo(3);
   }
 
   @Test
   void startupIsRefusedIfKineWritesAfterPlanning() throws Exception {
-    Path file = folder.resolve("state.db");
+    Path file = directory.resolve("state.db");
     Fixtures.store(file, "store");
 
     assertThatThrownBy(() -> start(() -> Fixtures.kine(file, 1)))

@@ -24,7 +24,7 @@ class AlarmTest {
   private static final AlarmMember CORRUPT =
       AlarmMember.newBuilder().setAlarm(AlarmType.CORRUPT).build();
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private static Command.Alarm alarm(AlarmAction action, AlarmMember alarm) {
     return new Command.Alarm(
@@ -37,13 +37,13 @@ class AlarmTest {
 
   @Test
   void alarmsAndDowngradesSurviveARestart() throws LogException {
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       store.run(alarm(AlarmAction.ACTIVATE, NO_SPACE));
       store.run(alarm(AlarmAction.ACTIVATE, CORRUPT));
       store.run(alarm(AlarmAction.DEACTIVATE, CORRUPT));
       store.run(new Command.Downgrade(DowngradeAction.ENABLE, "3.6.0"));
     }
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       assertThat(store.state.alarms().committed().all()).containsExactly(NO_SPACE);
       assertThat(store.state.downgrade().committedTarget()).isEqualTo("3.6.0");
       assertThatThrownBy(() -> store.put("a", "1")).isEqualTo(EtcdError.NO_SPACE.exception());
@@ -51,7 +51,7 @@ class AlarmTest {
       store.run(new Command.Downgrade(DowngradeAction.CANCEL, null));
       store.put("a", "1");
     }
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       assertThat(store.state.alarms().committed().isEmpty()).isTrue();
       assertThat(store.state.downgrade().committedTarget()).isNull();
     }
@@ -59,18 +59,18 @@ class AlarmTest {
 
   @Test
   void uncommittedAlarmChangesAreInvisibleAndCanBeRolledBack() {
-    AlarmStore book = new AlarmStore();
-    book.activate(NO_SPACE);
-    book.commit();
-    book.activate(CORRUPT);
-    book.deactivate(NO_SPACE);
+    AlarmStore alarmStore = new AlarmStore();
+    alarmStore.activate(NO_SPACE);
+    alarmStore.commit();
+    alarmStore.activate(CORRUPT);
+    alarmStore.deactivate(NO_SPACE);
 
-    assertThat(book.committed().all()).containsExactly(NO_SPACE);
-    assertThat(book.current().all()).containsExactly(CORRUPT);
-    book.rollback();
-    assertThat(book.current().all()).containsExactly(NO_SPACE);
-    assertThat(book.activate(NO_SPACE)).isFalse();
-    assertThat(book.deactivate(CORRUPT)).isFalse();
+    assertThat(alarmStore.committed().all()).containsExactly(NO_SPACE);
+    assertThat(alarmStore.current().all()).containsExactly(CORRUPT);
+    alarmStore.rollback();
+    assertThat(alarmStore.current().all()).containsExactly(NO_SPACE);
+    assertThat(alarmStore.activate(NO_SPACE)).isFalse();
+    assertThat(alarmStore.deactivate(CORRUPT)).isFalse();
   }
 
   @Test

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which branch of a transaction runs (KV-50 to KV-52). */
 class ComparesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallStore store;
 
   /**
@@ -29,7 +29,7 @@ class ComparesTest {
    */
   @BeforeEach
   void open() throws LogException {
-    store = new SmallStore(folder);
+    store = new SmallStore(directory);
     store.put("a", "1");
     store.put("a", "2");
     store.put("b", "9");

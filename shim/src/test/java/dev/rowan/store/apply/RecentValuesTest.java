@@ -36,7 +36,7 @@ class RecentValuesTest {
     Map<Long, KeyValue> written = new HashMap<>();
     for (long id = 1; id <= 2_000; id++) {
       written.put(id, put(id, random.nextInt(1_000)));
-      nanos.addAndGet(random.nextInt(100) == 0 ? 2 * RecentValues.KEPT.toNanos() : 1);
+      nanos.addAndGet(random.nextInt(100) == 0 ? 2 * RecentValues.RETENTION.toNanos() : 1);
 
       assertThat(recent.get(id)).isEqualTo(written.get(id));
       for (long older = Math.max(1, id - 50); older < id; older++) {
@@ -84,7 +84,7 @@ class RecentValuesTest {
     for (long id = 1; id <= 10; id++) {
       KeyValue last = put(id, 4_000);
       assertThat(recent.get(id)).isEqualTo(last);
-      nanos.addAndGet(RecentValues.KEPT.toNanos() + 1);
+      nanos.addAndGet(RecentValues.RETENTION.toNanos() + 1);
     }
 
     assertThat(recent.bytes()).isLessThan(5_000);

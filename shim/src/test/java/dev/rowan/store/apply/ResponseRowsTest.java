@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ResponseRowsTest {
   private static final int ROWS = 2 * ResponseRows.LOCAL_PIECE_ROWS + 1;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final AtomicInteger pieces = new AtomicInteger();
   private final long[] ids = LongStream.rangeClosed(2, ROWS + 1).map(r -> RowId.of(r, 0)).toArray();
   private RevisionLog log;
@@ -30,7 +30,7 @@ class ResponseRowsTest {
 
   @BeforeEach
   void fill() throws Exception {
-    log = Endpoint.parse("", folder).open(true);
+    log = Endpoint.parse("", directory).open(true);
     values = new ValueCache(log, MemoryBudget.ofHeap(), Clock.SYSTEM);
     for (long id : ids) {
       values.add(new Change(id, row(id), 0));

@@ -31,7 +31,7 @@ class SelectionFuzzTest extends FuzzContract {
    * The alphabet of the keys. It is small so that keys collide, and it includes the smallest and
    * the largest byte.
    */
-  private static final byte[] LETTERS = {0, 'a', 'b', (byte) 0x80, (byte) 0xff};
+  private static final byte[] ALPHABET = {0, 'a', 'b', (byte) 0x80, (byte) 0xff};
 
   /** All changes keyed by row id, and the keys that are visible after each revision. */
   private record History(
@@ -50,7 +50,7 @@ class SelectionFuzzTest extends FuzzContract {
   private static ByteString key(Choices choices) {
     byte[] key = new byte[choices.below(4)];
     for (int i = 0; i < key.length; i++) {
-      key[i] = LETTERS[choices.below(LETTERS.length)];
+      key[i] = ALPHABET[choices.below(ALPHABET.length)];
     }
     return ByteString.copyFrom(key);
   }
@@ -124,7 +124,7 @@ class SelectionFuzzTest extends FuzzContract {
     for (int i = 0; i < values.length; i++) {
       values[i] = history.rows.get(selection.ids()[i]);
     }
-    return selection.answer(values).build();
+    return selection.buildResponse(values).build();
   }
 
   private static RangeResponse model(RangeRequest request, History history) {
@@ -151,7 +151,7 @@ class SelectionFuzzTest extends FuzzContract {
       response.setMore(true);
       found = found.subList(0, (int) limit);
     }
-    found.forEach(kv -> response.addKvs(shown(kv, request)));
+    found.forEach(kv -> response.addKvs(asInResponse(kv, request)));
     return response.build();
   }
 
@@ -196,7 +196,7 @@ class SelectionFuzzTest extends FuzzContract {
    * Returns the key-value pair as it appears in the response. A keys-only request omits the value.
    * It also omits the lease, unless the request sorts by value.
    */
-  private static KeyValue shown(KeyValue kv, RangeRequest request) {
+  private static KeyValue asInResponse(KeyValue kv, RangeRequest request) {
     if (!request.getKeysOnly()) {
       return kv;
     }

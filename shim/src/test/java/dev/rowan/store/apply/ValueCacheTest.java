@@ -7,7 +7,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.mvccpb.KeyValue;
-import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,16 +29,16 @@ class ValueCacheTest {
 
   private static final int UPDATES = 2_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private RevisionLog log;
   private ValueCache values;
   private long revision = 1;
 
   @BeforeEach
   void open() throws Exception {
-    log = Endpoint.parse("", folder).open(true);
+    log = Endpoint.parse("", directory).open(true);
     RevisionLog remote =
-        ChangedLog.of((method, arguments) ->
+        InterceptedLog.of((method, arguments) ->
             method.getName().equals("local") ? false : method.invoke(log, arguments));
     values = new ValueCache(remote, CACHE_BYTES);
   }
@@ -143,7 +143,7 @@ class ValueCacheTest {
 
   @Test
   void rowsOfLocalFileAreCachedOnHeapOnlyAfterBeingRead() throws Exception {
-    try (SmallStore store = new SmallStore(folder.resolve("store"))) {
+    try (SmallStore store = new SmallStore(directory.resolve("store"))) {
       ValueCache cache = store.state.values();
       store.put("read", "1");
       store.put("unread", "2");

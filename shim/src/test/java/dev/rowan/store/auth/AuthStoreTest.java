@@ -34,15 +34,15 @@ import org.junit.jupiter.api.Test;
 class AuthStoreTest {
   private static final ByteString HASH = ByteString.copyFromUtf8("hash");
 
-  private final AuthStore book = book();
+  private final AuthStore authStore = authStore();
   private final Map<List<Object>, MetaRow> rows = new LinkedHashMap<>();
   private final AuthAdmin admin =
       new AuthAdmin(
-          book,
+          authStore,
           (bucket, id, blob) -> rows.put(List.of(bucket, id), new MetaRow(bucket, id, blob)),
           7);
 
-  private static AuthStore book() {
+  private static AuthStore authStore() {
     return new AuthStore(new SimpleTokens(Duration.ofMinutes(5), System::nanoTime, true));
   }
 
@@ -88,12 +88,13 @@ class AuthStoreTest {
   }
 
   private String login(String user) {
-    return ((AuthCommand.LoggedIn) run(new AuthCommand.Login(user, HASH, SimpleTokens.letters())))
+    return ((AuthCommand.LoggedIn)
+            run(new AuthCommand.Login(user, HASH, SimpleTokens.randomPrefix())))
         .token();
   }
 
   private static Caller named(String name, long authRevision) {
-    return new Caller.Named(name, authRevision, Caller.Proof.CERTIFICATE);
+    return new Caller.AuthenticatedUser(name, authRevision, Caller.Proof.CERTIFICATE);
   }
 
   @Test
@@ -107,7 +108,7 @@ class AuthStoreTest {
   }
 
   private Caller alice() {
-    return named("alice", book.working().revision());
+    return named("alice", authStore.working().revision());
   }
 
   private static KeyRange key(String key) {
@@ -125,48 +126,48 @@ class AuthStoreTest {
     grant("part", Permission.Type.READ, "b", "");
     grantRole("alice", "part");
     run(new AuthCommand.Enable(AuthEnableRequest.getDefaultInstance()));
-    book.commit();
+    authStore.commit();
   }
 
   @Test
   void onlyEffectiveChangesIncrementAuthRevision() {
-    assertThat(book.current().revision()).isEqualTo(8);
+    assertThat(authStore.current().revision()).isEqualTo(8);
 
     grantRole("alice", "part");
 
-    assertThat(book.working().revision()).as("A-1 a repeated grant is none").isEqualTo(8);
+    assertThat(authStore.working().revision()).as("A-1 a repeated grant is none").isEqualTo(8);
   }
 
   @Test
   void changeBecomesVisibleOnCommit() {
     run(new AuthCommand.RoleDelete(AuthRoleDeleteRequest.newBuilder().setRole("part").build()));
 
-    assertThat(book.current().roleNames()).containsExactly("part");
-    assertThat(book.working().roleNames()).isEmpty();
-    book.commit();
-    assertThat(book.current().roleNames()).isEmpty();
-    assertThatThrownBy(() -> book.current().requireWrite(alice(), key("a")))
+    assertThat(authStore.current().roleNames()).containsExactly("part");
+    assertThat(authStore.working().roleNames()).isEmpty();
+    authStore.commit();
+    assertThat(authStore.current().roleNames()).isEmpty();
+    assertThatThrownBy(() -> authStore.current().requireWrite(alice(), key("a")))
         .isSameAs(EtcdError.PERMISSION_DENIED.exception());
   }
 
   @Test
   void rollbackDiscardsUncommittedChanges() {
-    book.current().requireWrite(alice(), key("a"));
+    authStore.current().requireWrite(alice(), key("a"));
     String token = login("alice");
     run(new AuthCommand.UserDelete(AuthUserDeleteRequest.newBuilder().setName("alice").build()));
     run(new AuthCommand.Disable(AuthDisableRequest.getDefaultInstance()));
 
-    book.rollback();
+    authStore.rollback();
 
-    assertThat(book.working()).isSameAs(book.current());
-    assertThat(book.current().enabled()).isTrue();
-    book.current().requireWrite(alice(), key("a"));
-    assertThat(book.tokens().use(SimpleTokens.digest(token))).isNull();
+    assertThat(authStore.working()).isSameAs(authStore.current());
+    assertThat(authStore.current().enabled()).isTrue();
+    authStore.current().requireWrite(alice(), key("a"));
+    assertThat(authStore.tokens().use(SimpleTokens.digest(token))).isNull();
   }
 
   @Test
   void readAndWritePermissionsAreCheckedSeparately() {
-    AuthState state = book.current();
+    AuthState state = authStore.current();
 
     state.requireWrite(alice(), key("c"));
     state.requireRead(alice(), key("b"));
@@ -184,7 +185,7 @@ class AuthStoreTest {
 
   @Test
   void requireRootReportsWhyCallerIsRejected() {
-    AuthState state = book.current();
+    AuthState state = authStore.current();
 
     state.requireRoot(named("root", 1));
     assertThatThrownBy(() -> state.requireRoot(Caller.NOBODY))
@@ -197,7 +198,7 @@ class AuthStoreTest {
 
   @Test
   void requireUserRejectsAnonymousAndUnknownUsers() {
-    AuthState state = book.current();
+    AuthState state = authStore.current();
 
     state.requireUser(alice());
     state.requireUser(Caller.INTERNAL);
@@ -209,35 +210,37 @@ class AuthStoreTest {
 
   @Test
   void signedTokenIsRejectedAfterAuthRevisionChanges() {
-    Caller.Named root = new Caller.Named("root", 8, Caller.Proof.SIGNED);
-    book.requireProof(root);
+    Caller.AuthenticatedUser root = new Caller.AuthenticatedUser("root", 8, Caller.Proof.SIGNED);
+    authStore.requireValidToken(root);
 
     changePassword("root");
 
-    book.current().requireRevision(root);
-    assertThatThrownBy(() -> book.requireProof(root))
+    authStore.current().requireRevision(root);
+    assertThatThrownBy(() -> authStore.requireValidToken(root))
         .as("A-10")
         .isSameAs(EtcdError.AUTH_OLD_REVISION.exception());
-    book.commit();
-    assertThatThrownBy(() -> book.current().requireRevision(root))
+    authStore.commit();
+    assertThatThrownBy(() -> authStore.current().requireRevision(root))
         .isSameAs(EtcdError.AUTH_OLD_REVISION.exception());
-    book.requireProof(new Caller.Named("root", 9, Caller.Proof.SIGNED));
-    book.requireProof(named("root", 8));
+    authStore.requireValidToken(new Caller.AuthenticatedUser("root", 9, Caller.Proof.SIGNED));
+    authStore.requireValidToken(named("root", 8));
   }
 
   @Test
   void simpleTokenRevokedEarlierInSameBatchIsRejected() {
     Caller root =
-        new Caller.Named("root", 8, new Caller.Proof.Token(SimpleTokens.digest(login("root"))));
+        new Caller.AuthenticatedUser(
+            "root", 8, new Caller.Proof.Token(SimpleTokens.digest(login("root"))));
     Caller alice =
-        new Caller.Named("alice", 8, new Caller.Proof.Token(SimpleTokens.digest(login("alice"))));
+        new Caller.AuthenticatedUser(
+            "alice", 8, new Caller.Proof.Token(SimpleTokens.digest(login("alice"))));
 
     changePassword("root");
 
-    assertThatThrownBy(() -> book.requireProof(root))
+    assertThatThrownBy(() -> authStore.requireValidToken(root))
         .as("A-3")
         .isSameAs(EtcdError.INVALID_AUTH_TOKEN.exception());
-    book.requireProof(alice);
+    authStore.requireValidToken(alice);
   }
 
   @Test
@@ -262,8 +265,8 @@ class AuthStoreTest {
 
     changePassword("alice");
 
-    assertThat(book.tokens().use(token)).isNull();
-    assertThat(book.tokens().use(roots)).isEqualTo("root");
+    assertThat(authStore.tokens().use(token)).isNull();
+    assertThat(authStore.tokens().use(roots)).isEqualTo("root");
     assertThat(rows)
         .containsEntry(List.of("authTokens", token), new MetaRow("authTokens", token, null))
         .containsEntry(
@@ -277,9 +280,9 @@ class AuthStoreTest {
 
     AuthCommand.LoggedIn outcome = (AuthCommand.LoggedIn) run(login);
 
-    assertThat(outcome.again()).isTrue();
+    assertThat(outcome.passwordChanged()).isTrue();
     assertThat(outcome.token()).isEmpty();
-    assertThat(book.tokens().all()).isEmpty();
+    assertThat(authStore.tokens().all()).isEmpty();
   }
 
   @Test
@@ -289,14 +292,14 @@ class AuthStoreTest {
 
     run(new AuthCommand.Disable(AuthDisableRequest.getDefaultInstance()));
 
-    assertThat(book.tokens().all()).isEmpty();
-    assertThat(book.working().revision()).isEqualTo(9);
+    assertThat(authStore.tokens().all()).isEmpty();
+    assertThat(authStore.working().revision()).isEqualTo(9);
   }
 
   @Test
   void anotherInstanceRebuildsSameStateFromMetaRows() {
     String token = login("alice");
-    AuthStore other = book();
+    AuthStore other = authStore();
 
     rows.values().forEach(other::apply);
     other.commit();
@@ -311,7 +314,7 @@ class AuthStoreTest {
 
   @Test
   void anotherInstanceAppliesUserAndRoleDeletions() {
-    AuthStore other = book();
+    AuthStore other = authStore();
     rows.values().forEach(other::apply);
     other.commit();
     rows.clear();
@@ -325,7 +328,7 @@ class AuthStoreTest {
 
     assertThat(other.current().userNames()).containsExactly("root");
     assertThat(other.current().roleNames()).isEmpty();
-    assertThat(other.current().revision()).isEqualTo(book.working().revision());
+    assertThat(other.current().revision()).isEqualTo(authStore.working().revision());
     assertThat(other.tokens().use(SimpleTokens.digest(token))).isNull();
   }
 
@@ -335,7 +338,7 @@ class AuthStoreTest {
     addUser("\ud83d\ude00");
     addUser("Z");
 
-    assertThat(book.working().userNames())
+    assertThat(authStore.working().userNames())
         .containsExactly("Z", "alice", "root", "\uffee", "\ud83d\ude00");
   }
 }

@@ -25,7 +25,9 @@ class SimpleTokensTest {
 
   @Test
   void tokenConsistsOfSixteenLettersDotAndLogPosition() {
-    assertThat(SimpleTokens.letters()).matches("[a-zA-Z]{16}").isNotEqualTo(SimpleTokens.letters());
+    assertThat(SimpleTokens.randomPrefix())
+        .matches("[a-zA-Z]{16}")
+        .isNotEqualTo(SimpleTokens.randomPrefix());
     assertThat(SimpleTokens.position("abcdefghijklmnop.7")).isEqualTo(7);
     assertThat(SimpleTokens.position(".0")).isZero();
     for (String other : new String[] {"", "a", "a.", "a.b", "a.1.2", "a.-1", "a.+1", "a. 1"}) {
@@ -45,7 +47,7 @@ class SimpleTokensTest {
     pass(10);
 
     assertThat(tokens.use(TOKEN)).isNull();
-    assertThat(tokens.ended()).containsExactly(TOKEN);
+    assertThat(tokens.expired()).containsExactly(TOKEN);
   }
 
   @Test
@@ -82,7 +84,7 @@ class SimpleTokensTest {
     shared.add(TOKEN, "alice");
 
     pass(14.9);
-    assertThat(shared.ended()).isEmpty();
+    assertThat(shared.expired()).isEmpty();
     assertThat(shared.use(TOKEN)).isEqualTo("alice");
     pass(9.9);
     assertThat(shared.use(TOKEN)).isEqualTo("alice");
@@ -116,13 +118,13 @@ class SimpleTokensTest {
     pass(9.9);
 
     assertThat(other.use(TOKEN)).isEqualTo("alice");
-    assertThat(shared.ended()).as("where it was issued").isEmpty();
+    assertThat(shared.expired()).as("where it was issued").isEmpty();
     assertThat(other.claimRenewal(TOKEN)).isTrue();
     shared.add(TOKEN, "alice");
     pass(4.9);
     assertThat(shared.use(TOKEN)).isEqualTo("alice");
     pass(9.9);
-    assertThat(other.ended()).as("where it was renewed").isEmpty();
+    assertThat(other.expired()).as("where it was renewed").isEmpty();
   }
 
   @Test

@@ -21,14 +21,14 @@ final class BacklogTest {
 
     backlog.committed(32, MILLISECOND);
 
-    assertThat(backlog.wanted()).isEqualTo(31 + 28);
+    assertThat(backlog.targetQueueSize()).isEqualTo(31 + 28);
   }
 
   @Test
   void batchIsNotDelayedIfNothingWasQueuedDuringAppend() {
     backlog.committed(1, MILLISECOND);
 
-    assertThat(backlog.wanted()).isZero();
+    assertThat(backlog.targetQueueSize()).isZero();
   }
 
   @Test
@@ -37,7 +37,7 @@ final class BacklogTest {
 
     backlog.committed(1, MILLISECOND);
 
-    assertThat(backlog.wanted()).isZero();
+    assertThat(backlog.targetQueueSize()).isZero();
   }
 
   @Test
@@ -50,7 +50,7 @@ final class BacklogTest {
     backlog.awaitMore();
     backlog.committed(19, MILLISECOND);
 
-    assertThat(backlog.wanted()).isEqualTo(17 + 17);
+    assertThat(backlog.targetQueueSize()).isEqualTo(17 + 17);
   }
 
   @Test
@@ -61,11 +61,11 @@ final class BacklogTest {
     backlog.awaitMore();
     backlog.committed(32, MILLISECOND);
 
-    assertThat(backlog.wanted()).isZero();
+    assertThat(backlog.targetQueueSize()).isZero();
     for (int batch = 1; batch < 32; batch++) {
       backlog.committed(32, MILLISECOND);
     }
-    assertThat(backlog.wanted()).isEqualTo(28);
+    assertThat(backlog.targetQueueSize()).isEqualTo(28);
   }
 
   private void queue(int commands) {
@@ -75,7 +75,7 @@ final class BacklogTest {
                   new QueuedCommand<>(
                       new Command.BeginTerm(1),
                       Caller.INTERNAL,
-                      new Unheard<>(),
+                      new NoOpObserver<>(),
                       0,
                       CallTrace.NONE,
                       new QueuedCommand.Sender.Follower())))
@@ -83,7 +83,7 @@ final class BacklogTest {
     }
   }
 
-  private record Unheard<R>() implements StreamObserver<R> {
+  private record NoOpObserver<R>() implements StreamObserver<R> {
     @Override
     public void onNext(R response) {}
 

@@ -15,24 +15,24 @@ import org.junit.jupiter.api.Test;
  * (L-3, L-8).
  */
 final class LeaseExpiryTest {
-  private final List<Command<?>> carriedOut = new ArrayList<>();
-  private boolean leads = true;
+  private final List<Command<?>> submitted = new ArrayList<>();
+  private boolean isLeader = true;
   private long term = 1;
 
   /** A leadership state that the test controls. */
-  private final class Standing implements Leadership {
+  private final class FakeLeadership implements Leadership {
     @Override
-    public Place place() {
+    public LeaderStatus progress() {
       throw new AssertionError("of no concern");
     }
 
     @Override
-    public boolean leads() {
-      return leads;
+    public boolean isLeader() {
+      return isLeader;
     }
 
     @Override
-    public Seen seen() {
+    public Counters eventCounts() {
       throw new AssertionError("of no concern");
     }
 
@@ -42,40 +42,40 @@ final class LeaseExpiryTest {
     }
   }
 
-  private Command.ExpireLeases looked(LeaseExpiry expiry) {
-    carriedOut.clear();
+  private Command.ExpireLeases checkOnce(LeaseExpiry expiry) {
+    submitted.clear();
     expiry.expire(true);
-    assertThat(carriedOut).hasSize(1);
-    return (Command.ExpireLeases) carriedOut.getFirst();
+    assertThat(submitted).hasSize(1);
+    return (Command.ExpireLeases) submitted.getFirst();
   }
 
   @Test
   void quorumLeaderRenewsAllLeasesOncePerTerm() {
-    LeaseExpiry expiry = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
+    LeaseExpiry expiry = new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add);
 
-    assertThat(looked(expiry).newLeader()).isTrue();
-    assertThat(looked(expiry).newLeader()).isFalse();
+    assertThat(checkOnce(expiry).newLeader()).isTrue();
+    assertThat(checkOnce(expiry).newLeader()).isFalse();
     term = 3;
-    assertThat(looked(expiry).newLeader()).isTrue();
-    assertThat(looked(expiry).newLeader()).isFalse();
+    assertThat(checkOnce(expiry).newLeader()).isTrue();
+    assertThat(checkOnce(expiry).newLeader()).isFalse();
   }
 
   @Test
   void quorumFollowerRevokesNoLeases() {
-    leads = false;
+    isLeader = false;
 
-    new LeaseExpiry(new Standing(), () -> term, carriedOut::add).expire(true);
+    new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add).expire(true);
 
-    assertThat(carriedOut).isEmpty();
+    assertThat(submitted).isEmpty();
   }
 
   @Test
   void nonLeaderOnSharedDatabaseRevokesLeasesLaterThanLeader() {
-    LeaseExpiry expiry = new LeaseExpiry(new Standing(), null, carriedOut::add);
+    LeaseExpiry expiry = new LeaseExpiry(new FakeLeadership(), null, submitted::add);
 
-    Command.ExpireLeases leaders = looked(expiry);
-    leads = false;
-    Command.ExpireLeases others = looked(expiry);
+    Command.ExpireLeases leaders = checkOnce(expiry);
+    isLeader = false;
+    Command.ExpireLeases others = checkOnce(expiry);
 
     assertThat(leaders.overdue()).isZero();
     assertThat(others.overdue()).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
@@ -85,12 +85,12 @@ final class LeaseExpiryTest {
 
   @Test
   void onlyNewLeaderSubmitsExpiryCommandIfNoLeasesExist() {
-    LeaseExpiry elected = new LeaseExpiry(new Standing(), () -> term, carriedOut::add);
+    LeaseExpiry elected = new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add);
 
-    new LeaseExpiry(new Standing(), null, carriedOut::add).expire(false);
+    new LeaseExpiry(new FakeLeadership(), null, submitted::add).expire(false);
     elected.expire(false);
     elected.expire(false);
 
-    assertThat(carriedOut).containsExactly(new Command.ExpireLeases(500, Duration.ZERO, true));
+    assertThat(submitted).containsExactly(new Command.ExpireLeases(500, Duration.ZERO, true));
   }
 }

@@ -23,7 +23,7 @@ final class LeaseGraceTest {
     return Objects.requireNonNull(leases.find(7));
   }
 
-  private void passMoreThanItsTime() {
+  private void advancePastTtl() {
     nanos += 2 * LeaseGrace.STALLED.toNanos();
   }
 
@@ -31,29 +31,29 @@ final class LeaseGraceTest {
   void leasesAreExtendedWhenOperationHangsAndThenFails() {
     Lease lease = lease();
     grace.workBegins();
-    passMoreThanItsTime();
+    advancePastTtl();
     grace.failed();
 
     grace.extendLeases();
 
-    assertThat(leases.ended(lease)).isFalse();
+    assertThat(leases.expired(lease)).isFalse();
     assertThat(grace.inOutage()).isTrue();
     grace.committed();
     assertThat(grace.inOutage()).isFalse();
-    assertThat(leases.ended(lease)).isFalse();
+    assertThat(leases.expired(lease)).isFalse();
   }
 
   @Test
   void leasesAreExtendedAfterDatabaseReadHangs() {
     Lease lease = lease();
     grace.workBegins();
-    passMoreThanItsTime();
+    advancePastTtl();
     grace.workEnds();
 
     grace.workBegins();
     grace.extendLeases();
 
-    assertThat(leases.ended(lease)).isFalse();
+    assertThat(leases.expired(lease)).isFalse();
     assertThat(grace.inOutage()).isTrue();
   }
 
@@ -61,18 +61,18 @@ final class LeaseGraceTest {
   void leasesAreExtendedUntilUnresponsiveLogResponds() {
     Lease lease = lease();
     grace.headRequested();
-    passMoreThanItsTime();
+    advancePastTtl();
     grace.workBegins();
     grace.extendLeases();
-    assertThat(leases.ended(lease)).isFalse();
+    assertThat(leases.expired(lease)).isFalse();
     assertThat(grace.inOutage()).as("no append need show that it is over").isFalse();
 
     grace.headReceived();
 
-    passMoreThanItsTime();
+    advancePastTtl();
     grace.workBegins();
     grace.extendLeases();
-    assertThat(leases.ended(lease)).isTrue();
+    assertThat(leases.expired(lease)).isTrue();
   }
 
   @Test
@@ -80,12 +80,12 @@ final class LeaseGraceTest {
     Lease lease = lease();
     grace.workBegins();
     grace.workEnds();
-    passMoreThanItsTime();
+    advancePastTtl();
 
     grace.workBegins();
     grace.extendLeases();
 
-    assertThat(leases.ended(lease)).isTrue();
+    assertThat(leases.expired(lease)).isTrue();
     assertThat(grace.inOutage()).isFalse();
   }
 
@@ -97,7 +97,7 @@ final class LeaseGraceTest {
   void outageIsDiscardedWhenInstanceStopsAppending() {
     Lease lease = lease();
     grace.workBegins();
-    passMoreThanItsTime();
+    advancePastTtl();
     grace.workEnds();
 
     grace.notAppending();
@@ -105,6 +105,6 @@ final class LeaseGraceTest {
     assertThat(grace.inOutage()).isFalse();
     grace.workBegins();
     grace.extendLeases();
-    assertThat(leases.ended(lease)).isTrue();
+    assertThat(leases.expired(lease)).isTrue();
   }
 }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PruningRepairTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final AtomicInteger serverChanges = new AtomicInteger();
   private final AtomicBoolean losesPruning = new AtomicBoolean(true);
 
@@ -30,10 +30,10 @@ class PruningRepairTest {
    * a, put b, delete b, put c.
    */
   private SmallStore storeWithLostPruning() throws LogException {
-    RevisionLog file = Endpoint.parse("", folder).open(true);
+    RevisionLog file = Endpoint.parse("", directory).open(true);
     var store =
         new SmallStore(
-            ChangedLog.of((method, arguments) ->
+            InterceptedLog.of((method, arguments) ->
                 method.getName().equals("prune") && losesPruning.get()
                     ? null
                     : method.invoke(file, arguments)));
@@ -81,7 +81,7 @@ class PruningRepairTest {
   @Test
   void unprunedRowEndsAtRevisionThatSupersededIt() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
-      var rows = new ForgottenRows(store.view(), _ -> true);
+      var rows = new UnindexedRows(store.view(), _ -> true);
 
       var _ = store.log.load(rows);
 

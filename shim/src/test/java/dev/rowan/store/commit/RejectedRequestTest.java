@@ -50,12 +50,12 @@ final class RejectedRequestTest {
 
   private static final Duration CALL_MAX = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final CountDownLatch gathered = new CountDownLatch(1);
 
   @Test
   void onlyTheRequestThatTheDatabaseRejectsFails() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(rejecting(log))) {
       CompletableFuture<PutResponse> first = put(sequencer, "first");
       await().until(() -> sequencer.queued() == 0);
@@ -80,7 +80,7 @@ final class RejectedRequestTest {
 
   @Test
   void onlyWritesInBatchFailWhenDiskIsFull() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(rejecting(log))) {
       CompletableFuture<PutResponse> first = put(sequencer, "first");
       await().until(() -> sequencer.queued() == 0);
@@ -98,7 +98,7 @@ final class RejectedRequestTest {
   /** With a shared log, a lease renewal is a write. */
   @Test
   void fullDatabaseRejectsLeaseRenewalsButNotReads() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(fullAfterOneAppend(log))) {
       LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(100).build();
       CompletableFuture<?> granted = sequencer.submit(new Command.LeaseGrant(grant));
@@ -118,7 +118,7 @@ final class RejectedRequestTest {
   /** An unexpected exception while reading the log causes the applier to fail. */
   @Test
   void onlyTheRequestThatCannotBeEvaluatedFails() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true)) {
       try (Sequencer before = sequencer(log)) {
         assertThat(put(before, "unreadable")).succeedsWithin(CALL_MAX);
       }
@@ -141,7 +141,7 @@ final class RejectedRequestTest {
   }
 
   private static RevisionLog failingToRead(RevisionLog log) {
-    return ChangedLog.of((method, arguments) -> {
+    return InterceptedLog.of((method, arguments) -> {
       if (method.getName().equals("rows")) {
         throw new IllegalStateException("expected by the test");
       }
@@ -220,7 +220,7 @@ final class RejectedRequestTest {
    * batch.
    */
   private RevisionLog gated(RevisionLog log, boolean shared, Check check) {
-    ChangedLog.Handler gate =
+    InterceptedLog.Handler gate =
         (method, arguments) -> {
           if (method.getName().equals("append")) {
             gathered.await();
@@ -228,6 +228,6 @@ final class RejectedRequestTest {
           }
           return method.invoke(log, arguments);
         };
-    return shared ? ChangedLog.shared(gate) : ChangedLog.of(gate);
+    return shared ? InterceptedLog.shared(gate) : InterceptedLog.of(gate);
   }
 }

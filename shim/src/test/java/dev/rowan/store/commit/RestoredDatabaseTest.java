@@ -20,16 +20,16 @@ import org.junit.jupiter.api.io.TempDir;
 final class RestoredDatabaseTest {
   private static final Duration END_MAX = Duration.ofSeconds(30);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** The row to be pruned was still the latest row of its key when the backup was taken. */
   @Test
   void storeStopsInsteadOfPruningRestoredDatabase() throws Exception {
-    Endpoint.Sqlite served = (Endpoint.Sqlite) Endpoint.parse("", folder);
-    try (SmallStore store = new SmallStore(folder)) {
+    Endpoint.Sqlite served = (Endpoint.Sqlite) Endpoint.parse("", directory);
+    try (SmallStore store = new SmallStore(directory)) {
       store.put("a", "1");
     }
-    Path copy = Files.copy(served.file(), folder.resolve("backup.db"));
+    Path copy = Files.copy(served.file(), directory.resolve("backup.db"));
     CompletableFuture<Throwable> end = new CompletableFuture<>();
     try (RevisionLog log = served.open(true);
         RevisionLog backup = new Endpoint.Sqlite(copy).open(true)) {
@@ -47,7 +47,7 @@ final class RestoredDatabaseTest {
   }
 
   private static RevisionLog shared(AtomicReference<RevisionLog> database) {
-    return ChangedLog.shared((method, arguments) -> {
+    return InterceptedLog.shared((method, arguments) -> {
       return switch (method.getName()) {
         case "close" -> null;
         default -> method.invoke(database.get(), arguments);

@@ -38,9 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
  * reported.
  */
 final class SequencerOutageTest {
-  private static final Duration TTL_AND_MORE = Duration.ofMillis(1500);
+  private static final Duration LONGER_THAN_TTL = Duration.ofMillis(1500);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final AtomicInteger failures = new AtomicInteger();
 
   /** The exceptions that the next appends throw instead of appending. */
@@ -48,33 +48,33 @@ final class SequencerOutageTest {
 
   @Test
   void successfulWriteDoesNotClearReadOutage() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(log)) {
-      sequencer.reads().failed(unavailable());
+      sequencer.readOutageLog().failed(unavailable());
 
       put(sequencer);
 
-      assertThat(sequencer.reads().over()).as("it lasted until now").isTrue();
+      assertThat(sequencer.readOutageLog().succeeded()).as("it lasted until now").isTrue();
     }
   }
 
   @Test
   void failedWritesDoNotStartReadOutage() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(log)) {
       failures.set(3);
 
       put(sequencer);
 
       assertThat(failures).hasNegativeValue();
-      assertThat(sequencer.reads().over()).as("there was one").isFalse();
+      assertThat(sequencer.readOutageLog().succeeded()).as("there was one").isFalse();
     }
   }
 
   /** The lease can't be renewed during the outage, so its holder must not be penalized (L-8). */
   @Test
   void leaseDoesNotExpireDuringWriteOutage() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(log, Duration.ofMillis(100))) {
       LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
       long lease = sequencer.submit(new Command.LeaseGrant(request)).get().getID();
@@ -84,7 +84,7 @@ final class SequencerOutageTest {
       await()
           .until(() -> {
             sequencer.rejectLate(System.nanoTime());
-            return waiting.isDone() && System.nanoTime() - began > TTL_AND_MORE.toNanos();
+            return waiting.isDone() && System.nanoTime() - began > LONGER_THAN_TTL.toNanos();
           });
 
       int left = failures.get();
@@ -106,7 +106,7 @@ final class SequencerOutageTest {
    */
   @Test
   void leaseExpiresAfterOutageEvenIfNoClientWrites() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(log, Duration.ofMillis(100))) {
       LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(7).setTTL(1).build();
       sequencer.submit(new Command.LeaseGrant(request)).get();
@@ -130,7 +130,7 @@ final class SequencerOutageTest {
    */
   @Test
   void writesContinueAfterCommitWithUnknownOutcome() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(log)) {
       thrown.add(new LogException.UnknownOutcome("expected by the test", new IOException()));
       thrown.add(new LogException.Conflict("expected by the test"));
@@ -147,7 +147,7 @@ final class SequencerOutageTest {
 
   @Test
   void readsAndRenewalsSucceedWhileDiskIsFull() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true);
+    try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(log)) {
       LeaseGrantRequest granted = LeaseGrantRequest.newBuilder().setID(7).setTTL(100).build();
       sequencer.submit(new Command.LeaseGrant(granted)).get();
@@ -200,7 +200,7 @@ final class SequencerOutageTest {
 
   /** Wraps the log so that its appends fail as configured by the test. */
   private RevisionLog failing(RevisionLog log) {
-    return ChangedLog.of((method, arguments) -> {
+    return InterceptedLog.of((method, arguments) -> {
       if (method.getName().equals("append")) {
         LogException next = thrown.poll();
         if (next != null) {

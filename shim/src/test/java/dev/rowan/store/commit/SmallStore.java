@@ -43,11 +43,11 @@ public final class SmallStore implements AutoCloseable {
   public final RevisionLog log;
   public final StoreState state;
   public final Sequencer sequencer;
-  private final boolean keeps;
+  private final boolean hasHistory;
   private BiConsumer<KeyIndexView, List<Change>> listener = (view, changes) -> {};
 
-  public SmallStore(Path folder) throws LogException {
-    this(Endpoint.parse("", folder).open(true));
+  public SmallStore(Path directory) throws LogException {
+    this(Endpoint.parse("", directory).open(true));
   }
 
   /** Creates a store on the given log, and closes the log when the store is closed. */
@@ -56,8 +56,8 @@ public final class SmallStore implements AutoCloseable {
   }
 
   /** Returns a store whose history retains the pruned rows of all keys. */
-  public static SmallStore keeping(Path folder) throws LogException {
-    return keeping(folder, List.of());
+  public static SmallStore withHistory(Path directory) throws LogException {
+    return withHistory(directory, List.of());
   }
 
   /**
@@ -65,8 +65,9 @@ public final class SmallStore implements AutoCloseable {
    *
    * @param excluded the key prefixes that the test excludes from the history
    */
-  public static SmallStore keeping(Path folder, List<ByteString> excluded) throws LogException {
-    RevisionLog log = Endpoint.parse("", folder).open(true);
+  public static SmallStore withHistory(Path directory, List<ByteString> excluded)
+      throws LogException {
+    RevisionLog log = Endpoint.parse("", directory).open(true);
     return new SmallStore(log, log.keepHistory(excluded), Assertions::fail);
   }
 
@@ -82,7 +83,7 @@ public final class SmallStore implements AutoCloseable {
   private SmallStore(RevisionLog log, @Nullable History history, Consumer<Throwable> fatal)
       throws LogException {
     this.log = log;
-    this.keeps = history != null;
+    this.hasHistory = history != null;
     state =
         StoreState.load(
             log,
@@ -99,9 +100,9 @@ public final class SmallStore implements AutoCloseable {
             Identity.of(state.head().clusterId(), 1, 2),
             CALL_MAX,
             Host.of(MemoryBudget.ofHeap(), fatal));
-    state.publishTo((view, changes) -> listener.accept(view, changes));
+    state.setListener((view, changes) -> listener.accept(view, changes));
     if (history != null) {
-      sequencer.keepIn(history, _ -> true);
+      sequencer.retainInHistory(history, _ -> true);
     }
     sequencer.start();
   }
@@ -211,7 +212,7 @@ public final class SmallStore implements AutoCloseable {
 
   /** Returns the garbage left by the last compaction, up to roughly {@code rowsMax} rows. */
   public Garbage garbage(int rowsMax) {
-    return view().garbage(view().compactRevision(), null, rowsMax, keeps ? key -> true : null);
+    return view().garbage(view().compactRevision(), null, rowsMax, hasHistory ? key -> true : null);
   }
 
   @Override

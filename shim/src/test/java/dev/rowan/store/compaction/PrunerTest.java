@@ -7,7 +7,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PrunerTest {
-  @TempDir Path folder;
-  private final Pace pace = new Pace(Duration.ZERO, () -> false, System::nanoTime);
+  @TempDir Path directory;
+  private final PruningPace pace = new PruningPace(Duration.ZERO, () -> false, System::nanoTime);
 
   private Pruner pruner(SmallStore store, ScheduledThreadPoolExecutor timer, int rowsMax) {
     return pruner(store, timer, rowsMax, null);
@@ -64,7 +64,7 @@ class PrunerTest {
    */
   @Test
   void pruningLeavesOnlyReadableRows() throws Exception {
-    try (SmallStore store = new SmallStore(folder);
+    try (SmallStore store = new SmallStore(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       for (int i = 0; i < 40; i++) {
         store.put("k" + i % 7, "" + i);
@@ -88,10 +88,10 @@ class PrunerTest {
 
   @Test
   void rowsArePrunedEvenIfPrefetchFails() throws Exception {
-    RevisionLog file = Endpoint.parse("", folder).open(true);
+    RevisionLog file = Endpoint.parse("", directory).open(true);
     List<Long> readAhead = new CopyOnWriteArrayList<>();
     RevisionLog log =
-        ChangedLog.of((method, arguments) -> {
+        InterceptedLog.of((method, arguments) -> {
           if (method.getName().equals("readAhead")) {
             LongStream.of((long[]) arguments[0]).forEach(readAhead::add);
             throw new LogException.Unavailable("reading", new IOException("by this test"));
@@ -115,7 +115,7 @@ class PrunerTest {
   /** The rows are so large that a transaction can't move all the rows that a step requests. */
   @Test
   void largeRowsAreMovedIntoHistoryInSeveralSteps() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       String large = "x".repeat(3 << 19);
       for (int i = 0; i < 14; i++) {
@@ -140,7 +140,7 @@ class PrunerTest {
    */
   @Test
   void clientArrivingDuringFirstStepDoesNotStartSecondRun() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
       store.put("a", "2");
@@ -169,7 +169,7 @@ class PrunerTest {
 
   @Test
   void pruningStartsOnlyOnceIfScheduledTwice() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
       store.put("a", "2");
@@ -191,7 +191,7 @@ class PrunerTest {
 
   @Test
   void delayedPruningStartsImmediatelyWhenClientWaits() throws Exception {
-    try (SmallStore store = new SmallStore(folder);
+    try (SmallStore store = new SmallStore(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
       store.put("a", "1");
@@ -211,7 +211,7 @@ class PrunerTest {
 
   @Test
   void failureToReplyToOneClientDoesNotBlockOthers() throws Exception {
-    try (SmallStore store = new SmallStore(folder);
+    try (SmallStore store = new SmallStore(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
       store.compact(2);
@@ -251,7 +251,7 @@ class PrunerTest {
 
   @Test
   void holdPreventsPruningOfCompactedRowsUntilReleased() throws Exception {
-    try (SmallStore store = new SmallStore(folder);
+    try (SmallStore store = new SmallStore(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       Pruner pruner = pruner(store, timer, 100);
       store.put("a", "1");

@@ -9,7 +9,7 @@ class StepSizeTest {
   private final StepSize size = new StepSize(1_000);
 
   private int rowsAfter(int removed, int millis) {
-    size.took(removed, Duration.ofMillis(millis));
+    size.recordStep(removed, Duration.ofMillis(millis));
     return size.rows();
   }
 
@@ -42,7 +42,7 @@ class StepSizeTest {
   void stepWithoutRowsDoesNotChangeStepSize() {
     assertThat(rowsAfter(50, 20)).isEqualTo(100);
 
-    size.took(0, Duration.ZERO);
+    size.recordStep(0, Duration.ZERO);
 
     assertThat(size.rows()).isEqualTo(100);
     assertThat(rowsAfter(100, 20)).isEqualTo(200);

@@ -6,7 +6,7 @@ import dev.rowan.dialects.Batch;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.CommitLog;
 import dev.rowan.dialects.Head;
-import dev.rowan.dialects.failover.Span;
+import dev.rowan.dialects.failover.BatchRange;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,7 +22,7 @@ class ReplayBufferTest {
   private Head add(int valueBytes, Duration time) {
     Head before = batches.head();
     Batch batch = batches.next(batches.put("key", "x".repeat(valueBytes)));
-    buffer.add(Span.of(before, batch), time.toNanos(), 0);
+    buffer.add(BatchRange.of(before, batch), time.toNanos(), 0);
     return before;
   }
 

@@ -38,7 +38,7 @@ class DeletedNamespaceTest {
       ",\"ownerReferences\":[{\"apiVersion\":\"example.com/v1\",\"kind\":\"Widget\",\"name\":\"a\","
           + "\"uid\":\"old\",\"controller\":true}]";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallStore store;
   private HistoryStore history;
 
@@ -46,8 +46,9 @@ class DeletedNamespaceTest {
   private long before;
 
   @BeforeEach
-  void loseTheNamespace() throws Exception {
-    store = SmallStore.keeping(folder, List.of(ByteString.copyFromUtf8("/registry/leases/")));
+  void createAndDeleteNamespace() throws Exception {
+    store =
+        SmallStore.withHistory(directory, List.of(ByteString.copyFromUtf8("/registry/leases/")));
     history =
         new HistoryStore(
             store.log,

@@ -10,7 +10,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.MemoryBudget;
@@ -33,14 +33,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class HistoryExpiryTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /**
    * Fills the history with values of one key that were written a minute ago, starting at revision
    * 2.
    */
   private void fill(int values) throws LogException {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true)) {
       History history = log.keepHistory(List.of());
       Batches batches = new Batches(log.head());
       LogRow[] rows =
@@ -62,7 +62,7 @@ class HistoryExpiryTest {
    * timestamp {@code newest}.
    */
   private void fillHours(int hours, Instant newest) throws LogException {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true)) {
       History history = log.keepHistory(List.of());
       Batches batches = new Batches(log.head());
       List<LogRow> rows = new ArrayList<>();
@@ -110,7 +110,7 @@ class HistoryExpiryTest {
   @Test
   void rowsAreDeletedAfterRetentionPeriod() throws Exception {
     fill(600);
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       assertThat(history(store).state().bytes()).isPositive();
       HistoryConfig config = config(Duration.ofMillis(1), Long.MAX_VALUE);
@@ -127,7 +127,7 @@ class HistoryExpiryTest {
   @Test
   void oldestRowsAreDeletedWhileHistoryExceedsQuota() throws Exception {
     fill(3_000);
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       long quota = history(store).state().bytes() / 2;
       HistoryConfig config = config(Duration.ofDays(1), quota);
@@ -157,7 +157,7 @@ class HistoryExpiryTest {
   @Test
   void historyOverQuotaShrinksWithoutPauses() throws Exception {
     fill(3_000);
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor reader = new ScheduledThreadPoolExecutor(1);
         ScheduledThreadPoolExecutor pauses = new ScheduledThreadPoolExecutor(1)) {
       pauses.shutdown();
@@ -172,9 +172,9 @@ class HistoryExpiryTest {
   @Test
   void oldestRowsAreDeletedWhenWritesRunOutOfSpace() throws Exception {
     fill(3_000);
-    RevisionLog log = Endpoint.parse("", folder).open(true);
+    RevisionLog log = Endpoint.parse("", directory).open(true);
     RevisionLog full =
-        ChangedLog.of((method, arguments) -> {
+        InterceptedLog.of((method, arguments) -> {
           if (method.getName().equals("append")) {
             throw new LogException.Full("expected by the test", new IOException());
           }
@@ -197,7 +197,7 @@ class HistoryExpiryTest {
   @Test
   void quotaIsEnforcedWhileRowsAreAlsoExpiringByAge() throws Exception {
     fillHours(600, Instant.now());
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       long quota = history(store).state().bytes() / 4;
       HistoryExpiry expiry =
@@ -213,7 +213,7 @@ class HistoryExpiryTest {
   @Test
   void rowsExpireAfterOneDayWhenHistoryIsDisabled() throws Exception {
     fillHours(30, Instant.now());
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       expiry(store, null, timer, timer, steadyClock()).check();
 
@@ -226,7 +226,7 @@ class HistoryExpiryTest {
   @Test
   void nothingExpiresUntilClockIsTrusted() throws Exception {
     fillHours(30, Instant.now());
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       History.State before = history(store).state();
       SteadyClock clock = new SteadyClock(System::currentTimeMillis, System::nanoTime);
@@ -242,7 +242,7 @@ class HistoryExpiryTest {
   @Test
   void timestampsInTheFutureAreCleared() throws Exception {
     fillHours(2, Instant.now().plus(Duration.ofDays(3_650)));
-    try (SmallStore store = SmallStore.keeping(folder);
+    try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       HistoryConfig config = config(Duration.ofDays(1), Long.MAX_VALUE);
 

@@ -21,10 +21,10 @@ class HistoryImageTest {
   private static final HistoryExclusions KEPT =
       new HistoryExclusions(List.of(ByteString.copyFromUtf8("/events/")));
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /** Opens an image of revision 3, and then overwrites, compacts and prunes its rows. */
-  private static HistoryImage begin(SmallStore store) throws Exception {
+  private static HistoryImage openImageAndPrune(SmallStore store) throws Exception {
     store.put("/events/a", "1");
     store.put("/pods/a", "1");
     HistoryImage image = HistoryImage.of(store.log, Moment.newBuilder().setRevision(3).build());
@@ -54,15 +54,15 @@ class HistoryImageTest {
 
   @Test
   void imageOmitsPrunedKeysExcludedFromHistory() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
-      assertThat(rows(begin(store))).containsExactly("/pods/a=1");
+    try (SmallStore store = SmallStore.withHistory(directory, KEPT.excluded())) {
+      assertThat(rows(openImageAndPrune(store))).containsExactly("/pods/a=1");
     }
   }
 
   @Test
   void scanFailsIfRevisionExpiresAfterImageIsOpened() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder, KEPT.excluded())) {
-      HistoryImage image = begin(store);
+    try (SmallStore store = SmallStore.withHistory(directory, KEPT.excluded())) {
+      HistoryImage image = openImageAndPrune(store);
       var _ = store.expire(5, 10);
 
       assertThatThrownBy(() -> rows(image)).hasMessageContaining("expired while it was being read");

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 class HistoryManifestsTest {
   private static final String KEY = "/registry/configmaps/shop/a";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallStore store;
-  private HistoryStore past;
+  private HistoryStore historyStore;
 
   @BeforeEach
   void open() throws Exception {
-    store = SmallStore.keeping(folder);
-    past =
+    store = SmallStore.withHistory(directory);
+    historyStore =
         new HistoryStore(
             store.log,
             store.state.index(),
@@ -87,7 +87,7 @@ class HistoryManifestsTest {
     store.put(KEY, configMap("last"));
     store.delete(KEY);
 
-    assertThat(documents(past.manifests(deleted())))
+    assertThat(documents(historyStore.manifests(deleted())))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: last"));
   }
@@ -98,7 +98,7 @@ class HistoryManifestsTest {
         KEY, "apiVersion: v1\ndata:\n  a: c3Vy\nkind: Secret\nmetadata:\n  name: a\n  uid: u\n");
     store.delete(KEY);
 
-    assertThat(documents(past.manifests(deleted())))
+    assertThat(documents(historyStore.manifests(deleted())))
         .singleElement()
         .asString()
         .endsWith("data:\n  a: (hidden)\nkind: Secret\nmetadata:\n  name: a\n");
@@ -114,7 +114,7 @@ class HistoryManifestsTest {
     store.delete(KEY);
     Semaphore memory = new Semaphore(1 << 17);
     int allKib = memory.availablePermits();
-    HistoryManifests manifests = new HistoryManifests(past, deleted(), _ -> true, memory);
+    HistoryManifests manifests = new HistoryManifests(historyStore, deleted(), _ -> true, memory);
     String document = read(manifests).getFirst();
     int objectsKib = allKib - memory.availablePermits();
 
@@ -134,7 +134,7 @@ class HistoryManifestsTest {
 
   @Test
   void cborObjectIsOmittedAndReportedInComment() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder.resolve("cbor")).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory.resolve("cbor")).open(true)) {
       Batches batches = new Batches(log.head());
       log.append(
           batches.next(batches.put(ByteString.copyFromUtf8(KEY), ByteString.fromHex("d9d9f7a0"))));
@@ -154,7 +154,7 @@ class HistoryManifestsTest {
     store.delete(KEY);
     store.put(KEY, configMap("first"));
 
-    assertThat(documents(past.manifests(deleted()))).isEmpty();
+    assertThat(documents(historyStore.manifests(deleted()))).isEmpty();
   }
 
   @Test
@@ -166,10 +166,11 @@ class HistoryManifestsTest {
     store.delete(KEY);
     HistoryManifestsRequest.Builder request = deleted().toBuilder();
 
-    assertThat(documents(past.manifests(request.setAt(revision(deletion)).build())))
+    assertThat(documents(historyStore.manifests(request.setAt(revision(deletion)).build())))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: first"));
-    assertThat(documents(past.manifests(request.setAt(revision(deletion - 1)).build()))).isEmpty();
+    assertThat(documents(historyStore.manifests(request.setAt(revision(deletion - 1)).build())))
+        .isEmpty();
   }
 
   private static Moment revision(long revision) {
@@ -195,10 +196,10 @@ class HistoryManifestsTest {
             .build();
 
     store.put(deployment, object("Deployment", named("web", "d2"), ""));
-    assertThat(documents(past.manifests(deleted))).isEmpty();
+    assertThat(documents(historyStore.manifests(deleted))).isEmpty();
 
     store.put(replicaSet, object("ReplicaSet", named("web-1", "r2"), ""));
-    assertThat(documents(past.manifests(deleted))).isEmpty();
+    assertThat(documents(historyStore.manifests(deleted))).isEmpty();
   }
 
   private static String named(String name, String uid) {
@@ -222,10 +223,10 @@ class HistoryManifestsTest {
     store.put(KEY, object("ConfigMap", owned, "v"));
     store.delete(KEY);
 
-    assertThat(read(past.manifests(deleted(), _ -> true)))
+    assertThat(read(historyStore.manifests(deleted(), _ -> true)))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("uid: u2"));
-    assertThat(read(past.manifests(deleted(), _ -> false)))
+    assertThat(read(historyStore.manifests(deleted(), _ -> false)))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).doesNotContain("ownerReferences"));
   }
@@ -239,7 +240,7 @@ class HistoryManifestsTest {
     HistoryManifestsRequest now =
         HistoryManifestsRequest.newBuilder().setKey(ByteString.copyFromUtf8(pod)).build();
 
-    assertThat(documents(past.manifests(now)))
+    assertThat(documents(historyStore.manifests(now)))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("uid: r1"));
   }
@@ -260,7 +261,7 @@ class HistoryManifestsTest {
             .setRangeEnd(KeyRange.endOf(ByteString.copyFromUtf8(pods)))
             .build();
 
-    assertThat(read(new HistoryManifests(past, all, _ -> true, new Semaphore(8))))
+    assertThat(read(new HistoryManifests(historyStore, all, _ -> true, new Semaphore(8))))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("kind: ReplicaSet"));
   }
@@ -271,7 +272,7 @@ class HistoryManifestsTest {
     store.put(KEY, object("Pod", pod, "kept"));
     store.delete(KEY);
 
-    assertThat(documents(past.manifests(deleted())))
+    assertThat(documents(historyStore.manifests(deleted())))
         .singleElement()
         .satisfies(yaml -> assertThat(yaml).contains("k: kept"));
   }
@@ -281,12 +282,12 @@ class HistoryManifestsTest {
     store.put(KEY, configMap("x".repeat(2 << 10)));
     store.delete(KEY);
     Semaphore memory = new Semaphore(7);
-    HistoryManifests first = new HistoryManifests(past, deleted(), _ -> true, memory);
+    HistoryManifests first = new HistoryManifests(historyStore, deleted(), _ -> true, memory);
     assertThat(read(first)).hasSize(1);
 
-    assertThatThrownBy(() -> read(new HistoryManifests(past, deleted(), _ -> true, memory)))
+    assertThatThrownBy(() -> read(new HistoryManifests(historyStore, deleted(), _ -> true, memory)))
         .hasMessageContaining("not enough memory for more manifests");
     first.close();
-    assertThat(read(new HistoryManifests(past, deleted(), _ -> true, memory))).hasSize(1);
+    assertThat(read(new HistoryManifests(historyStore, deleted(), _ -> true, memory))).hasSize(1);
   }
 }

@@ -91,7 +91,7 @@ final class HistoryModel {
    */
   static void prune(SmallStore store, HistoryExclusions kept) {
     long compacted = store.view().compactRevision();
-    Garbage garbage = store.view().garbage(compacted, null, Integer.MAX_VALUE, kept::keeps);
+    Garbage garbage = store.view().garbage(compacted, null, Integer.MAX_VALUE, kept::retains);
     var _ = store.prune(garbage, 0, garbage.ids().length, compacted);
   }
 

@@ -37,7 +37,7 @@ class HistoryStoreTest {
 
   private static final long CACHE_BYTES = 1 << 20;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   static HistoryStore past(SmallStore store, HistoryConfig config) {
     return new HistoryStore(
@@ -67,7 +67,7 @@ class HistoryStoreTest {
 
   @Test
   void historyRetainsAllVersionsOfDeletedAndRecreatedKey() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder)) {
+    try (SmallStore store = SmallStore.withHistory(directory)) {
       HistoryModel model = new HistoryModel(store);
       model.put("a", "1");
       model.delete("a");
@@ -94,7 +94,7 @@ class HistoryStoreTest {
   void readsStayCorrectWhileRowsMoveIntoHistory() throws Exception {
     long seed = Seed.get();
     Random random = new Random(seed);
-    try (SmallStore store = SmallStore.keeping(folder)) {
+    try (SmallStore store = SmallStore.withHistory(directory)) {
       HistoryModel model = new HistoryModel(store);
       for (int i = 0; i < 600; i++) {
         change(model, random);
@@ -149,7 +149,7 @@ class HistoryStoreTest {
 
   @Test
   void readBeforeStartOfHistoryFailsAndReportsOldestRevision() throws Exception {
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       store.put("a", "1");
       store.put("a", "2");
       store.put("a", "3");
@@ -177,7 +177,7 @@ class HistoryStoreTest {
 
   @Test
   void excludedKeysAreOmittedAtCompactedRevisions() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder, WITHOUT_EVENTS.excluded())) {
+    try (SmallStore store = SmallStore.withHistory(directory, WITHOUT_EVENTS.excluded())) {
       store.put("/events/a", "1");
       store.put("/pods/a", "1");
       store.put("/pods/a", "2");
@@ -193,7 +193,7 @@ class HistoryStoreTest {
 
   @Test
   void changesToExcludedKeysAreOmittedOncePruned() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder, WITHOUT_EVENTS.excluded())) {
+    try (SmallStore store = SmallStore.withHistory(directory, WITHOUT_EVENTS.excluded())) {
       store.put("/events/a", "1");
       store.put("/events/a", "2");
       store.put("/pods/a", "1");
@@ -217,7 +217,7 @@ class HistoryStoreTest {
   /** Simulates another instance pruning rows that this instance's index still lists. */
   @Test
   void prunedChangesAreOmittedWhenHistoryIsDisabled() throws Exception {
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       store.put("a", "1");
       store.put("a", "2");
       store.put("a", "3");
@@ -242,7 +242,7 @@ class HistoryStoreTest {
   @Test
   void readOfExcludedKeyAtCompactedRevisionIsRejected() throws Exception {
     String tooLong = "k".repeat(History.KEY_BYTES_MAX + 1);
-    try (SmallStore store = SmallStore.keeping(folder, WITHOUT_EVENTS.excluded())) {
+    try (SmallStore store = SmallStore.withHistory(directory, WITHOUT_EVENTS.excluded())) {
       store.put("/events/a", "1");
       store.put(tooLong, "1");
       store.put("/events/a", "2");
@@ -261,7 +261,7 @@ class HistoryStoreTest {
 
   @Test
   void keyIsReadableAtItsModRevisionEvenAfterCompaction() throws Exception {
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       store.put("a", "1");
       store.put("b", "1");
       store.put("b", "2");
@@ -286,7 +286,7 @@ class HistoryStoreTest {
 
   @Test
   void continuationKeyOutsideRangeIsRejected() throws Exception {
-    try (SmallStore store = new SmallStore(folder)) {
+    try (SmallStore store = new SmallStore(directory)) {
       store.put("a", "1");
       store.put("b", "1");
       HistoryStore past = past(store, ALL);
@@ -304,7 +304,7 @@ class HistoryStoreTest {
 
   @Test
   void namespaceFilterSelectsOnlyKeysOfThatNamespace() throws Exception {
-    try (SmallStore store = SmallStore.keeping(folder)) {
+    try (SmallStore store = SmallStore.withHistory(directory)) {
       store.put("/registry/pods/shop/a", "1");
       store.put("/registry/pods/other/a", "1");
       store.put("/registry/secrets/shop/a", "1");

@@ -6,8 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.Batches;
 import dev.rowan.dialects.History;
+import dev.rowan.dialects.LogMaintenance;
 import dev.rowan.dialects.LogRow;
-import dev.rowan.dialects.LogUpkeep;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.HistoryChangesRequest;
@@ -29,9 +29,9 @@ import org.junit.jupiter.params.provider.CsvSource;
  * scan.
  */
 class SearchTest {
-  private static final int KEYS = 2 * History.SEARCHED_MAX + 500;
-  private static final KeysWanted SHOP =
-      KeysWanted.filtered(KeyRange.all(), KeyFilter.newBuilder().setNamespace("shop").build());
+  private static final int KEYS = 2 * History.SEARCH_ROWS_MAX + 500;
+  private static final RequestedKeys SHOP =
+      RequestedKeys.filtered(KeyRange.all(), KeyFilter.newBuilder().setNamespace("shop").build());
 
   /**
    * Every key is created, and most are then updated. Every second key in the namespace "shop" is
@@ -39,13 +39,13 @@ class SearchTest {
    */
   private static final List<LogRow> rows = new ArrayList<>();
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
   private static SmallStore store;
   private static HistoryRows pastRows;
 
   @BeforeAll
   static void moveReplacedRows() throws Exception {
-    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true)) {
       Batches batches = new Batches(log.head());
       for (int i = 0; i < 2 * KEYS; i++) {
         if (i < KEYS || i % KEYS % 6_000 != 0) {
@@ -54,10 +54,10 @@ class SearchTest {
       }
       log.append(batches.next(rows));
     }
-    store = SmallStore.keeping(folder);
+    store = SmallStore.withHistory(directory);
     store.compact(store.view().revision());
     while (store.garbage(1).ids().length > 0) {
-      store.prune(LogUpkeep.PRUNE_ROWS_MAX);
+      store.prune(LogMaintenance.PRUNE_ROWS_MAX);
     }
     pastRows = new HistoryRows(store.log, store.state.values());
   }
@@ -76,7 +76,7 @@ class SearchTest {
     store.close();
   }
 
-  private static List<Long> ofShop(List<LogRow> some) {
+  private static List<Long> shopRowIds(List<LogRow> some) {
     return some.stream()
         .filter(row -> row.key().toStringUtf8().contains("/shop/"))
         .map(LogRow::id)
@@ -96,7 +96,7 @@ class SearchTest {
       before = page.last() == null ? 0 : page.last().id();
     }
 
-    assertThat(found).isEqualTo(ofShop(rows).reversed()).hasSize(21);
+    assertThat(found).isEqualTo(shopRowIds(rows).reversed()).hasSize(21);
   }
 
   /** A search that runs out of time returns a continuation revision without a key. */
@@ -121,13 +121,13 @@ class SearchTest {
     long created = rows.get(KEYS - 1).revision();
     List<Long> found = new ArrayList<>();
 
-    for (KeysWanted left = SHOP; left != null; ) {
+    for (RequestedKeys left = SHOP; left != null; ) {
       HistoryPage page =
           reader.read(store.view(), created, left, rowsMax, Duration.ofSeconds(seconds));
       page.rows().forEach(row -> found.add(row.id()));
       left = page.last() == null ? null : left.startingAt(page.last().nextKey());
     }
 
-    assertThat(found).isEqualTo(ofShop(rows.subList(0, KEYS))).hasSize(14);
+    assertThat(found).isEqualTo(shopRowIds(rows.subList(0, KEYS))).hasSize(14);
   }
 }

@@ -1,14 +1,14 @@
 package dev.rowan.store.history;
 
-import static dev.rowan.base.kubernetes.Extremes.field;
-import static dev.rowan.base.kubernetes.Extremes.protobuf;
-import static dev.rowan.base.kubernetes.Extremes.utf8;
+import static dev.rowan.base.kubernetes.ExpensiveValues.field;
+import static dev.rowan.base.kubernetes.ExpensiveValues.protobuf;
+import static dev.rowan.base.kubernetes.ExpensiveValues.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import dev.rowan.base.kubernetes.ControlCharacters;
-import dev.rowan.base.kubernetes.Extremes;
+import dev.rowan.base.kubernetes.ExpensiveValues;
 import dev.rowan.base.kubernetes.KubernetesObject;
 import dev.rowan.base.kubernetes.Manifest;
 import dev.rowan.base.kubernetes.Manifests;
@@ -58,7 +58,7 @@ class ValueTextFuzzTest extends FuzzContract {
     ByteString time = field(8, ByteString.fromHex("08ffffffffffffffff7f"));
     ByteString metadata = field(1, field(1, utf8("a")).concat(time));
     samples.add(protobuf("v1", "Pod", metadata).toByteArray());
-    samples.add(Extremes.emptyContainers(3).toByteArray());
+    samples.add(ExpensiveValues.emptyContainers(3).toByteArray());
     samples.add(
         protobuf("apps/v1", "ControllerRevision", field(2, field(1, utf8("{\"a\":[1]}"))))
             .toByteArray());

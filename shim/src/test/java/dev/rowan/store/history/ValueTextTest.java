@@ -1,10 +1,10 @@
 package dev.rowan.store.history;
 
-import static dev.rowan.base.kubernetes.Extremes.field;
-import static dev.rowan.base.kubernetes.Extremes.joined;
-import static dev.rowan.base.kubernetes.Extremes.nested;
-import static dev.rowan.base.kubernetes.Extremes.protobuf;
-import static dev.rowan.base.kubernetes.Extremes.utf8;
+import static dev.rowan.base.kubernetes.ExpensiveValues.field;
+import static dev.rowan.base.kubernetes.ExpensiveValues.joined;
+import static dev.rowan.base.kubernetes.ExpensiveValues.nested;
+import static dev.rowan.base.kubernetes.ExpensiveValues.protobuf;
+import static dev.rowan.base.kubernetes.ExpensiveValues.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
@@ -33,7 +33,7 @@ class ValueTextTest {
 
   static HistoryRow row(String key, ByteString value, ValueForm form, boolean showSecrets) {
     HistoryRow.Builder row = HistoryRow.newBuilder().setKv(KeyValue.newBuilder().setKey(utf8(key)));
-    ValueText.put(value, new RowForms.Form(form, showSecrets), row);
+    ValueText.put(value, new RowFormatter.Form(form, showSecrets), row);
     return row.build();
   }
 

@@ -118,22 +118,22 @@ final class KeyIndexChecker {
   /** Checks the structure of a tree and the summaries in its nodes. */
   static void checkTree(Node root) {
     checkNode(root, null, null);
-    int least = root instanceof Inner ? 2 : 0;
+    int least = root instanceof InnerNode ? 2 : 0;
     assertThat(root.size).isGreaterThanOrEqualTo(least);
   }
 
   /** Checks a subtree, and returns its height. */
   private static int checkNode(Node node, byte @Nullable [] from, byte @Nullable [] to) {
     return switch (node) {
-      case Leaf leaf -> {
+      case LeafNode leaf -> {
         checkLeaf(leaf, from, to);
         yield 1;
       }
-      case Inner inner -> 1 + checkChildren(inner, from, to);
+      case InnerNode inner -> 1 + checkChildren(inner, from, to);
     };
   }
 
-  private static void checkLeaf(Leaf leaf, byte @Nullable [] from, byte @Nullable [] to) {
+  private static void checkLeaf(LeafNode leaf, byte @Nullable [] from, byte @Nullable [] to) {
     int live = 0;
     long garbageFrom = Long.MAX_VALUE;
     for (int i = 0; i < leaf.size; i++) {
@@ -153,7 +153,7 @@ final class KeyIndexChecker {
   }
 
   /** Checks an inner node and its children, and returns the children's height. */
-  private static int checkChildren(Inner inner, byte @Nullable [] from, byte @Nullable [] to) {
+  private static int checkChildren(InnerNode inner, byte @Nullable [] from, byte @Nullable [] to) {
     int height = 0;
     long garbageFrom = Long.MAX_VALUE;
     for (int i = 0; i < inner.size; i++) {

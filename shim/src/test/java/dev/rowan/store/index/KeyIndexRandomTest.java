@@ -94,7 +94,7 @@ class KeyIndexRandomTest {
     for (int batch = 0; batch < 20; batch++) {
       changeBatch(random, keys, 90);
     }
-    assertThat(index.view().root()).isInstanceOf(Inner.class);
+    assertThat(index.view().root()).isInstanceOf(InnerNode.class);
     revision++;
     int sub = 0;
     for (byte[] key : model.keys(new byte[0], null)) {
@@ -105,7 +105,7 @@ class KeyIndexRandomTest {
     }
     index.publish(revision, revision, revision);
 
-    assertThat(index.view().root()).isInstanceOf(Leaf.class);
+    assertThat(index.view().root()).isInstanceOf(LeafNode.class);
     assertThat(index.view().count(new byte[0], null)).isZero();
   }
 

@@ -113,7 +113,7 @@ class KeyIndexScaleTest {
   }
 
   private static int leaves(Node node) {
-    if (!(node instanceof Inner inner)) {
+    if (!(node instanceof InnerNode inner)) {
       return 1;
     }
     int leaves = 0;

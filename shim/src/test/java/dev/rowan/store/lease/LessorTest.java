@@ -15,7 +15,7 @@ final class LessorTest {
   private long now = -5;
   private final Lessor leases = new Lessor(() -> now);
 
-  private void pass(long seconds) {
+  private void advanceClock(long seconds) {
     now += TimeUnit.SECONDS.toNanos(seconds);
   }
 
@@ -28,20 +28,20 @@ final class LessorTest {
   @Test
   void leaseExpiresAfterItsTtl() {
     Lease lease = granted(10);
-    pass(9);
-    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
-    pass(1);
-    assertThat(leases.ended(lease)).isTrue();
-    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+    advanceClock(9);
+    assertThat(leases.expired(10, Duration.ZERO)).isEmpty();
+    advanceClock(1);
+    assertThat(leases.expired(lease)).isTrue();
+    assertThat(leases.expired(10, Duration.ZERO)).containsExactly(lease);
   }
 
   @Test
   void expiredLeaseIsReportedOnlyAfterTheGracePeriod() {
     Lease lease = granted(10);
-    pass(11);
-    assertThat(leases.ended(10, Duration.ofSeconds(2))).isEmpty();
-    pass(1);
-    assertThat(leases.ended(10, Duration.ofSeconds(2))).containsExactly(lease);
+    advanceClock(11);
+    assertThat(leases.expired(10, Duration.ofSeconds(2))).isEmpty();
+    advanceClock(1);
+    assertThat(leases.expired(10, Duration.ofSeconds(2))).containsExactly(lease);
   }
 
   /**
@@ -51,12 +51,12 @@ final class LessorTest {
   @Test
   void renewAllRestoresFullTtlButNeverShortensALease() {
     Lease lease = granted(10);
-    pass(4);
+    advanceClock(4);
     leases.extendAll(TimeUnit.SECONDS.toNanos(30));
     leases.renewAll();
     assertThat(leases.remainingSeconds(lease)).isEqualTo(36);
 
-    pass(33);
+    advanceClock(33);
     leases.renewAll();
     assertThat(leases.remainingSeconds(lease)).isEqualTo(10);
   }
@@ -65,27 +65,27 @@ final class LessorTest {
   @Test
   void pauseDoesNotCountTowardsLeaseTtl() {
     Lease lease = granted(10);
-    pass(4);
+    advanceClock(4);
     long before = leases.remainingSeconds(lease);
-    pass(60);
+    advanceClock(60);
     leases.extendAll(TimeUnit.SECONDS.toNanos(60));
 
     assertThat(leases.remainingSeconds(lease)).isEqualTo(before).isEqualTo(6);
-    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
-    pass(6);
-    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+    assertThat(leases.expired(10, Duration.ZERO)).isEmpty();
+    advanceClock(6);
+    assertThat(leases.expired(10, Duration.ZERO)).containsExactly(lease);
   }
 
   @Test
   void renewalPostponesExpiry() {
     Lease lease = granted(10);
-    pass(9);
+    advanceClock(9);
     leases.renew(lease);
-    pass(9);
-    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
+    advanceClock(9);
+    assertThat(leases.expired(10, Duration.ZERO)).isEmpty();
     assertThat(leases.remainingSeconds(lease)).isEqualTo(1);
-    pass(3);
-    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+    advanceClock(3);
+    assertThat(leases.expired(10, Duration.ZERO)).containsExactly(lease);
     assertThat(leases.remainingSeconds(lease)).isEqualTo(-2);
   }
 
@@ -94,10 +94,10 @@ final class LessorTest {
     leases.grant(1, 30, 0);
     leases.grant(2, 10, 0);
     leases.grant(3, 10, 15);
-    pass(60);
+    advanceClock(60);
 
     assertThat(leases.byRemainingTime()).extracting(Lease::id).containsExactly(2L, 3L, 1L);
-    assertThat(leases.ended(2, Duration.ZERO)).extracting(Lease::id).containsExactly(2L, 3L);
+    assertThat(leases.expired(2, Duration.ZERO)).extracting(Lease::id).containsExactly(2L, 3L);
   }
 
   @Test
@@ -132,14 +132,14 @@ final class LessorTest {
   @Test
   void leaseExpiresAgainAfterItsRemovalIsRolledBack() {
     Lease lease = granted(10);
-    pass(10);
-    leases.ended(10, Duration.ZERO).forEach(leases::remove);
+    advanceClock(10);
+    leases.expired(10, Duration.ZERO).forEach(leases::remove);
     assertThat(leases.size()).isZero();
 
     leases.rollback();
 
-    pass(1);
-    assertThat(leases.ended(10, Duration.ZERO)).containsExactly(lease);
+    advanceClock(1);
+    assertThat(leases.expired(10, Duration.ZERO)).containsExactly(lease);
   }
 
   @Test
@@ -147,9 +147,9 @@ final class LessorTest {
     var _ = granted(10);
     leases.clear();
     leases.rollback();
-    pass(20);
+    advanceClock(20);
 
     assertThat(leases.size()).isZero();
-    assertThat(leases.ended(10, Duration.ZERO)).isEmpty();
+    assertThat(leases.expired(10, Duration.ZERO)).isEmpty();
   }
 }

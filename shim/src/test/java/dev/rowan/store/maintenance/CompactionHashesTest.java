@@ -21,15 +21,15 @@ import org.junit.jupiter.api.io.TempDir;
  * run.
  */
 class CompactionHashesTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
-  private final AtomicInteger told = new AtomicInteger();
+  private final AtomicInteger notifications = new AtomicInteger();
   private SmallStore store;
   private CompactionHashes hashes;
 
   @BeforeEach
   void open() throws LogException {
-    store = new SmallStore(folder);
+    store = new SmallStore(directory);
     StoreSize size = new StoreSize(store.log, null, Clock.SYSTEM);
     hashes =
         new CompactionHashes(
@@ -37,7 +37,7 @@ class CompactionHashesTest {
             store.view().compactRevision(),
             size,
             new LongTasks(tasks::add),
-            told::incrementAndGet);
+            notifications::incrementAndGet);
     store.listen((view, changes) -> {
       size.committed(changes);
       hashes.committed(view);
@@ -72,7 +72,7 @@ class CompactionHashesTest {
     runTasks();
 
     assertThat(hashes.hashedTo()).isEqualTo(3);
-    assertThat(told).hasValue(2);
+    assertThat(notifications).hasValue(2);
     assertThat(hashes.at(2).orElseThrow().compactRevision()).isEqualTo(-1);
     assertThat(hashes.at(3).orElseThrow().compactRevision()).isEqualTo(2);
   }
@@ -123,7 +123,7 @@ class CompactionHashesTest {
     putAndCompact();
 
     assertThat(hashes.hashedTo()).isEqualTo(store.view().compactRevision());
-    assertThat(told).hasValue(1);
+    assertThat(notifications).hasValue(1);
     assertThat(tasks).isEmpty();
   }
 

@@ -27,23 +27,23 @@ import org.junit.jupiter.api.io.TempDir;
  * worker thread's tasks itself.
  */
 class DefragmenterTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Queue<Runnable> thread = new ArrayDeque<>();
   private SmallStore store;
   private StoreSize size;
   private Defragmenter defragmenter;
   private int runs;
-  private Runnable meanwhile = () -> {};
+  private Runnable duringRun = () -> {};
 
   @BeforeEach
   void open() throws LogException {
-    store = new SmallStore(folder);
+    store = new SmallStore(directory);
     size = new StoreSize(store.log, null, Clock.SYSTEM);
     defragmenter =
         new Defragmenter(
             () -> {
               runs++;
-              meanwhile.run();
+              duringRun.run();
               while (store.log.defragment()) {
                 // Keep going until no steps remain.
               }
@@ -59,7 +59,7 @@ class DefragmenterTest {
     store.close();
   }
 
-  private TestCall<DefragmentResponse> ask() {
+  private TestCall<DefragmentResponse> requestDefragment() {
     TestCall<DefragmentResponse> call = new TestCall<>();
     defragmenter.defragment(call);
     return call;
@@ -71,8 +71,8 @@ class DefragmenterTest {
 
   @Test
   void queuedRequestsShareOneRun() {
-    TestCall<DefragmentResponse> first = ask();
-    TestCall<DefragmentResponse> second = ask();
+    TestCall<DefragmentResponse> first = requestDefragment();
+    TestCall<DefragmentResponse> second = requestDefragment();
 
     runThread();
 
@@ -89,17 +89,17 @@ class DefragmenterTest {
   @Test
   void requestsArrivingDuringARunShareTheNextRun() {
     List<TestCall<DefragmentResponse>> later = new ArrayList<>();
-    meanwhile =
+    duringRun =
         () -> {
           if (runs == 1) {
             for (int i = 0; i < 3; i++) {
-              later.add(ask());
+              later.add(requestDefragment());
             }
           } else {
             assertThat(later.getFirst().answer).isNotDone();
           }
         };
-    ask();
+    requestDefragment();
 
     runThread();
 
@@ -111,15 +111,15 @@ class DefragmenterTest {
 
   @Test
   void runIsSkippedWhenAllRequestsAreCancelled() {
-    TestCall<DefragmentResponse> first = ask();
-    TestCall<DefragmentResponse> second = ask();
+    TestCall<DefragmentResponse> first = requestDefragment();
+    TestCall<DefragmentResponse> second = requestDefragment();
     first.cancel();
     second.cancel();
 
     runThread();
 
     assertThat(runs).isZero();
-    TestCall<DefragmentResponse> next = ask();
+    TestCall<DefragmentResponse> next = requestDefragment();
     runThread();
     assertThat(runs).isEqualTo(1);
     assertThat(next.answer).isDone();

@@ -23,13 +23,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Suite.Seeds
 class KvHasherTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallStore store;
   private KvHasher hasher;
 
   @BeforeEach
   void open() throws LogException {
-    store = new SmallStore(folder);
+    store = new SmallStore(directory);
     hasher = new KvHasher(store.log);
   }
 

@@ -26,13 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 class QuotaTest {
   private static final int ROOM = 1_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallStore store;
   private StoreSize size;
 
   @BeforeEach
   void open() throws LogException {
-    store = new SmallStore(folder);
+    store = new SmallStore(directory);
     size = new StoreSize(store.log, null, Clock.SYSTEM);
     store.listen((view, changes) -> size.committed(changes));
   }
@@ -70,10 +70,10 @@ class QuotaTest {
   @Test
   void transactionIsChargedForItsLargerBranch() {
     RequestOp cheap = SmallStore.op(put(300));
-    RequestOp dear = SmallStore.op(put(600));
+    RequestOp expensive = SmallStore.op(put(600));
     RequestOp deletion =
         RequestOp.newBuilder().setRequestDeleteRange(SmallStore.deletion("k")).build();
-    TxnRequest nested = TxnRequest.newBuilder().addSuccess(dear).addFailure(cheap).build();
+    TxnRequest nested = TxnRequest.newBuilder().addSuccess(expensive).addFailure(cheap).build();
 
     assertThat(WriteCost.of(TxnRequest.newBuilder().addSuccess(deletion).build())).isZero();
     assertThat(WriteCost.of(nested)).isEqualTo(600);

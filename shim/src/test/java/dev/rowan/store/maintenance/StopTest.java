@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.RevisionLog;
 import dev.rowan.dialects.endpoint.Endpoint;
-import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -17,14 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that shutdown doesn't wait for the database (CFG-4). */
 class StopTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   @Timeout(30)
   void shutdownDoesNotWaitForHungDatabaseCall() throws Exception {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch end = new CountDownLatch(1);
-    try (RevisionLog log = Endpoint.parse("", folder).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory).open(true)) {
       SmallStore store = new SmallStore(defragmentingUntil(end, begun, log));
       CompletableFuture<Boolean> answer = store.sequencer.runBetweenBatches(store.log::defragment);
       begun.await();
@@ -46,7 +46,7 @@ class StopTest {
    */
   private static RevisionLog defragmentingUntil(
       CountDownLatch end, CountDownLatch begun, RevisionLog log) throws LogException {
-    return ChangedLog.of((method, arguments) -> {
+    return InterceptedLog.of((method, arguments) -> {
       if (method.getName().equals("defragment")) {
         begun.countDown();
         awaitAll(end);

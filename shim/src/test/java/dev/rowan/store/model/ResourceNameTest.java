@@ -37,7 +37,7 @@ class ResourceNameTest {
     assertThat(counted("/registry/pods/b/1", known)).isEqualTo("/registry/pods/");
     assertThat(counted("/registry/secrets/a/1", known)).isEqualTo("/registry/secrets/");
     assertThat(counted("/registry/pods/a/2", known)).isEqualTo("/registry/pods/a/");
-    for (int i = 0; i < ResourceName.WHOLE_MAX; i++) {
+    for (int i = 0; i < ResourceName.EXTRA_RESOURCES_MAX; i++) {
       counted(i + "/a", known);
     }
     assertThat(counted("other/a", known)).isEmpty();
@@ -49,7 +49,7 @@ class ResourceNameTest {
    * one prefix may be more specific than a whole resource.
    */
   private static String counted(String key, Set<ByteString> known) {
-    ByteString counted = ResourceName.counted(ByteString.copyFromUtf8(key), known, 1);
+    ByteString counted = ResourceName.countingPrefix(ByteString.copyFromUtf8(key), known, 1);
     known.add(counted);
     return counted.toStringUtf8();
   }

@@ -21,7 +21,7 @@ final class FairQueueTest {
 
   private final FairQueue<Item> queue = new FairQueue<>(1_000, 10_000_000, true);
 
-  private static final class Item extends Queued {
+  private static final class Item extends QueuedWork {
     private final String key;
     private final int bytes;
 
@@ -47,7 +47,7 @@ final class FairQueueTest {
     }
 
     @Override
-    protected void answerError(EtcdException error) {}
+    protected void respondWithError(EtcdException error) {}
   }
 
   private Item add(String key, int bytes) {

@@ -28,14 +28,14 @@ class ResponseSizeTest {
   private static final int KEYS = 20;
   private static final int LARGE_BYTES = 1_000_000;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallHub hub;
   private SmallStore store;
   private WatchClient client;
 
   @BeforeEach
   void open() throws Exception {
-    hub = new SmallHub(folder, Duration.ofHours(1));
+    hub = new SmallHub(directory, Duration.ofHours(1));
     store = hub.store;
     client = hub.client();
   }
@@ -50,7 +50,7 @@ class ResponseSizeTest {
   void deletionsInOneCommitAreSplitAtRevisionBoundaries(int valueBytes) {
     fill(valueBytes);
     long created = client.create(range("k", "l").setPrevKv(true));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
 
     List<Change> commit = new ArrayList<>();
     store.listen((_, changes) -> commit.addAll(changes));
@@ -67,7 +67,7 @@ class ResponseSizeTest {
     long created = client.create(range("k", "l").setPrevKv(true));
 
     deleteEach();
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
 
     takeDeletions(created, valueBytes);
   }
@@ -90,7 +90,7 @@ class ResponseSizeTest {
     assertThat(end.getCanceled()).isTrue();
     assertThat(end.getCompactRevision()).isEqualTo(created + 3);
     assertThat(end.getCancelReason()).contains("memory");
-    plain.makeRoom(WatchClient.ALL);
+    plain.requestResponses(WatchClient.ALL);
     assertThat(plain.takeEvents(KEYS)).hasSize(KEYS);
     assertThat(narrow.next().getEvents(0).getPrevKv().getValue().size()).isEqualTo(LARGE_BYTES);
   }

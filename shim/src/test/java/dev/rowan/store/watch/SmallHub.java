@@ -8,7 +8,7 @@ import dev.rowan.dialects.RevisionLog;
 import dev.rowan.net.grpc.CallTracers;
 import dev.rowan.net.grpc.LocalChannel;
 import dev.rowan.store.apply.ValueCache;
-import dev.rowan.store.commit.ChangedLog;
+import dev.rowan.store.commit.InterceptedLog;
 import dev.rowan.store.commit.SmallStore;
 import dev.rowan.store.request.LinearizableRead;
 import dev.rowan.telemetry.metrics.Metrics;
@@ -35,8 +35,8 @@ final class SmallHub implements AutoCloseable {
   private final ExecutorService readers = Executors.newFixedThreadPool(2);
   private final LocalChannel channel;
 
-  SmallHub(Path folder, Duration progressInterval) throws Exception {
-    store = new SmallStore(folder);
+  SmallHub(Path directory, Duration progressInterval) throws Exception {
+    store = new SmallStore(directory);
     values = new ValueCache(failing(store.log), 1 << 20);
     Identity identity = Identity.of(store.state.head().clusterId(), SmallStore.MEMBER, 2);
     hub =
@@ -54,7 +54,7 @@ final class SmallHub implements AutoCloseable {
     var everything =
         new WatchRequests.Access() {
           @Override
-          public void whenKnown(LinearizableRead check) {
+          public void whenPermissionsCurrent(LinearizableRead check) {
             check.run();
           }
 
@@ -69,7 +69,7 @@ final class SmallHub implements AutoCloseable {
   }
 
   private RevisionLog failing(RevisionLog log) {
-    return ChangedLog.of((method, arguments) -> {
+    return InterceptedLog.of((method, arguments) -> {
       Throwable thrown = method.getName().equals("rows") ? failure.getAndSet(null) : null;
       if (thrown != null) {
         throw thrown;

@@ -32,7 +32,7 @@ final class WatchClient {
   private static final int WAIT_SECONDS = 30;
 
   /** Completes with the error that closed the stream. */
-  final CompletableFuture<Throwable> end = new CompletableFuture<>();
+  final CompletableFuture<Throwable> terminalError = new CompletableFuture<>();
 
   private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
   private final ClientCallStreamObserver<WatchRequest> call;
@@ -55,12 +55,13 @@ final class WatchClient {
 
     @Override
     public void onError(Throwable t) {
-      end.complete(t);
+      terminalError.complete(t);
     }
 
     @Override
     public void onCompleted() {
-      end.completeExceptionally(new AssertionError("the server never ends a watch like this"));
+      terminalError.completeExceptionally(
+          new AssertionError("the server never ends a watch like this"));
     }
   }
 
@@ -93,13 +94,13 @@ final class WatchClient {
     call.cancel("the test is over", null);
   }
 
-  void makeRoom(int more) {
+  void requestResponses(int more) {
     call.request(more);
   }
 
   /** Requests one more response and waits for it. */
   WatchResponse next() {
-    makeRoom(1);
+    requestResponses(1);
     return take();
   }
 

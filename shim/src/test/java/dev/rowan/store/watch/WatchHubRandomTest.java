@@ -36,7 +36,7 @@ class WatchHubRandomTest {
   private static final long SEED = Seed.get();
   private static final String KEYS = "abcdef";
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private final Random random = new Random(SEED);
   private final List<Written> history = new ArrayList<>();
 
@@ -47,7 +47,7 @@ class WatchHubRandomTest {
 
   @Test
   void everyWatcherReceivesItsEventsExactlyOnceInOrder() throws Exception {
-    try (SmallHub hub = new SmallHub(folder, Duration.ofMinutes(10))) {
+    try (SmallHub hub = new SmallHub(directory, Duration.ofMinutes(10))) {
       var listener = new Listener(hub);
       hub.store.listen(listener::committed);
       List<CompletableFuture<?>> writes = new ArrayList<>();
@@ -59,13 +59,13 @@ class WatchHubRandomTest {
           // Wait for the last write, so that the writes are spread over several batches.
           SmallStore.await(writes.getLast());
         }
-        watches.get(random.nextInt(watches.size())).client.makeRoom(1 + random.nextInt(3));
+        watches.get(random.nextInt(watches.size())).client.requestResponses(1 + random.nextInt(3));
       }
       writes.forEach(SmallStore::await);
 
       for (Watch watch : watches) {
         List<String> expected = expected(watch);
-        watch.client.makeRoom(WatchClient.ALL);
+        watch.client.requestResponses(WatchClient.ALL);
         assertThat(watch.client.takeEvents(expected.size()))
             .as("%s from %d", watch.request, watch.startRevision)
             .isEqualTo(expected);

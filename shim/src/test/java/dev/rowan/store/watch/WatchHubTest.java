@@ -34,14 +34,14 @@ class WatchHubTest {
   /** The shortest progress interval that etcd allows. */
   private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(100);
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private SmallHub hub;
   private SmallStore store;
   private WatchClient client;
 
   @BeforeEach
   void open() throws Exception {
-    hub = new SmallHub(folder, PROGRESS_INTERVAL);
+    hub = new SmallHub(directory, PROGRESS_INTERVAL);
     store = hub.store;
     client = hub.client();
   }
@@ -54,7 +54,7 @@ class WatchHubTest {
   @Test
   void syncedWatcherReceivesEachCommit() {
     client.create(range("a", "c"));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
 
     store.put("a", "1");
     store.put("x", "1");
@@ -79,7 +79,7 @@ class WatchHubTest {
     assertThat(text(client.next())).containsExactly("2 a=1", "3 a=2");
 
     awaitWatchers(1, 0);
-    client.makeRoom(1);
+    client.requestResponses(1);
     store.put("a", "3");
     assertThat(text(client.take())).containsExactly("4 a=3");
   }
@@ -95,7 +95,7 @@ class WatchHubTest {
     WatchResponse history = client.next();
     assertThat(text(history)).containsExactly("3 a=2 (1)");
     assertThat(history.getHeader().getRevision()).isEqualTo(4);
-    client.makeRoom(1);
+    client.requestResponses(1);
     store.put("a", "3");
     assertThat(text(client.take())).containsExactly("5 a=3 (2)");
   }
@@ -143,7 +143,7 @@ class WatchHubTest {
 
     store.compact(11);
     store.prune(100);
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
 
     for (int revision = 4; revision <= 30; revision++) {
       Event event = client.take().getEvents(0);
@@ -155,7 +155,7 @@ class WatchHubTest {
   @Test
   void queuedCommitsOfConcurrentWritersAreMergedIntoOneResponse() {
     client.create(range("a", ""));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     List<Change> twoRevisions = new ArrayList<>();
     store.listen((_, changes) -> twoRevisions.addAll(changes));
     store.put("a", "1");
@@ -173,7 +173,7 @@ class WatchHubTest {
   @Test
   void queuedCommitsOfSingleWriterAreDeliveredSeparately() {
     client.create(range("a", ""));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     var busy = new CompletableFuture<Boolean>();
     hub.hub.execute(_ -> busy.join());
     store.put("a", "1");
@@ -187,7 +187,7 @@ class WatchHubTest {
   @Test
   void watchFromFutureRevisionSkipsEarlierEvents() {
     client.create(range("a", "").setStartRevision(4));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
 
     store.put("a", "1");
     store.put("a", "2");
@@ -213,7 +213,7 @@ class WatchHubTest {
   @Test
   void compactionDoesNotAffectSyncedWatcher() {
     client.create(range("a", ""));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     store.put("b", "1");
     store.put("b", "2");
 
@@ -244,7 +244,7 @@ class WatchHubTest {
   void cancelledWatcherReceivesNoFurtherEvents() {
     client.create(range("a", "").setWatchId(7));
     client.create(range("a", "").setWatchId(8));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     client.cancel(7);
     assertThat(client.take().getCanceled()).isTrue();
 
@@ -262,7 +262,7 @@ class WatchHubTest {
   @Test
   void retainedEventsAreDeliveredAfterStoreReload() {
     client.create(range("a", ""));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     store.listen((view, changes) -> hub.hub.reloaded(view));
     store.put("a", "1");
 
@@ -288,7 +288,7 @@ class WatchHubTest {
     hub.cacheNothing();
     store.put("a", "1");
     client.create(range("a", "").setPrevKv(true));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     awaitWatchers(1, 0);
     hub.failure.set(failure);
 
@@ -324,7 +324,7 @@ class WatchHubTest {
   void idleWatcherReceivesProgressNotifications() {
     client.create(range("a", "").setWatchId(7).setProgressNotify(true));
     store.put("b", "1");
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
 
     WatchResponse progress;
     do {
@@ -337,7 +337,7 @@ class WatchHubTest {
   @Test
   void progressIsReportedOnlyIfAllWatchersAreSynced() {
     client.create(range("a", ""));
-    client.makeRoom(WatchClient.ALL);
+    client.requestResponses(WatchClient.ALL);
     client.requestProgress();
     WatchResponse progress = client.take();
     assertThat(progress.getWatchId()).isEqualTo(-1);
@@ -387,7 +387,7 @@ class WatchHubTest {
 
     hub.hub.close();
 
-    Throwable end = client.end.get(30, TimeUnit.SECONDS);
+    Throwable end = client.terminalError.get(30, TimeUnit.SECONDS);
     assertThat(Status.fromThrowable(end).getDescription()).isEqualTo(EtcdError.STOPPED.text());
   }
 

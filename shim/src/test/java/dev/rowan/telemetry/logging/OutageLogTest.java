@@ -22,10 +22,10 @@ final class OutageLogTest {
 
   @Test
   void recoveryIsLoggedOnceAndNextOutageIsLoggedImmediately() {
-    assertThat(outage.over()).isFalse();
+    assertThat(outage.succeeded()).isFalse();
     outage.failed(gone);
-    assertThat(outage.over()).isTrue();
-    assertThat(outage.over()).isFalse();
+    assertThat(outage.succeeded()).isTrue();
+    assertThat(outage.succeeded()).isFalse();
     assertThat(outage.failed(gone)).isTrue();
   }
 
@@ -33,10 +33,10 @@ final class OutageLogTest {
   void fullDiskIsLoggedOnlyAtIntervalsEvenIfWritesSucceedInBetween() {
     var full = new LogException.Full("full", new IOException());
     assertThat(outage.failed(full)).isTrue();
-    assertThat(outage.over()).isTrue();
+    assertThat(outage.succeeded()).isTrue();
 
     assertThat(outage.failed(full)).isFalse();
-    assertThat(outage.over()).isFalse();
+    assertThat(outage.succeeded()).isFalse();
     now += OutageLog.INTERVAL.toNanos();
     assertThat(outage.failed(full)).isTrue();
   }

@@ -103,7 +103,7 @@ class SlowWorkTest {
     }
     assertThat(lines.list).hasSize(2);
 
-    clock.addAndGet(SlowWork.PAUSE.toNanos());
+    clock.addAndGet(SlowWork.MIN_LOG_INTERVAL.toNanos());
     slow.logSlowCall(RANGE, Status.Code.CANCELLED, millis(400), null, -1, 0);
     slow.logSlowCall(RANGE, Status.Code.OK, millis(400), null, -1, 0);
 

@@ -56,7 +56,7 @@ class TracingTest {
     }
   }
 
-  private final class Kept implements SpanExporter {
+  private final class RecordingExporter implements SpanExporter {
     @Override
     public CompletableResultCode export(Collection<SpanData> spans) {
       ended.addAll(spans);
@@ -82,9 +82,9 @@ class TracingTest {
    * Runs the calls with the given traceparent header, which is omitted if empty. Returns once the
    * spans have ended.
    */
-  private void follow(int samplingRate, String traceparent, Calls calls) throws Exception {
+  private void runTraced(int samplingRate, String traceparent, Calls calls) throws Exception {
     TracingConfig config = new TracingConfig("localhost:4317", "store", "one", samplingRate);
-    try (Tracing tracing = Tracing.to(SimpleSpanProcessor.create(new Kept()), config);
+    try (Tracing tracing = Tracing.to(SimpleSpanProcessor.create(new RecordingExporter()), config);
         LocalChannel local =
             LocalChannel.open(
                 List.of(new Kv().bindService()), 1 << 20, tracing, new ForwardedCredentials())) {
@@ -108,7 +108,7 @@ class TracingTest {
 
   @Test
   void callSpanIsChildOfCallerSpanAndParentOfStageSpans() throws Exception {
-    follow(NONE, "00-" + TRACE + "-" + SPAN + "-01", TracingTest::put);
+    runTraced(NONE, "00-" + TRACE + "-" + SPAN + "-01", TracingTest::put);
 
     SpanData call = span("etcdserverpb.KV/Put");
     assertThat(call.getKind()).isEqualTo(SpanKind.SERVER);
@@ -131,23 +131,23 @@ class TracingTest {
 
   @Test
   void callNotSampledByCallerIsNotTraced() throws Exception {
-    follow(TracingConfig.ALL, "00-" + TRACE + "-" + SPAN + "-00", TracingTest::put);
+    runTraced(TracingConfig.ALL, "00-" + TRACE + "-" + SPAN + "-00", TracingTest::put);
 
     assertThat(ended).isEmpty();
   }
 
   @Test
   void samplingRateAppliesWhenCallerSendsNoTraceparent() throws Exception {
-    follow(NONE, "", TracingTest::put);
+    runTraced(NONE, "", TracingTest::put);
     assertThat(ended).isEmpty();
 
-    follow(TracingConfig.ALL, "", TracingTest::put);
+    runTraced(TracingConfig.ALL, "", TracingTest::put);
     assertThat(ended).hasSize(3);
   }
 
   @Test
   void failedCallSetsErrorStatusOnSpan() throws Exception {
-    follow(
+    runTraced(
         TracingConfig.ALL,
         "",
         kv ->
@@ -166,7 +166,7 @@ class TracingTest {
   void openStageSpanEndsWhenCallIsCancelled() {
     Tracer tracer =
         SdkTracerProvider.builder()
-            .addSpanProcessor(SimpleSpanProcessor.create(new Kept()))
+            .addSpanProcessor(SimpleSpanProcessor.create(new RecordingExporter()))
             .build()
             .get("test");
     TracedCall call = new TracedCall(tracer, tracer.spanBuilder("call").startSpan());

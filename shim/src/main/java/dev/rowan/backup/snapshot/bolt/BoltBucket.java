@@ -11,7 +11,7 @@ public final class BoltBucket {
       ByteString.unsignedLexicographicalComparator();
 
   private final Level leaves;
-  private @Nullable ByteString newest;
+  private @Nullable ByteString lastKey;
 
   BoltBucket(PageWriter pages) {
     this.leaves = Level.ofLeaves(pages);
@@ -23,10 +23,10 @@ public final class BoltBucket {
   }
 
   void put(ByteString key, ByteString value, int flags) throws IOException {
-    if (newest != null && ORDER.compare(newest, key) >= 0) {
+    if (lastKey != null && ORDER.compare(lastKey, key) >= 0) {
       throw new IllegalArgumentException("keys are not in ascending order");
     }
-    newest = key;
+    lastKey = key;
     leaves.add(Element.leaf(key, value, flags));
   }
 

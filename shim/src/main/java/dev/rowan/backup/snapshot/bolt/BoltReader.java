@@ -82,26 +82,26 @@ public final class BoltReader implements AutoCloseable {
   }
 
   private static Meta meta(FileChannel file, long bytes) throws IOException {
-    Meta newest = metaAt(file, 0);
-    int first = newest == null ? PAGE_BYTES_FIRST : newest.pageBytes();
-    int last = newest == null ? PAGE_BYTES_LAST : first;
+    Meta latest = metaAt(file, 0);
+    int first = latest == null ? PAGE_BYTES_FIRST : latest.pageBytes();
+    int last = latest == null ? PAGE_BYTES_LAST : first;
     for (int pageBytes = first; pageBytes <= last; pageBytes *= 2) {
       Meta second = metaAt(file, pageBytes);
-      if (second != null && second.pageBytes() == pageBytes && second.follows(newest)) {
-        newest = second;
+      if (second != null && second.pageBytes() == pageBytes && second.isNewerThan(latest)) {
+        latest = second;
       }
     }
-    if (newest == null) {
+    if (latest == null) {
       throw new DamagedException("it is not a bbolt file, or both its meta pages are damaged");
     }
-    if (newest.pages() * newest.pageBytes() > bytes) {
+    if (latest.pages() * latest.pageBytes() > bytes) {
       throw new DamagedException(
           "it is truncated: it has "
               + bytes
               + " bytes, and should have "
-              + newest.pages() * newest.pageBytes());
+              + latest.pages() * latest.pageBytes());
     }
-    return newest;
+    return latest;
   }
 
   private static @Nullable Meta metaAt(FileChannel file, long position) throws IOException {
@@ -138,12 +138,12 @@ public final class BoltReader implements AutoCloseable {
    */
   public <E extends Exception> void forEach(String bucket, Visitor<E> visitor)
       throws IOException, E {
-    ByteString place = buckets.get(bucket);
-    if (place == null) {
+    ByteString bucketValue = buckets.get(bucket);
+    if (bucketValue == null) {
       return;
     }
     walk(
-        root(bucket, place),
+        root(bucket, bucketValue),
         (page, index) -> {
           if (page.bucket(index)) {
             throw new DamagedException(
@@ -163,8 +163,8 @@ public final class BoltReader implements AutoCloseable {
    */
   public @Nullable ByteString lastKey(String bucket, Predicate<ByteString> kind)
       throws IOException {
-    ByteString place = buckets.get(bucket);
-    return place == null ? null : lastKey(root(bucket, place), kind, 0);
+    ByteString bucketValue = buckets.get(bucket);
+    return bucketValue == null ? null : lastKey(root(bucket, bucketValue), kind, 0);
   }
 
   private @Nullable ByteString lastKey(Page page, Predicate<ByteString> kind, int depth)
@@ -185,12 +185,12 @@ public final class BoltReader implements AutoCloseable {
    * Returns a bucket's root page. The bucket's value contains the page number; if that number is 0,
    * the page itself is stored inline in the value.
    */
-  private Page root(String bucket, ByteString place) throws IOException {
-    long root = place.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong();
+  private Page root(String bucket, ByteString bucketValue) throws IOException {
+    long root = bucketValue.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong();
     if (root != 0) {
       return page(root);
     }
-    byte[] whole = place.toByteArray();
+    byte[] whole = bucketValue.toByteArray();
     String name = "bucket " + bucket;
     if (whole.length < BUCKET_BYTES + Page.HEADER_BYTES) {
       throw new DamagedException("it is damaged: " + name + " is truncated");
@@ -199,38 +199,38 @@ public final class BoltReader implements AutoCloseable {
   }
 
   /** Receives the elements of leaf pages. */
-  private interface Leaves<E extends Exception> {
+  private interface LeafVisitor<E extends Exception> {
     void element(Page leaf, int index) throws IOException, E;
   }
 
-  private <E extends Exception> void walk(Page root, Leaves<E> leaves) throws IOException, E {
+  private <E extends Exception> void walk(Page root, LeafVisitor<E> leaves) throws IOException, E {
     Walk<E> walk = new Walk<>(leaves);
-    walk.down(root, 1);
+    walk.descend(root, 1);
   }
 
   /** One pass through a tree, from left to right. */
   private final class Walk<E extends Exception> {
-    private final Leaves<E> leaves;
-    private @Nullable ByteString newest;
+    private final LeafVisitor<E> leaves;
+    private @Nullable ByteString latest;
 
-    Walk(Leaves<E> leaves) {
+    Walk(LeafVisitor<E> leaves) {
       this.leaves = leaves;
     }
 
-    void down(Page page, int depth) throws IOException, E {
+    void descend(Page page, int depth) throws IOException, E {
       if (depth > DEPTH_MAX) {
         throw new DamagedException("it is damaged: its pages form a cycle");
       }
       for (int i = 0; i < page.count(); i++) {
         if (page.leaf()) {
           ByteString key = page.key(i);
-          if (newest != null && ORDER.compare(newest, key) >= 0) {
+          if (latest != null && ORDER.compare(latest, key) >= 0) {
             throw new DamagedException("it is damaged: its keys are out of order");
           }
-          newest = key;
+          latest = key;
           leaves.element(page, i);
         } else {
-          down(page(page.child(i)), depth + 1);
+          descend(page(page.child(i)), depth + 1);
         }
       }
     }

@@ -49,9 +49,10 @@ public final class BoltWriter {
   public void finish() throws IOException {
     BoltBucket root = new BoltBucket(pages);
     for (Map.Entry<String, BoltBucket> bucket : buckets.entrySet()) {
-      ByteBuffer place = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
-      place.putLong(bucket.getValue().finish()).putLong(0).flip();
-      root.put(ByteString.copyFromUtf8(bucket.getKey()), ByteString.copyFrom(place), Page.BUCKET);
+      ByteBuffer bucketValue = ByteBuffer.allocate(2 * Long.BYTES).order(ByteOrder.LITTLE_ENDIAN);
+      bucketValue.putLong(bucket.getValue().finish()).putLong(0).flip();
+      root.put(
+          ByteString.copyFromUtf8(bucket.getKey()), ByteString.copyFrom(bucketValue), Page.BUCKET);
     }
     long rootPage = root.finish();
     pages.flush();

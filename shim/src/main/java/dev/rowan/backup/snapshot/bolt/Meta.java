@@ -66,7 +66,7 @@ record Meta(int pageBytes, long root, long freelist, long pages, long transactio
   }
 
   /** Returns true if {@code other} is null or older than this meta page. */
-  boolean follows(@Nullable Meta other) {
+  boolean isNewerThan(@Nullable Meta other) {
     return other == null || transaction > other.transaction;
   }
 

@@ -84,8 +84,8 @@ final class Page {
 
   ByteString key(int index) throws DamagedException {
     int at = element(index);
-    int place = leaf() ? at + 4 : at;
-    return slice(at, bytes.getInt(place), 0, bytes.getInt(place + 4));
+    int offsetField = leaf() ? at + 4 : at;
+    return slice(at, bytes.getInt(offsetField), 0, bytes.getInt(offsetField + 4));
   }
 
   ByteString value(int index) throws DamagedException {

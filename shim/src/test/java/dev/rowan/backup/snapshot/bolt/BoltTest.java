@@ -28,10 +28,10 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Suite.Seeds
 class BoltTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private Path file() {
-    return folder.resolve("file.db");
+    return directory.resolve("file.db");
   }
 
   private void write(Map<String, Map<ByteString, ByteString>> buckets) throws IOException {

@@ -1,0 +1,90 @@
+package dev.rowan.dialects.postgres;
+
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.SharedLog;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The write lock: an advisory lock held by the appending transaction. The server grants it in
+ * request order, and revokes it from an instance that stalls. The query that acquires the lock also
+ * returns the other instances' changes, and the commit releases the lock, so an append under the
+ * lock takes two round trips. Used by a single thread.
+ */
+final class PostgresWriteLock {
+  private static final Logger LOG = LoggerFactory.getLogger(PostgresWriteLock.class);
+
+  /** The idle time after which the server terminates the session that holds the lock. */
+  private static final Duration HELD_MAX = Duration.ofSeconds(2);
+
+  private final PostgresConnections connections;
+  private final PostgresSchema schema;
+  private final PostgresChanges.ChangesQuery acquire;
+  private @Nullable Connection held;
+
+  PostgresWriteLock(PostgresConnections connections, PostgresSchema schema) {
+    this.connections = connections;
+    this.schema = schema;
+    // At READ COMMITTED, the query sees everything that was committed before the lock was granted.
+    this.acquire =
+        new PostgresChanges.ChangesQuery(
+            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
+            "SET LOCAL lock_timeout = " + SharedLog.WRITE_LOCK_WAIT_MAX.toMillis(),
+            "SET LOCAL idle_in_transaction_session_timeout = " + HELD_MAX.toMillis(),
+            "SELECT pg_advisory_xact_lock(" + schema.writeLock() + ")",
+            // Reset the lock timeout, so that the append itself runs with the usual one.
+            "SET LOCAL lock_timeout TO DEFAULT");
+  }
+
+  /**
+   * Acquires the lock and returns the changes after the known head. Returns null if the lock could
+   * not be acquired.
+   */
+  PostgresChanges.@Nullable Found acquire(Head known, int rowsMax) {
+    try {
+      Connection connection = connections.take("acquiring the write lock in");
+      held = connection;
+      connection.setAutoCommit(false);
+      return acquire.find(connection, schema, known, rowsMax);
+    } catch (SQLException e) {
+      return proceedWithoutLock(
+          new LogException.Unavailable("acquiring the write lock: " + e.getMessage(), e));
+    } catch (LogException e) {
+      return proceedWithoutLock(e);
+    }
+  }
+
+  private PostgresChanges.@Nullable Found proceedWithoutLock(LogException e) {
+    LOG.atDebug().addKeyValue("error", e.getMessage()).log("appending without the write lock");
+    release();
+    connections.failed(e);
+    return null;
+  }
+
+  /** Hands over the connection that holds the lock, if there is one. The caller must close it. */
+  @Nullable Connection claim() {
+    Connection connection = held;
+    held = null;
+    return connection;
+  }
+
+  void release() {
+    Connection connection = claim();
+    if (connection != null) {
+      try (connection) {
+        connection.rollback();
+        connection.setAutoCommit(true);
+      } catch (SQLException e) {
+        // The server has already terminated the session or soon will, which releases the lock.
+        LOG.atDebug()
+            .addKeyValue("error", e.getMessage())
+            .log("the session that held the write lock was already closed");
+      }
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package dev.rowan.backup.archive;
+
+import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.proto.rowanpb.Claim;
+import dev.rowan.proto.rowanpb.LastWrite;
+import dev.rowan.proto.rowanpb.Ready;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The latest state of an archive. A store must contain this state in order to continue writing to
+ * the archive.
+ *
+ * @param claimed the number of the latest claim, or 0 if there is none
+ * @param generations all generations, oldest first
+ * @param last the latest generation whose snapshot was completed, or null if there is none
+ * @param newest the result of {@link Archive#newest}
+ * @param lastWrite the last archived write, or null if nothing remains of a backup. A lease
+ *     expiring in a restored store isn't considered a write, because that store may be a spare that
+ *     no client uses
+ */
+public record ArchiveTail(
+    long claimed,
+    List<Generation> generations,
+    @Nullable Generation last,
+    @Nullable RestorePoint newest,
+    @Nullable LastWrite lastWrite) {
+
+  public static ArchiveTail read(Archive archive) throws BucketException {
+    List<Long> claims = archive.claims();
+    List<Generation> generations = archive.generations();
+    RestorePoint newest = archive.newest(generations);
+    Generation last = newest == null ? null : newest.generation();
+    for (Generation each : generations) {
+      last = each.complete() && (last == null || each.number() > last.number()) ? each : last;
+    }
+    // Segments without a snapshot aren't a backup. They appear when the bucket is emptied while a
+    // writer is running.
+    boolean backup =
+        last != null
+            && (claims.contains(last.number())
+                || generations.stream().anyMatch(Generation::complete));
+    return new ArchiveTail(
+        claims.isEmpty() ? 0 : claims.getLast(),
+        generations,
+        last,
+        newest,
+        last != null && backup ? lastWrite(archive, last, newest) : null);
+  }
+
+  private static LastWrite lastWrite(
+      Archive archive, Generation last, @Nullable RestorePoint newest) throws BucketException {
+    long revision =
+        newest != null && newest.generation().writer() == last.writer() ? newest.revision() : 0;
+    Ready ready = last.ready();
+    if (ready != null && revision == ready.getInheritedRevision()) {
+      return ready.getInherited();
+    }
+    Ready ofNewest = newest == null || revision == 0 ? null : newest.generation().ready();
+    if (newest != null
+        && ofNewest != null
+        && inheritsFromAnotherStore(ofNewest)
+        && archive.isExpiredOnly(newest)) {
+      return ofNewest.getInherited();
+    }
+    Claim claim = ready == null ? archive.claimIfReadable(last.number()) : null;
+    return LastWrite.newBuilder()
+        .setGeneration(last.name())
+        .setRevision(revision)
+        .setClusterId(claim == null ? last.clusterId() : claim.getClusterId())
+        .build();
+  }
+
+  /**
+   * Returns whether a generation's store was restored from another store's backup, with no client
+   * writes between the restore and the start of the generation.
+   */
+  public static boolean inheritsFromAnotherStore(Ready ready) {
+    return ready.getInheritedRevision() != 0
+        && ready.getInherited().getClusterId() != ready.getHead().getClusterId();
+  }
+
+  /** Returns the highest number used by any claim or generation. */
+  public long highest() {
+    return Math.max(claimed, generations.isEmpty() ? 0 : generations.getLast().number());
+  }
+}

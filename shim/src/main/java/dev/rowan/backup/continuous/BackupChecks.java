@@ -1,0 +1,113 @@
+package dev.rowan.backup.continuous;
+
+import com.google.common.collect.Comparators;
+import dev.rowan.backup.archive.Archive;
+import dev.rowan.backup.archive.ArchiveException;
+import dev.rowan.backup.archive.ArchiveNotes;
+import dev.rowan.backup.bucket.BucketException;
+import dev.rowan.dialects.LogException;
+import dev.rowan.proto.rowanpb.ArchiveNote;
+import dev.rowan.proto.rowanpb.Claim;
+import dev.rowan.proto.rowanpb.Pulse;
+import dev.rowan.store.Store;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The checks that every instance runs, even if it doesn't write the archive. Used by one thread.
+ */
+final class BackupChecks {
+
+  /** The maximum delay before a failed permission check is retried. */
+  private static final Duration PAUSE_MAX = Duration.ofMinutes(10);
+
+  /**
+   * How long the archive may go without a heartbeat before a missing writer is reported. This
+   * allows enough time for a leader change.
+   */
+  private static final Duration NO_WRITER_TIMEOUT = Duration.ofMinutes(2);
+
+  private final GenerationWriter.Shared shared;
+  private final Archive archive;
+  private final TaskSchedule permissions;
+  private final TaskSchedule writer;
+
+  private Duration pause;
+  private boolean prepared;
+  private boolean permitted;
+
+  private @Nullable Pulse heartbeat;
+  private long heartbeatMillis;
+
+  /**
+   * @param pause the delay before the first retry of the permission check
+   */
+  BackupChecks(GenerationWriter.Shared shared, Duration pause) {
+    this.shared = shared;
+    this.archive = shared.archive();
+    this.pause = pause;
+    permissions = new TaskSchedule(shared.clocks());
+    writer = new TaskSchedule(shared.clocks());
+    heartbeatMillis = shared.clocks().millis();
+  }
+
+  boolean isPermissionsDue() {
+    return !permitted && permissions.isDue();
+  }
+
+  /** Creates the directory if the archive is new, and tries each kind of bucket request. */
+  void permissions() throws IOException, LogException {
+    permissions.after(pause);
+    pause = Comparators.min(pause.multipliedBy(2), PAUSE_MAX);
+    if (!prepared && isNewArchive()) {
+      archive.bucket().prepare();
+    }
+    prepared = true;
+    PermissionCheck.check(archive, shared.store().identity().memberId());
+    permitted = true;
+  }
+
+  /**
+   * Returns whether the archive is new. The directory may only be created for a new archive. For an
+   * existing archive, a missing directory means that the disk isn't mounted.
+   */
+  private boolean isNewArchive() throws LogException {
+    Store store = shared.store();
+    ArchiveNote note = ArchiveNotes.of(store.backup().notes(), store.head().clusterId()).note();
+    return !shared.config().restoreIfEmpty() && !note.getUrl().equals(archive.toString());
+  }
+
+  boolean isWriterDue() {
+    return writer.isDue();
+  }
+
+  /** Fails if the leader isn't writing the archive. */
+  void writer() throws IOException {
+    writer.after(Archiver.FENCE_PERIOD);
+    Pulse now = archive.heartbeat();
+    if (!Objects.equals(now, heartbeat)) {
+      heartbeat = now;
+      heartbeatMillis = shared.clocks().millis();
+    }
+    if (shared.clocks().since(heartbeatMillis).compareTo(NO_WRITER_TIMEOUT) >= 0
+        && !isOlderWriter()) {
+      throw new ArchiveException(
+          "no instance writes "
+              + archive
+              + ". Set the same --backup-url on the leader, or check the leader's log");
+    }
+  }
+
+  /**
+   * Returns whether the archive's writer is an older version of Rowan, which doesn't write
+   * heartbeats.
+   */
+  private boolean isOlderWriter() throws BucketException {
+    List<Long> claims = archive.claims();
+    Claim claim = claims.isEmpty() ? null : archive.claim(claims.getLast());
+    return claim != null && claim.getPulseMs() == 0;
+  }
+}

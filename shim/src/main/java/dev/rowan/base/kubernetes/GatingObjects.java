@@ -1,0 +1,45 @@
+package dev.rowan.base.kubernetes;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import java.util.Set;
+
+/**
+ * Handles gates. A gate is an object that other objects depend on, but whose restrictions may
+ * reject them. For example, a namespace may enforce a Pod Security level, and a LimitRange has
+ * bounds as well as defaults. The manifests therefore apply a gate twice: without its restrictions
+ * before the workloads, and in full at the end.
+ */
+final class GatingObjects {
+  private static final String ENFORCE = "pod-security.kubernetes.io/enforce";
+  private static final Set<String> BOUNDS = Set.of("min", "max", "maxLimitRequestRatio");
+
+  private GatingObjects() {}
+
+  /**
+   * Returns whether the object contains a restriction that can cause other objects to be rejected.
+   */
+  static boolean isGate(KubernetesObject object) {
+    JsonObject tree =
+        object.is("", "Namespace") || object.is("", "LimitRange") ? object.tree() : null;
+    return tree != null && removeRestrictions(tree);
+  }
+
+  /** Removes the restrictions from a gate, and returns whether it had any. */
+  static boolean removeRestrictions(JsonObject gate) {
+    if (Json.text(gate, "kind").equals("Namespace")) {
+      return Json.object(gate, "metadata", "labels").remove(ENFORCE) != null;
+    }
+    JsonObject spec = Json.object(gate, "spec");
+    JsonArray defaults = new JsonArray();
+    boolean bounded = false;
+    for (JsonObject limit : Json.objects(spec, "limits")) {
+      bounded |= limit.keySet().removeAll(BOUNDS);
+      if (limit.has("default") || limit.has("defaultRequest")) {
+        defaults.add(limit);
+      }
+    }
+    spec.add("limits", defaults);
+    return bounded;
+  }
+}

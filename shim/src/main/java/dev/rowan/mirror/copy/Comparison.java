@@ -1,0 +1,102 @@
+package dev.rowan.mirror.copy;
+
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.mirror.source.BlockingCalls;
+import dev.rowan.mirror.source.SourceClient;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
+import dev.rowan.proto.etcdserverpb.HashKVResponse;
+import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.etcdserverpb.RangeResponse;
+import dev.rowan.store.request.Credentials;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+
+/** Compares the mirror's keys with the source's keys. The comparison blocks the calling thread. */
+public final class Comparison {
+  /** The maximum number of attempts. A concurrent compaction can make an attempt fail. */
+  private static final int ATTEMPTS_MAX = 3;
+
+  /** The number of keys per page, the same as in kube-apiserver's lists. */
+  private static final int PAGE_KEYS = 500;
+
+  private final LocalCopy copy;
+  private final SourceClient member;
+
+  private Comparison(LocalCopy copy, SourceClient member) {
+    this.copy = copy;
+    this.member = member;
+  }
+
+  /**
+   * Compares the two stores at the mirror's latest revision, and returns a description of the check
+   * that was made.
+   *
+   * @throws CommandException if the stores differ
+   */
+  public static String of(LocalCopy copy, SourceClient member)
+      throws CommandException, InterruptedException {
+    for (int attempt = 1; ; attempt++) {
+      long revision = copy.revision();
+      long sourceRevision = member.revision();
+      if (sourceRevision < revision) {
+        throw new CommandException(member.wentBackwards(sourceRevision, revision).reason);
+      }
+      try {
+        return new Comparison(copy, member).at(revision);
+      } catch (StatusRuntimeException e) {
+        if (!SourceClient.is(e, EtcdError.COMPACTED) || attempt == ATTEMPTS_MAX) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /**
+   * Compares the hashes, and falls back to comparing the keys. Equal hashes prove that all retained
+   * revisions match. Different hashes don't prove a mismatch, because only one side may have been
+   * compacted so far, or the source may have been restored with --bump-revision.
+   */
+  private String at(long revision) throws CommandException, InterruptedException {
+    if (revision > copy.compactRevision()) {
+      var local = new CompletableFuture<HashKVResponse>();
+      copy.store.hashKv(HashKVRequest.newBuilder().setRevision(revision).build(), into(local));
+      int remote = member.etcd.hash(revision).getHash();
+      if (remote == BlockingCalls.await(local).getHash()) {
+        return "HashKV at revision %d is equal: %08x".formatted(revision, remote);
+      }
+    }
+    return "all %d keys at revision %d are equal".formatted(compareKeys(revision), revision);
+  }
+
+  private long compareKeys(long revision) throws CommandException, InterruptedException {
+    RangeRequest.Builder page =
+        RangeRequest.newBuilder()
+            .setKey(SourceClient.ALL)
+            .setRangeEnd(SourceClient.ALL)
+            .setRevision(revision)
+            .setLimit(PAGE_KEYS)
+            .setSerializable(true);
+    for (long keys = 0; ; ) {
+      var local = new CompletableFuture<RangeResponse>();
+      copy.store.range(page.build(), Credentials.SERVER, into(local));
+      RangeResponse remote = member.etcd.range(page.build());
+      if (!remote.getKvsList().equals(BlockingCalls.await(local).getKvsList())
+          || remote.getMore() != BlockingCalls.await(local).getMore()) {
+        throw new CommandException(
+            "%s and Rowan have different keys at revision %d".formatted(member, revision));
+      }
+      keys += remote.getKvsCount();
+      if (!remote.getMore()) {
+        return keys;
+      }
+      page.setKey(remote.getKvsList().getLast().getKey().concat(SourceClient.ALL));
+    }
+  }
+
+  private static <R> StreamObserver<R> into(CompletableFuture<R> result) {
+    return Replies.of(result::complete, result::completeExceptionally);
+  }
+}

@@ -1,0 +1,294 @@
+package dev.rowan.mirror.copy;
+
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.mirror.source.BlockingCalls;
+import dev.rowan.mirror.source.Source;
+import dev.rowan.mirror.source.SourceClient;
+import dev.rowan.mirror.source.SourceLostException;
+import dev.rowan.mirror.source.SourceWatch;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.model.MirrorRows;
+import dev.rowan.store.request.Command;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends the source's events to the store. With a shared database, all instances race to append
+ * each revision, so that the failure of one instance doesn't delay the others. {@link #step} runs
+ * on the thread {@code rowan-follow-events}.
+ */
+public final class EventCopier implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(EventCopier.class);
+
+  /**
+   * How long a watch may stay idle on a healthy connection, as a multiple of the response timeout.
+   * The limit is high because etcd sends nothing while it prepares the events of a large deletion.
+   */
+  private static final int STALL_TIMEOUTS_MAX = 10;
+
+  /**
+   * The number of events that extends an append's deadline by one request timeout. Even an
+   * overloaded machine stores events faster than that.
+   */
+  private static final int EVENTS_PER_TIMEOUT = 5_000;
+
+  private final LocalCopy copy;
+  private final Source source;
+  private final Lag lag;
+  private final MirrorTiming timing;
+  private final Path directory;
+  private final Recopy recopy;
+  private volatile @Nullable SourceWatch watch;
+
+  /**
+   * The source member that was in use when the watch started, or null if unknown. The watch itself
+   * has a separate connection.
+   */
+  private @Nullable SourceClient watchedWith;
+
+  /** The ownership's takeover count when the watch started. */
+  private long takeovers;
+
+  /** The events that have been received from the watch but not yet stored. */
+  private List<Event> pendingEvents = List.of();
+
+  /**
+   * Whether the next watch requests fragmented responses, because the last watch failed on a
+   * response that was too large.
+   */
+  private boolean fragments;
+
+  /**
+   * The number of consecutive watches that were abandoned as stalled. Each watch gets twice as much
+   * time as the previous one.
+   */
+  private int stalledWatches;
+
+  /** The time at which the watch was last seen to make progress. */
+  private long progressNanos;
+
+  private volatile boolean busy = true;
+
+  /**
+   * Creates a copier.
+   *
+   * @param first the watch that was opened during the initial copy, or null if this process didn't
+   *     perform that copy
+   */
+  public EventCopier(
+      LocalCopy copy,
+      Source source,
+      Lag lag,
+      MirrorTiming timing,
+      Recopy recopy,
+      @Nullable SourceWatch first) {
+    this.copy = copy;
+    this.source = source;
+    this.lag = lag;
+    this.timing = timing;
+    this.recopy = recopy;
+    this.directory = recopy.directory();
+    this.watch = first;
+  }
+
+  /**
+   * Returns whether any received events have not been stored yet. May be called from any thread.
+   */
+  public boolean isBusy() {
+    return busy;
+  }
+
+  public Duration step() throws InterruptedException {
+    Ownership ownership = copy.ownership();
+    boolean copies = MirrorRows.follows(ownership) && !ownership.getSourceAuthenticates();
+    if (!copies || takeovers != ownership.getTakeovers()) {
+      close();
+      pendingEvents = List.of();
+      takeovers = ownership.getTakeovers();
+    }
+    if (!copies) {
+      busy = false;
+      return timing.compare();
+    }
+    if (watch == null && copy.revision() < ownership.getOvertakenAt()) {
+      busy = false;
+      pendingEvents = List.of();
+      watchedWith = null;
+      watch = recopy.attempt(ownership);
+      return watch == null ? timing.retry() : Duration.ZERO;
+    }
+    if (pendingEvents.isEmpty()) {
+      SourceWatch open = watch(ownership);
+      if (open == null) {
+        busy = false;
+        return timing.retry();
+      }
+      pendingEvents = take(open, ownership);
+    }
+    busy = !pendingEvents.isEmpty();
+    if (busy && !store(ownership)) {
+      busy = false;
+      return timing.retry();
+    }
+    if (busy) {
+      copy.divergence.clear();
+    }
+    pendingEvents = List.of();
+    return Duration.ZERO;
+  }
+
+  /**
+   * Returns the current watch, opening one if necessary. A new watch starts at the mirror's latest
+   * revision, so that the store can check the source's events for that revision against its own.
+   */
+  private @Nullable SourceWatch watch(Ownership ownership) {
+    SourceClient member = watch == null ? source.ready(ownership) : null;
+    if (member != null) {
+      SourceClient own = source.openSecondConnection(member, ownership);
+      watch = SourceWatch.open(own, copy.revision(), directory, fragments);
+      watch.takeOwnershipOfConnection();
+      watchedWith = member;
+    }
+    return watch;
+  }
+
+  private List<Event> take(SourceWatch open, Ownership ownership) throws InterruptedException {
+    try {
+      List<Event> events = open.take(timing.retry());
+      if (!events.isEmpty()) {
+        stalledWatches = 0;
+      } else if (isStalled(open, ownership)) {
+        stalledWatches = Math.min(stalledWatches + 1, Byte.SIZE);
+        close();
+      }
+      return events;
+    } catch (SourceWatch.Compacted e) {
+      close();
+      noteOvertaken(e.compactRevision);
+      return List.of();
+    } catch (StatusRuntimeException e) {
+      close();
+      fragments = e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED;
+      throw e;
+    }
+  }
+
+  /**
+   * Returns whether the watch has stalled although the source has newer revisions. An active watch
+   * is kept even if its member is no longer in use, because a new watch would race with the next
+   * compaction.
+   */
+  private boolean isStalled(SourceWatch open, Ownership ownership) {
+    if (open.hasProgressed()) {
+      progressNanos = timing.clock().nanoTime();
+    }
+    SourceClient inUse = source.ready(ownership);
+    if (inUse == null) {
+      return false;
+    }
+    if (watchedWith == null && inUse.url().equals(open.member.url())) {
+      watchedWith = inUse;
+    }
+    return hasLaggedWithoutProgress(timing.poll())
+        && (inUse != watchedWith
+            || open.isConnectionLost()
+            || hasLaggedWithoutProgress(timing.answerMax().multipliedBy(STALL_TIMEOUTS_MAX)));
+  }
+
+  private boolean hasLaggedWithoutProgress(Duration time) {
+    long limit = time.toNanos() << stalledWatches;
+    return lag.revisions() > 0
+        && lag.time().toNanos() > limit
+        && timing.clock().since(progressNanos).toNanos() > limit;
+  }
+
+  /**
+   * Records that the source has been compacted past the mirror, so that reads are forwarded to the
+   * source. Nothing is recorded if another instance reaches the compact revision in the meantime.
+   *
+   * <p>Restarting the watch at the compact revision isn't safe, because etcd before 3.5.16 omits
+   * that revision's deletions.
+   */
+  private void noteOvertaken(long compactRevision) throws InterruptedException {
+    for (long seen = 0;
+        copy.store.isShared() && copy.revision() < compactRevision && seen < copy.revision(); ) {
+      seen = copy.revision();
+      TimeUnit.NANOSECONDS.sleep(timing.poll().toNanos());
+    }
+    Ownership now = BlockingCalls.await(copy.currentOwnership());
+    if (now.getTakeovers() == takeovers
+        && copy.revision() < compactRevision
+        && now.getOvertakenAt() < compactRevision
+        && copy.update(now, next -> next.setOvertakenAt(compactRevision).setIncomplete(true))) {
+      log.atWarn()
+          .addKeyValue("compactRevision", compactRevision)
+          .addKeyValue("revision", copy.revision())
+          .log(
+              "the source was compacted past the copy, so reads are forwarded to the source until"
+                  + " it has been copied again");
+    }
+  }
+
+  /**
+   * Stores the pending events. Returns false if unknown leases have to be fetched first and no
+   * member is available.
+   */
+  private boolean store(Ownership ownership) throws InterruptedException {
+    Map<Long, Long> granted = new HashMap<>();
+    for (Set<Long> unknown = append(granted); !unknown.isEmpty(); unknown = append(granted)) {
+      SourceClient member = source.ready(ownership);
+      if (member == null) {
+        return false;
+      }
+      granted.putAll(member.leases(unknown));
+    }
+    return true;
+  }
+
+  /**
+   * Tries to append the pending events, and returns the IDs of any unknown leases that must be
+   * fetched first.
+   */
+  private Set<Long> append(Map<Long, Long> granted) throws InterruptedException {
+    try {
+      var command = new Command.Copy(takeovers, Map.copyOf(granted), pendingEvents, Set.of(), -1);
+      // The timeout grows with the batch size. A command that times out is still applied, so a
+      // retry would only fill the queue.
+      Duration atMost =
+          timing.requestMax().multipliedBy(1 + pendingEvents.size() / EVENTS_PER_TIMEOUT);
+      return BlockingCalls.await(copy.mirrorStore.submit(command, atMost));
+    } catch (EtcdException e) {
+      return switch (e.error()) {
+        case OWNER_CHANGED -> Set.of();
+        case CORRUPT ->
+            throw SourceLostException.diverged(
+                "the source's events are inconsistent with the mirror; see the previous "
+                    + "log line");
+        case REFUSED, INTERNAL ->
+            throw new SourceLostException("the store cannot accept the source's next revision");
+        default -> throw e;
+      };
+    }
+  }
+
+  /** Closes the current watch. The next step opens a new one. */
+  @Override
+  public void close() {
+    SourceWatch open = watch;
+    watch = null;
+    if (open != null) {
+      open.close();
+    }
+  }
+}

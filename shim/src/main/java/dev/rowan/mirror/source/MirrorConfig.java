@@ -1,0 +1,41 @@
+package dev.rowan.mirror.source;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.etcd.HostPort;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings for connecting to a mirror's source.
+ *
+ * @param urls the client URLs of the source's members; at least one
+ * @param caCert the CA certificates to trust, or null to use Java's default trust store
+ * @param cert the client certificate, which requires {@code key}, or null for none
+ */
+public record MirrorConfig(
+    List<URI> urls, @Nullable Path caCert, @Nullable Path cert, @Nullable Path key) {
+  public MirrorConfig {
+    urls = List.copyOf(urls);
+  }
+
+  /** Returns whether a string is a valid member URL, consisting of a scheme, a host and a port. */
+  public static boolean isUrl(String text) {
+    try {
+      HostPort address = HostPort.find(new URI(text));
+      return text.matches("https?://[^/?#@]+/?") && address != null && address.port() > 0;
+    } catch (URISyntaxException e) {
+      return false;
+    }
+  }
+
+  /** Creates a connection to a URL, reading the certificate files that it needs. */
+  public LiveEtcd connect(URI url) throws CommandException {
+    return LiveEtcd.connect(new LiveSource(url, caCert, cert, key, null, ByteString.EMPTY));
+  }
+}

@@ -1,0 +1,409 @@
+package dev.rowan.mirror.source;
+
+import dev.rowan.backup.snapshot.TempFile;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.proto.etcdserverpb.WatchCreateRequest;
+import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.etcdserverpb.WatchRequest;
+import dev.rowan.proto.etcdserverpb.WatchResponse;
+import dev.rowan.proto.mvccpb.Event;
+import dev.rowan.store.host.Clock;
+import dev.rowan.store.host.Deadline;
+import dev.rowan.store.host.MemoryBudget;
+import io.grpc.CallOptions;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.ClientResponseObserver;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A watch on all keys of the source. It never applies backpressure to the source, because a
+ * compaction cancels a watcher that has fallen behind. Instead, responses that haven't been
+ * consumed yet spill to a temporary file. This happens during the initial copy, and while the
+ * database is slow or unavailable.
+ *
+ * <p>gRPC's threads add responses, and a single thread consumes them.
+ */
+public final class SourceWatch
+    implements ClientResponseObserver<WatchRequest, WatchResponse>, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(SourceWatch.class);
+
+  /**
+   * The size limit for the responses buffered in memory. It also limits the events returned by one
+   * call of {@link #take}.
+   */
+  private static final long MEMORY_BYTES_MAX = 4L << 20;
+
+  /**
+   * The maximum size of one response. gRPC buffers a response off-heap until it has arrived
+   * completely.
+   */
+  private static final int RESPONSE_BYTES_MAX =
+      (int) Math.max(32 << 20, MemoryBudget.ofHeap().responseBytes() / 2);
+
+  /**
+   * The maximum size of the temporary file. If the file fills up, the watch delivers the buffered
+   * events and then fails.
+   */
+  private static final long FILE_BYTES_MAX = 8L << 30;
+
+  /** The number of responses that gRPC reads ahead, to avoid a thread switch for every response. */
+  private static final int RESPONSES_AHEAD = 32;
+
+  public final SourceClient member;
+  private final Path directory;
+  private final Deque<WatchResponse> memory = new ArrayDeque<>();
+  private long memoryBytes;
+  private final AtomicBoolean active = new AtomicBoolean(true);
+
+  /** The spill file for responses that arrived after those in memory, or null if there are none. */
+  private @Nullable TempFile file;
+
+  private long readBytes;
+  private long writtenBytes;
+  private @Nullable RuntimeException terminationCause;
+  private @Nullable ClientCallStreamObserver<WatchRequest> call;
+
+  /** The events received so far for a revision that continues in the next fragment. */
+  private List<Event> unfinished = new ArrayList<>();
+
+  private volatile boolean ownsConnection;
+
+  /**
+   * The last probe of the connection, or null if the watch has made progress since then. Used only
+   * by the consuming thread.
+   */
+  private @Nullable CompletableFuture<Boolean> probe;
+
+  /** Indicates that a compaction has removed events that the watch needs. */
+  public static final class Compacted extends StatusRuntimeException {
+    private static final long serialVersionUID = 1;
+
+    public final long compactRevision;
+
+    Compacted(long compactRevision) {
+      super(EtcdError.COMPACTED.status());
+      this.compactRevision = compactRevision;
+    }
+  }
+
+  private SourceWatch(SourceClient member, Path directory) {
+    this.member = member;
+    this.directory = directory;
+  }
+
+  /**
+   * Opens a watch without blocking.
+   *
+   * @param directory the directory for the temporary file
+   */
+  public static SourceWatch open(SourceClient member, long fromRevision, Path directory) {
+    return open(member, fromRevision, directory, false);
+  }
+
+  /**
+   * Opens a watch, optionally with fragmented responses. Without fragmentation, an oversized
+   * response fails the watch with RESOURCE_EXHAUSTED. With fragmentation, etcd takes minutes to
+   * send a large range deletion.
+   */
+  public static SourceWatch open(
+      SourceClient member, long fromRevision, Path directory, boolean fragments) {
+    return open(member, from(fromRevision).setFragment(fragments), directory);
+  }
+
+  /** Opens a watch whose events include the previous state of each key. */
+  public static SourceWatch withPrevious(SourceClient member, long fromRevision, Path directory) {
+    return open(member, from(fromRevision).setPrevKv(true), directory);
+  }
+
+  private static WatchCreateRequest.Builder from(long revision) {
+    return WatchCreateRequest.newBuilder()
+        .setKey(SourceClient.ALL)
+        .setRangeEnd(SourceClient.ALL)
+        .setStartRevision(revision);
+  }
+
+  private static SourceWatch open(
+      SourceClient member, WatchCreateRequest.Builder create, Path directory) {
+    var watch = new SourceWatch(member, directory);
+    MethodDescriptor<WatchRequest, WatchResponse> whole = WatchGrpc.getWatchMethod();
+    var parts = new ResponseSplitter(MEMORY_BYTES_MAX, watch::add);
+    CallOptions options =
+        CallOptions.DEFAULT
+            .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
+            .withStreamTracerFactory(watch.new ProgressTracerFactory());
+    var _ =
+        ClientCalls.asyncBidiStreamingCall(
+            member
+                .channelRequiringLeader()
+                .newCall(whole.toBuilder().setResponseMarshaller(parts).build(), options),
+            watch);
+    watch.send(WatchRequest.newBuilder().setCreateRequest(create).build());
+    return watch;
+  }
+
+  /**
+   * Sends a request unless the call has already failed, because gRPC throws if a request is sent
+   * after cancellation.
+   */
+  private synchronized void send(WatchRequest request) {
+    if (terminationCause == null) {
+      Objects.requireNonNull(call).onNext(request);
+    }
+  }
+
+  /**
+   * Records progress whenever any bytes arrive, because a large response can take minutes over a
+   * slow link.
+   */
+  private final class ProgressTracerFactory extends ClientStreamTracer.Factory {
+    @Override
+    public ClientStreamTracer newClientStreamTracer(
+        ClientStreamTracer.StreamInfo info, Metadata headers) {
+      return new ClientStreamTracer() {
+        @Override
+        public void inboundWireSize(long bytes) {
+          if (bytes > 0) {
+            active.set(true);
+          }
+        }
+      };
+    }
+  }
+
+  @Override
+  public synchronized void beforeStart(ClientCallStreamObserver<WatchRequest> started) {
+    call = started;
+    started.disableAutoRequestWithInitial(RESPONSES_AHEAD);
+  }
+
+  @Override
+  public synchronized void onNext(WatchResponse response) {
+    add(response);
+    if (terminationCause == null) {
+      Objects.requireNonNull(call).request(1);
+    }
+  }
+
+  private synchronized void add(WatchResponse response) {
+    if (terminationCause != null) {
+      return;
+    }
+    active.set(true);
+    try {
+      if (file == null && memoryBytes < MEMORY_BYTES_MAX) {
+        memory.add(response);
+        memoryBytes += response.getSerializedSize();
+      } else {
+        write(response);
+      }
+      notifyAll();
+    } catch (IOException e) {
+      end(unavailable("buffering the source's events in a file: " + e.getMessage()));
+    }
+  }
+
+  private void write(WatchResponse response) throws IOException {
+    if (writtenBytes > FILE_BYTES_MAX) {
+      throw new IOException("the file has reached " + FILE_BYTES_MAX + " bytes");
+    }
+    if (file == null) {
+      file = TempFile.openShortLived(directory);
+    }
+    int size = response.getSerializedSize();
+    file.write(
+        ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(response.toByteArray()).flip());
+    writtenBytes += Integer.BYTES + size;
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    end(Status.fromThrowable(failure).asRuntimeException());
+  }
+
+  @Override
+  public void onCompleted() {
+    end(unavailable("the source closed the watch"));
+  }
+
+  private static StatusRuntimeException unavailable(String reason) {
+    return Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
+  }
+
+  private synchronized void end(RuntimeException reason) {
+    if (terminationCause == null) {
+      terminationCause = reason;
+      Objects.requireNonNull(call).cancel("the watch is no longer needed", null);
+      notifyAll();
+    }
+  }
+
+  /**
+   * Removes and returns the next events, in order and as complete revisions.
+   *
+   * @return the events, or an empty list if none arrived in time
+   * @throws StatusRuntimeException if the watch has terminated and all its events have been
+   *     consumed
+   */
+  public List<Event> take(Duration atMost) throws InterruptedException {
+    List<Event> events = unfinished;
+    boolean fragment = true;
+    for (WatchResponse response : responses(atMost)) {
+      events.addAll(response.getEventsList());
+      fragment = response.getEventsCount() == 0 ? fragment : response.getFragment();
+    }
+    if (fragment
+        && !events.isEmpty()
+        && revision(events.getFirst()) == revision(events.getLast())) {
+      return List.of();
+    }
+    int whole = events.size();
+    while (fragment && whole > 0 && revision(events.get(whole - 1)) == revision(events.getLast())) {
+      whole--;
+    }
+    unfinished = new ArrayList<>(events.subList(whole, events.size()));
+    return events.subList(0, whole);
+  }
+
+  /**
+   * Returns whether the watch was opened, or any data arrived, since the last call of this method.
+   */
+  public boolean hasProgressed() {
+    boolean progressed = active.getAndSet(false);
+    if (progressed) {
+      probe = null;
+    }
+    return progressed;
+  }
+
+  /** Makes {@link #close} also close the connection to the member. */
+  public void takeOwnershipOfConnection() {
+    ownsConnection = true;
+  }
+
+  /**
+   * Returns whether the last probe of the watch's connection failed. If it didn't fail, the next
+   * probe is started. The watch probes its own connection, because behind a load balancer other
+   * connections may lead to other members. Doesn't block.
+   */
+  public boolean isConnectionLost() {
+    if (probe != null && !probe.getNow(true)) {
+      return true;
+    }
+    if (probe == null || probe.isDone()) {
+      probe = member.isResponsive();
+    }
+    return false;
+  }
+
+  public static long revision(Event event) {
+    return event.getKv().getModRevision();
+  }
+
+  private synchronized List<WatchResponse> responses(Duration atMost) throws InterruptedException {
+    // The system clock is fine here, because no decision depends on this wait.
+    Deadline end = Clock.SYSTEM.after(atMost);
+    while (memory.isEmpty() && file == null && terminationCause == null && !end.hasPassed()) {
+      TimeUnit.NANOSECONDS.timedWait(this, end.remaining().toNanos());
+    }
+    if (memory.isEmpty()) {
+      readFile();
+    }
+    List<WatchResponse> taken = new ArrayList<>();
+    // A cancellation isn't reported until the events before it have been consumed.
+    while (!memory.isEmpty() && (taken.isEmpty() || !memory.getFirst().getCanceled())) {
+      WatchResponse response = memory.remove();
+      memoryBytes -= response.getSerializedSize();
+      taken.add(checked(response));
+    }
+    if (taken.isEmpty() && terminationCause != null) {
+      throw terminationCause;
+    }
+    return taken;
+  }
+
+  private WatchResponse checked(WatchResponse response) {
+    // When etcd's gRPC proxy merges two watches, it generates a header without a cluster ID.
+    if (response.getHeader().getClusterId() != 0) {
+      member.checked(response.getHeader());
+    }
+    if (response.getCompactRevision() > 0) {
+      throw new Compacted(response.getCompactRevision());
+    }
+    if (response.getCanceled()) {
+      throw unavailable("the source has cancelled the watch: " + response.getCancelReason());
+    }
+    return response;
+  }
+
+  /** Moves the oldest responses from the file into memory. */
+  private void readFile() {
+    try {
+      while (readBytes < writtenBytes && memoryBytes < MEMORY_BYTES_MAX) {
+        WatchResponse response = WatchResponse.parseFrom(read(read(Integer.BYTES).getInt()));
+        memory.add(response);
+        memoryBytes += response.getSerializedSize();
+      }
+    } catch (IOException e) {
+      end(unavailable("reading the source's events from a file: " + e.getMessage()));
+      readBytes = writtenBytes;
+    }
+    if (readBytes == writtenBytes) {
+      closeFile();
+    }
+  }
+
+  private ByteBuffer read(int bytes) throws IOException {
+    ByteBuffer buffer = ByteBuffer.allocate(bytes);
+    while (buffer.hasRemaining()) {
+      if (Objects.requireNonNull(file).channel().read(buffer, readBytes + buffer.position()) < 0) {
+        throw new EOFException();
+      }
+    }
+    readBytes += bytes;
+    return buffer.flip();
+  }
+
+  private void closeFile() {
+    try {
+      if (file != null) {
+        file.close();
+      }
+    } catch (IOException e) {
+      log.debug("could not close a temporary file", e);
+    }
+    file = null;
+    readBytes = 0;
+    writtenBytes = 0;
+  }
+
+  @Override
+  public synchronized void close() {
+    end(EtcdError.STOPPED.exception());
+    memory.clear();
+    closeFile();
+    if (ownsConnection) {
+      member.closeWhenIdle();
+    }
+  }
+}

@@ -1,0 +1,60 @@
+package dev.rowan.mirror.takeover;
+
+import dev.rowan.mirror.copy.LocalCopy;
+import dev.rowan.mirror.copy.MirrorTiming;
+import dev.rowan.proto.rowanpb.Ownership;
+import dev.rowan.store.host.Deadline;
+import dev.rowan.store.model.MirrorRows;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs the mirror's maintenance tasks that involve only the local store. It abandons stalled
+ * switches, keeps the format marker up to date, and replies to direct-write checks. {@link #step}
+ * runs on the thread {@code rowan-follow-ownership}, and never waits for the source.
+ */
+public final class OwnershipMonitor {
+  private final LocalCopy copy;
+  private final DirectWrites directWrites;
+  private final MirrorTiming timing;
+
+  /** The ownership for which the format marker was last written. */
+  private @Nullable Ownership marked;
+
+  /**
+   * The fence of the last unfinished switch, and the time at which this instance will abandon that
+   * switch.
+   */
+  private long fence;
+
+  private Deadline abandonAt;
+
+  public OwnershipMonitor(LocalCopy copy, DirectWrites directWrites, MirrorTiming timing) {
+    this.copy = copy;
+    this.directWrites = directWrites;
+    this.timing = timing;
+    abandonAt = timing.clock().after(Duration.ZERO);
+    if (!copy.store.isShared()) {
+      // A switch that was in progress at the last shutdown is abandoned immediately, because no
+      // other process can finish it.
+      fence = copy.ownership().getFence();
+    }
+  }
+
+  public Duration step() throws InterruptedException {
+    Ownership ownership = copy.ownership();
+    boolean switching = ownership.getPhase() == Ownership.Phase.SWITCHING;
+    if (switching && ownership.getFence() != fence) {
+      fence = ownership.getFence();
+      abandonAt = timing.clock().after(timing.switchMax());
+    }
+    if (switching && abandonAt.hasPassed()) {
+      Switch.abandon(copy, ownership);
+    }
+    if (!ownership.equals(marked)) {
+      copy.mark(!MirrorRows.owns(ownership));
+      marked = ownership;
+    }
+    return directWrites.answer() || switching ? timing.retry() : timing.compare();
+  }
+}

@@ -1,0 +1,150 @@
+package dev.rowan.store;
+
+import com.google.protobuf.ByteString;
+import dev.rowan.base.etcd.Replies;
+import dev.rowan.dialects.BulkLoad;
+import dev.rowan.dialects.DatabaseLog;
+import dev.rowan.dialects.Head;
+import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.LogRow;
+import dev.rowan.dialects.RowId;
+import dev.rowan.store.model.MirrorRows;
+import dev.rowan.store.request.Caller;
+import dev.rowan.store.request.Command;
+import dev.rowan.store.request.Upstream;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a {@link Store} that a mirror needs in addition to etcd's operations. This class is
+ * thread-safe.
+ */
+public final class MirrorStore {
+  /**
+   * The timeout for adding revisions. It is effectively unlimited, because the duration depends on
+   * the store's size.
+   */
+  private static final Duration EXTENSION_MAX = Duration.ofDays(1);
+
+  private final StoreParts parts;
+
+  private final DatabaseLog log;
+
+  /**
+   * @param store a store over a {@link DatabaseLog}; a quorum can't be a mirror
+   */
+  public MirrorStore(Store store) {
+    parts = store.parts;
+    log = (DatabaseLog) parts.log;
+  }
+
+  /**
+   * Routes client commands and linearizable reads to the given upstream. Must be called before the
+   * store starts.
+   */
+  public void follow(Upstream upstream) {
+    parts.upstream = upstream;
+  }
+
+  /**
+   * Returns the content of the {@link MirrorRows}, keyed by id. The map is empty if the store has
+   * never been a mirror.
+   */
+  public Map<ByteString, ByteString> rows() {
+    return parts.state.ownership().committed().all();
+  }
+
+  /**
+   * Reads the change at a revision that has exactly one change. Returns null if the revision has
+   * several changes or is missing from the log. This method blocks.
+   */
+  public @Nullable LogRow onlyChange(long revision) throws LogException {
+    List<@Nullable LogRow> rows =
+        log.rows(new long[] {RowId.of(revision, 0), RowId.of(revision, 1)});
+    return rows.getLast() == null ? rows.getFirst() : null;
+  }
+
+  /**
+   * Submits a client's command to the local sequencer. The command is rejected unless this store is
+   * the owner.
+   */
+  public <R> void submitLocally(Command<R> command, Caller caller, StreamObserver<R> reply) {
+    parts.sequencer.submit(command, caller, reply);
+  }
+
+  /** Submits an internal command of the server, with its own timeout. */
+  public <R> CompletableFuture<R> submit(Command<R> command, Duration atMost) {
+    var outcome = new CompletableFuture<R>();
+    parts.sequencer.submitLocally(
+        command,
+        Caller.INTERNAL,
+        Replies.of(outcome::complete, outcome::completeExceptionally),
+        atMost);
+    return outcome;
+  }
+
+  /** Cancels the watchers whose next revision has been compacted at the source. */
+  public void skipWatchesTo(long compactRevision) {
+    parts.hub.skipTo(compactRevision);
+  }
+
+  /** Records that a client has seen a revision that the store hasn't copied yet. */
+  public void recordUncopiedRevision(long revision) {
+    parts.hub.beginAfter(revision);
+  }
+
+  /** A callback that writes the source's newer revisions and then finishes the bulk load. */
+  public interface Extension {
+    void write(BulkLoad bulkLoad) throws LogException;
+  }
+
+  /**
+   * Adds revisions in one transaction, and then catches up with the log. This method blocks.
+   *
+   * @param revision the revision that the store is expected to be at
+   * @throws LogException.Conflict if the store is at a different revision, or is no longer behind
+   *     the source's compact revision
+   */
+  public void extend(long revision, Extension extension) throws LogException, InterruptedException {
+    Optional<LogException> failure =
+        parts.sequencer.runMaintenance(() -> tryToExtend(revision, extension), EXTENSION_MAX);
+    // The store catches up even after a failure, because the commit may have succeeded anyway.
+    parts.sequencer.catchUp(EXTENSION_MAX);
+    if (failure.isPresent()) {
+      throw failure.get();
+    }
+  }
+
+  /**
+   * Returns a failure instead of throwing it, because an exception on the sequencer's thread would
+   * stop the sequencer.
+   */
+  private Optional<LogException> tryToExtend(long revision, Extension extension) {
+    Head base = parts.state.head();
+    if (base.revision() != revision
+        || !MirrorRows.isSourceCompactedPastMirror(
+            parts.state.ownership().committed().ownership())) {
+      return Optional.of(new LogException.Conflict("the mirror has changed in the meantime"));
+    }
+    try (BulkLoad bulkLoad = log.beginBulkLoadAfter(base)) {
+      extension.write(bulkLoad);
+      return Optional.empty();
+    } catch (LogException e) {
+      return Optional.of(e);
+    }
+  }
+
+  /** Sets or removes the marker that makes older versions reject the store. This method blocks. */
+  public void mark(boolean mirror) throws LogException, InterruptedException {
+    var _ =
+        parts.sequencer.runMaintenance(() -> {
+          log.markMirror(mirror);
+          return mirror;
+        });
+  }
+}

@@ -1,0 +1,85 @@
+package dev.rowan.store.model;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.rowan.dialects.MetaRow;
+import dev.rowan.proto.etcdserverpb.AlarmMember;
+import dev.rowan.proto.etcdserverpb.AlarmType;
+import dev.rowan.proto.rowanpb.CopyGap;
+import dev.rowan.proto.rowanpb.CopyGaps;
+import dev.rowan.proto.rowanpb.Ownership;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The meta rows of a current or former mirror: its {@link Ownership}, and the notes that its
+ * instances exchange. These rows are excluded from snapshots, copies and archives.
+ */
+public final class MirrorRows {
+  /** The meta bucket that contains these rows. */
+  public static final String BUCKET = "follow";
+
+  /** The id of the row that stores the ownership. */
+  public static final ByteString OWNERSHIP = ByteString.copyFromUtf8("ownership");
+
+  /** The id of the row that stores the {@link CopyGaps}. */
+  public static final ByteString GAPS = ByteString.copyFromUtf8("gaps");
+
+  private MirrorRows() {}
+
+  /**
+   * Decodes the list of gaps, oldest first.
+   *
+   * @param blob the row's content, or null if the store has no such row
+   */
+  public static List<CopyGap> gaps(@Nullable ByteString blob) {
+    try {
+      return blob == null ? List.of() : CopyGaps.parseFrom(blob).getGapsList();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the meta row that records the mirror's gaps is damaged", e);
+    }
+  }
+
+  public static MetaRow row(Ownership ownership) {
+    return new MetaRow(BUCKET, OWNERSHIP, ownership.toByteString());
+  }
+
+  /**
+   * Decodes the ownership.
+   *
+   * @throws IllegalStateException if the content can't be parsed, which means that the store is
+   *     corrupt
+   */
+  public static Ownership ownership(ByteString blob) {
+    try {
+      return Ownership.parseFrom(blob);
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException("the ownership row in the meta table is damaged", e);
+    }
+  }
+
+  /** Returns whether the source, rather than this store, accepts writes. */
+  public static boolean follows(Ownership ownership) {
+    return ownership.getPhase() == Ownership.Phase.FOLLOWING
+        || ownership.getPhase() == Ownership.Phase.SWITCHING;
+  }
+
+  /** Returns whether this store accepts writes itself. */
+  public static boolean owns(Ownership ownership) {
+    return ownership.getPhase() == Ownership.Phase.OWN;
+  }
+
+  /**
+   * Returns whether reads are served by the source, because the source was compacted past the
+   * mirror's revision.
+   */
+  public static boolean isSourceCompactedPastMirror(Ownership ownership) {
+    return follows(ownership) && ownership.getOvertakenAt() != 0;
+  }
+
+  /** Returns whether an alarm on the source is a write fence left over from an abandoned switch. */
+  public static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
+    return alarm.getAlarm() == AlarmType.CORRUPT
+        && ownership.getAbandonedList().contains(alarm.getMemberID());
+  }
+}

@@ -1,0 +1,70 @@
+package dev.rowan.store.quota;
+
+/**
+ * The thresholds at which the fair policy takes action, as fractions of the quota in ascending
+ * order.
+ */
+enum QuotaLevel {
+  /**
+   * Below this level, the baseline is removed. The gap between this level and the next absorbs
+   * measurement errors.
+   */
+  RELAXED(0.68),
+
+  /** At this level, the size of each owner is recorded as the baseline. */
+  BASELINE(0.7),
+
+  /**
+   * Below this level, each compaction records a new baseline, so that a gradual shift in usage is
+   * not mistaken for a flood.
+   */
+  BASELINE_STAYS(0.75),
+
+  /**
+   * At this level, writes by offenders are refused, and revisions older than five minutes are
+   * compacted.
+   */
+  NEAR(0.8),
+
+  /**
+   * At this level, all but the most recent revisions are compacted. A flood from a single owner is
+   * stopped before this level, at 82% to 85%.
+   */
+  URGENT(0.875),
+
+  /**
+   * At this level, writes are also refused when many resources are growing together. Cleanup writes
+   * wait if a compaction can free space, so that the remaining space is left for other writes.
+   */
+  CROWDED(0.9),
+
+  /**
+   * At this level, an offender can't start deleting more objects that have finalizers until some
+   * earlier deletions have completed. The gap to the next level leaves room for enough old
+   * revisions to trigger a compaction.
+   */
+  OFFENDER_GROWTH_ENDS(0.93),
+
+  /** At this level, ordinary writes are refused. */
+  WRITES_END(0.95),
+
+  /** At this level, cleanup writes and new etcd leases are refused. */
+  CLEANUP_ENDS(0.98),
+
+  /** At this level, even writes to Kubernetes Lease objects are refused. */
+  FULL(1);
+
+  private final double share;
+
+  QuotaLevel(double share) {
+    this.share = share;
+  }
+
+  /**
+   * Returns this level in bytes. A negative quota means no limit, in which case no level is ever
+   * reached.
+   */
+  long of(long quotaBytes) {
+    return quotaBytes < 0 ? Long.MAX_VALUE : (long) (share * quotaBytes);
+  }
+}

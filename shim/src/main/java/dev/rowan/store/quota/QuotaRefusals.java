@@ -1,0 +1,151 @@
+package dev.rowan.store.quota;
+
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.base.etcd.EtcdException;
+import dev.rowan.store.host.Clock;
+import dev.rowan.support.Throttle;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Builds the error messages for writes that the fair policy refuses, and logs and counts those
+ * refusals. An error only names an owner of the refused key, so it reveals nothing about other
+ * clients' keys. Thread-safe.
+ */
+final class QuotaRefusals {
+  private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
+
+  private static final String REMEDY =
+      "Stop the client that is writing there, and delete unneeded data. Writes resume "
+          + "automatically after the next compaction";
+
+  private static final Logger log = LoggerFactory.getLogger(FairQuota.class);
+
+  private final long quotaBytes;
+  private final Clock clock;
+  private final Throttle logThrottle = new Throttle(LOG_INTERVAL);
+  private final AtomicLong count = new AtomicLong();
+
+  /** The latest refusal for each owner that has been refused recently. */
+  private final Map<KeyOwner, LastRefusal> recent = new ConcurrentHashMap<>();
+
+  /** The reason why a write is refused. */
+  sealed interface Reason {}
+
+  /**
+   * The owner's growth has filled the store.
+   *
+   * @param inOldRevisions whether the excess is in old revisions, so that a compaction would free
+   *     it
+   */
+  record Offence(KeyOwner owner, long bytes, long storeBytes, boolean inOldRevisions)
+      implements Reason {}
+
+  /** The write would exceed a limit set by {@code --quota-limits}. */
+  record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
+
+  /** An offender's exempt updates have used up their allowance. */
+  record Cleanup(KeyOwner owner) implements Reason {}
+
+  /** The store has been filled by etcd leases, which have no owner. */
+  record Leases(int count) implements Reason {}
+
+  /** The store has no room for this kind of write. */
+  record Full() implements Reason {}
+
+  private record LastRefusal(long bytes, long nanos) {}
+
+  QuotaRefusals(long quotaBytes, Clock clock) {
+    this.quotaBytes = quotaBytes;
+    this.clock = clock;
+  }
+
+  /**
+   * Returns the exception with which to refuse a write.
+   *
+   * @param temporary whether the command will be retried, because a compaction is freeing space
+   */
+  EtcdException refuse(Reason reason, boolean temporary) {
+    if (reason instanceof OverLimit over) {
+      remember(over.owner, over.bytes);
+    } else if (reason instanceof Offence offence && !temporary) {
+      remember(offence.owner, Long.MAX_VALUE);
+    }
+    return EtcdError.NO_SPACE.exception().with(text(reason), temporary);
+  }
+
+  private void remember(KeyOwner owner, long bytes) {
+    if (recent.put(owner, new LastRefusal(bytes, clock.nanoTime())) == null) {
+      recent.values().removeIf(last -> !isRecent(last));
+    }
+  }
+
+  private boolean isRecent(LastRefusal last) {
+    return clock.since(last.nanos).compareTo(LOG_INTERVAL) <= 0;
+  }
+
+  /** Returns whether this instance has refused a write by the given owner in the last minute. */
+  boolean wasRefused(KeyOwner owner) {
+    LastRefusal last = recent.get(owner);
+    return last != null && isRecent(last);
+  }
+
+  void note(EtcdException refusal) {
+    count.incrementAndGet();
+    if (logThrottle.tryAcquire()) {
+      log.atWarn().addKeyValue("reason", refusal.detail()).log("the quota refuses writes");
+    }
+  }
+
+  private String text(Reason reason) {
+    return switch (reason) {
+      case Offence offence when offence.owner.equals(KeyOwner.STORE) ->
+          "%s have filled the store up to its reserve (quota %s). %s"
+              .formatted(offence.owner.text(), size(quotaBytes), REMEDY);
+      case Offence(var owner, long bytes, long storeBytes, _) ->
+          "%s has filled the store up to its reserve, and holds %d%% of it (%s with old revisions, quota %s). %s"
+              .formatted(
+                  owner.text(),
+                  Math.round(100.0 * bytes / storeBytes),
+                  size(bytes),
+                  size(quotaBytes),
+                  REMEDY);
+      case OverLimit(var owner, long bytes, long limitBytes) ->
+          "this write would exceed the limit of %s for %s, which holds %s with old revisions. %s, or when --quota-limits is raised"
+              .formatted(size(limitBytes), owner.text(), size(bytes), REMEDY);
+      case Cleanup(var owner) ->
+          "%s has filled the store up to its reserve, and has no room left for updates (quota %s). Remove the finalizers of its objects, delete other data, or raise --quota-backend-bytes"
+              .formatted(owner.text(), size(quotaBytes));
+      case Leases(int leases) ->
+          "%d leases have filled the store up to its reserve. Stop the client that grants them, and revoke them"
+              .formatted(leases);
+      case Full _ ->
+          "the store is full (quota %s). Delete what isn't needed, or raise --quota-backend-bytes"
+              .formatted(size(quotaBytes));
+    };
+  }
+
+  private static String size(long bytes) {
+    int power = Math.clamp((63 - Long.numberOfLeadingZeros(bytes)) / 10, 1, 4);
+    return String.format(
+        Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, power), "KMGT".charAt(power - 1));
+  }
+
+  long count() {
+    return count.get();
+  }
+
+  /**
+   * Returns a limited prefix's size at its latest refused write, or {@code Long.MAX_VALUE} if no
+   * write was refused in the last minute.
+   */
+  long refusedAtBytes(KeyOwner limited) {
+    LastRefusal last = recent.get(limited);
+    return last != null && isRecent(last) ? last.bytes : Long.MAX_VALUE;
+  }
+}
