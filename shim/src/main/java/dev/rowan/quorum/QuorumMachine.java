@@ -168,7 +168,7 @@ final class QuorumMachine implements RaftStateMachine {
       parts.clear();
       appended(batch, file.head());
     } else {
-      outcomes.checkNotDiverged(position, batch.expectedPosition(), batch.expectedToken());
+      checkNotDiverged(position, batch.expectedPosition(), batch.expectedToken());
     }
   }
 
@@ -192,7 +192,7 @@ final class QuorumMachine implements RaftStateMachine {
     try {
       if (change.hasBegin() && !membership.view().initialized()) {
         if (change.getHeadPosition() > 0) {
-          outcomes.checkNotDiverged(position, change.getHeadPosition(), change.getHeadToken());
+          checkNotDiverged(position, change.getHeadPosition(), change.getHeadToken());
         }
         birth = change.getToken();
       }
@@ -201,6 +201,15 @@ final class QuorumMachine implements RaftStateMachine {
       stored = position;
     } catch (LogException | IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  private void checkNotDiverged(LogPosition entry, long position, long token) throws IOException {
+    lock.lock();
+    try {
+      outcomes.checkNotDiverged(entry, position, token);
+    } finally {
+      lock.unlock();
     }
   }
 

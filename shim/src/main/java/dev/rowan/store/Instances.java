@@ -57,7 +57,7 @@ final class Instances implements Failover.Peers {
   private volatile long lastStartedHeartbeat;
 
   /** The sequence number of the last heartbeat that succeeded. */
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private long lastCompletedHeartbeat;
 
   /** The time at which an instance of an earlier version was last seen alive. */
@@ -72,7 +72,7 @@ final class Instances implements Failover.Peers {
   private volatile boolean stalled;
 
   /** Whether this instance has left the cluster. */
-  @GuardedBy("lock")
+  @GuardedBy("this")
   private boolean left;
 
   private Instances(

@@ -134,7 +134,7 @@ class FirstStartTest {
     single(false);
 
     answer = new Bootstrap.ClusterInfo(1, Members.getDefaultInstance());
-    assertThatThrownBy(() -> start(TWO)).hasMessageContaining("member b runs already");
+    assertThatThrownBy(() -> start(TWO)).hasMessageContaining("member b is already running");
     answer = null;
     assertThat(start(TWO).peers()).hasSize(1);
   }

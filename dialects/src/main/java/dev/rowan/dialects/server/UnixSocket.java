@@ -41,7 +41,7 @@ public final class UnixSocket extends Socket {
    * @param peer the user that the server process must run as, or null to accept any user
    */
   public UnixSocket(String path, @Nullable String peer) throws IOException {
-    super(new ChannelSocketImpl(path, peer));
+    super(new ChannelSocket(path, peer));
   }
 
   /** Connects to the socket's path, ignoring the address that the driver passes. */
@@ -56,7 +56,7 @@ public final class UnixSocket extends Socket {
     return this;
   }
 
-  private static final class ChannelSocketImpl extends SocketImpl {
+  private static final class ChannelSocket extends SocketImpl {
     /**
      * The maximum number of bytes per read or write, because the channel copies them through direct
      * memory.
@@ -70,7 +70,7 @@ public final class UnixSocket extends Socket {
     private final Selector writable = Selector.open();
     private volatile int timeoutMillis;
 
-    ChannelSocketImpl(String path, @Nullable String peer) throws IOException {
+    ChannelSocket(String path, @Nullable String peer) throws IOException {
       this.path = path;
       this.peer = peer;
     }

@@ -134,6 +134,7 @@ final class Proposals implements AutoCloseable {
    * Appends a proposal, and returns false if it wasn't added to the log. The applier may report the
    * outcome before this method returns.
    */
+  @GuardedBy("this")
   private boolean append(Proposal proposal) {
     Appended entry =
         new Appended(new EntryHeader(session, ++sequence, leadership.term()), proposal);

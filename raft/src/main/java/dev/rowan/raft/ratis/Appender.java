@@ -191,6 +191,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
+  @GuardedBy("lock")
   private void send() throws IOException {
     if (System.nanoTime() - pausedUntilNanos >= 0) {
       sendEntries();
@@ -207,6 +208,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
+  @GuardedBy("lock")
   private long waitNanos() {
     long now = System.nanoTime();
     long due = heartbeatInFlight ? heartbeatNanos : heartbeatDueNanos - now;
@@ -218,6 +220,8 @@ final class Appender extends LogAppenderBase {
     return isRunning() && getLeaderState().isFollowerBootstrapping(getFollower());
   }
 
+  @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // The reply's handler also runs under the lock.
   private void sendEntries() throws IOException {
     long first = getFollower().getNextIndex();
     if (entriesInFlight || unreachable || first >= getRaftLog().getNextIndex()) {
@@ -249,6 +253,7 @@ final class Appender extends LogAppenderBase {
   }
 
   /** Sends a snapshot instead of an entry that is too large for the member. */
+  @GuardedBy("lock")
   private void skipLarge(long index) {
     if (index != warnedIndex) {
       warnedIndex = index;
@@ -266,6 +271,8 @@ final class Appender extends LogAppenderBase {
     }
   }
 
+  @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // The reply's handler also runs under the lock.
   private void sendHeartbeat() {
     long first = getFollower().getNextIndex();
     long commitToSend = Math.min(getRaftLog().getLastCommittedIndex(), first - 1);
@@ -284,6 +291,7 @@ final class Appender extends LogAppenderBase {
         });
   }
 
+  @GuardedBy("lock")
   private CompletableFuture<AppendEntriesReplyProto> append(
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
@@ -314,6 +322,7 @@ final class Appender extends LogAppenderBase {
    * @param first the index of the request's previous entry, plus one
    * @param last the index of the last entry that was sent, or -1 for a heartbeat
    */
+  @GuardedBy("lock")
   private void onAppendReply(@Nullable AppendEntriesReplyProto reply, long first, long last) {
     if (reply == null) {
       markUnreachable();
@@ -347,6 +356,7 @@ final class Appender extends LogAppenderBase {
     }
   }
 
+  @GuardedBy("lock")
   private void rewindNextIndex(long first, long wanted) {
     FollowerInfo follower = getFollower();
     if (first == follower.getMatchIndex() + 1 && wanted < first) {
@@ -362,6 +372,8 @@ final class Appender extends LogAppenderBase {
    *
    * @param start the index of the first entry that the member can receive without a snapshot
    */
+  @GuardedBy("lock")
+  @SuppressWarnings("GuardedBy") // The reply's handler also runs under the lock.
   private void offerSnapshot(long start) {
     entriesInFlight = true;
     RaftConfiguration members = getServer().getRaftConf();
@@ -381,6 +393,7 @@ final class Appender extends LogAppenderBase {
         });
   }
 
+  @GuardedBy("lock")
   private void onSnapshotOfferReply(@Nullable InstallSnapshotReplyProto reply, long start) {
     if (reply == null) {
       markUnreachable();
@@ -403,23 +416,27 @@ final class Appender extends LogAppenderBase {
     }
   }
 
+  @GuardedBy("lock")
   private void recordContact() {
     unreachable = false;
     contactNanos = System.nanoTime();
     getFollower().updateLastRpcResponseTime();
   }
 
+  @GuardedBy("lock")
   private void markUnreachable() {
     unreachable = true;
     pause();
   }
 
+  @GuardedBy("lock")
   private void deposed(long term) {
     var _ = getLeaderState().onFollowerTerm(getFollower(), term);
     pause();
   }
 
   /** Stops sending to the member for one heartbeat interval. */
+  @GuardedBy("lock")
   private void pause() {
     commitSent = RaftLog.INVALID_LOG_INDEX;
     pausedUntilNanos = System.nanoTime() + heartbeatNanos;

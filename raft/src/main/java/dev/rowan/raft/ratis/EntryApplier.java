@@ -96,6 +96,7 @@ final class EntryApplier implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("GuardedBy") // The step runs under this object's lock.
   void apply(LogEntryProto entry) {
     run(() -> {
       LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
@@ -136,6 +137,7 @@ final class EntryApplier implements AutoCloseable {
     return null;
   }
 
+  @GuardedBy("this")
   private void storeIfDue(int bytes) throws IOException {
     unstoredBytes += bytes;
     unpersistedBytes += bytes;
@@ -152,6 +154,7 @@ final class EntryApplier implements AutoCloseable {
     }
   }
 
+  @SuppressWarnings("GuardedBy") // The step runs under this object's lock.
   private void storeLater() {
     run(() -> {
       storeScheduled = false;
@@ -159,6 +162,7 @@ final class EntryApplier implements AutoCloseable {
     });
   }
 
+  @GuardedBy("this")
   private void store() throws IOException {
     machine.store();
     unstoredBytes = 0;

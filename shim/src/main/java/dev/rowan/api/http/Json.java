@@ -96,10 +96,10 @@ final class Json {
           }
         }
         case STRING -> {
-          // An unpaired surrogate is rejected because it would be encoded as a question mark.
-          if (escaped && !StandardCharsets.UTF_8.newEncoder().canEncode(reader.nextString())) {
-            throw JsonObjects.malformed("the request's body has an invalid escape in a string");
-          } else if (!escaped) {
+          // The reader rejects an unpaired surrogate only in a string that it decodes.
+          if (escaped) {
+            String _ = reader.nextString();
+          } else {
             reader.skipValue();
           }
         }

@@ -197,6 +197,7 @@ final class Archiver {
   }
 
   /** Uploads the changes since the last call. Returns false if that failed. */
+  @SuppressWarnings("GuardedBy") // The lambda runs before this method returns.
   synchronized boolean archiveChanges() {
     GenerationWriter before = writing;
     GenerationWriter writer = newest;
@@ -222,6 +223,7 @@ final class Archiver {
    * Checks the current generation between two segments. This is needed if the backup interval is
    * longer than the check period.
    */
+  @SuppressWarnings("GuardedBy") // The lambda runs before this method returns.
   synchronized void checkGeneration() {
     GenerationWriter writer = writing;
     if (writer != null && !writer.isEnded() && fenceCheck.isDue()) {
@@ -245,6 +247,7 @@ final class Archiver {
     }
   }
 
+  @GuardedBy("this")
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
       // If this instance has yielded the archive, another instance may have claimed it since.
@@ -276,6 +279,7 @@ final class Archiver {
    *
    * @return the exception if reading the bucket failed, which must not stop uploads; otherwise null
    */
+  @GuardedBy("this")
   private @Nullable BucketException check(GenerationWriter writer) throws IOException {
     try {
       fence.check(writer.generation().name());

@@ -221,6 +221,7 @@ final class ForwardedCommands {
     waiting.putBack(toRetry);
   }
 
+  @GuardedBy("this")
   private void removeSent(SentCall call) {
     if (sent.remove(call)) {
       call.to.calls--;

@@ -411,7 +411,7 @@ public enum Flag {
     COMPACTION("Compaction"),
     HISTORY("History"),
     BACKUP("Continuous backup"),
-    FOLLOWING("Following another store"),
+    FOLLOWING("Mirroring etcd"),
     AUTH("Users and tokens"),
     LOGGING("Logging"),
     TRACING("Traces"),

@@ -107,6 +107,7 @@ final class RecentValues {
   }
 
   /** Appends a chunk. Reuses an old chunk if its rows have expired or the cache is full. */
+  @GuardedBy("this")
   private void addChunk(long now) {
     while (chunks.size() == CHUNKS_MAX
         || (!chunks.isEmpty() && now - chunks.getFirst().writtenNanos > RETENTION.toNanos())) {

@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,10 +71,10 @@ final class Backlog {
     queue = new FairQueue<>(COMMANDS_MAX, bytesMax, fair);
   }
 
-  private <R> R locked(Supplier<R> action) {
+  private <R> R locked(Function<FairQueue<QueuedWork>, R> action) {
     lock.lock();
     try {
-      return action.get();
+      return action.apply(queue);
     } finally {
       lock.unlock();
     }
@@ -85,7 +85,7 @@ final class Backlog {
    * include the new item.
    */
   List<QueuedWork> offer(QueuedWork queued) {
-    return locked(() -> {
+    return locked(queue -> {
       added.signal();
       return queue.offer(queued);
     });
@@ -93,7 +93,7 @@ final class Backlog {
 
   /** Removes work from the queue. Returns false if it has already been dequeued. */
   boolean remove(QueuedWork queued) {
-    return locked(() -> queue.removeIf(queued::equals));
+    return locked(queue -> queue.removeIf(queued::equals));
   }
 
   /** Waits for work and dequeues it. Returns null if none arrives within the timeout. */
@@ -146,7 +146,7 @@ final class Backlog {
    * @param first the work that {@link #poll} returned, or null if there was none
    */
   List<QueuedWork> gather(@Nullable QueuedWork first) {
-    return locked(() -> {
+    return locked(queue -> {
       long bytesMax = queue.isContended() ? CONTENDED_BATCH_BYTES_MAX : BatchCommit.BATCH_BYTES_MAX;
       List<QueuedWork> batch = new ArrayList<>();
       long gathered = 0;
@@ -183,18 +183,18 @@ final class Backlog {
   }
 
   List<QueuedWork> drain() {
-    return locked(queue::drain);
+    return locked(FairQueue::drain);
   }
 
   List<QueuedWork> waiting() {
-    return locked(queue::toList);
+    return locked(FairQueue::toList);
   }
 
   int size() {
-    return locked(queue::size);
+    return locked(FairQueue::size);
   }
 
   long bytes() {
-    return locked(queue::bytes);
+    return locked(FairQueue::bytes);
   }
 }

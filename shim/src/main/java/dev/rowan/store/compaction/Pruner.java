@@ -127,7 +127,7 @@ public final class Pruner {
   public synchronized void compacted() {
     long to = prunableTo.getAsLong();
     for (Hold hold : holds) {
-      to = Math.min(to, hold.revision);
+      to = Math.min(to, hold.revision());
     }
     if (pruningTo < 0 && to > prunedTo) {
       pruningTo = to;
@@ -235,14 +235,23 @@ public final class Pruner {
       }
     }
 
-    private void renew() {
-      urgent = false;
-      expireAfter(atMost);
-      if (!waiting.isEmpty()) {
-        shorten();
+    private long revision() {
+      synchronized (Pruner.this) {
+        return revision;
       }
     }
 
+    private void renew() {
+      synchronized (Pruner.this) {
+        urgent = false;
+        expireAfter(atMost);
+        if (!waiting.isEmpty()) {
+          shorten();
+        }
+      }
+    }
+
+    @GuardedBy("Pruner.this")
     private void expireAfter(Duration time) {
       cancelTimeout();
       try {
@@ -252,6 +261,7 @@ public final class Pruner {
       }
     }
 
+    @GuardedBy("Pruner.this")
     private void cancelTimeout() {
       if (timeout != null) {
         timeout.cancel(false);

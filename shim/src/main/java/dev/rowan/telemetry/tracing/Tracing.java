@@ -123,11 +123,6 @@ public final class Tracing implements CallTracers, AutoCloseable {
 
   private static final class Headers implements TextMapGetter<Metadata> {
     @Override
-    public Iterable<String> keys(Metadata headers) {
-      return headers.keys();
-    }
-
-    @Override
     public @Nullable String get(@Nullable Metadata headers, String name) {
       return headers == null
           ? null

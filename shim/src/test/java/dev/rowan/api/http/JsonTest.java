@@ -133,7 +133,7 @@ class JsonTest {
 
     assertThatThrownBy(() -> message("{\"name\":\"a\\ud83d\"}", prototype))
         .isInstanceOf(StatusException.class)
-        .hasMessageContaining("invalid escape");
+        .hasMessageContaining("Unpaired surrogate");
     assertThat(message("{\"name\":\"a\\ud83d\\ude00\"}", prototype))
         .isEqualTo(AuthUserAddRequest.newBuilder().setName("a\ud83d\ude00").build());
   }
