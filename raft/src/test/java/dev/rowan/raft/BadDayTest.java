@@ -142,7 +142,7 @@ class BadDayTest {
       assertThatThrownBy(() -> Cluster.get(cluster.member(cluster.awaitLeader()).remove(other)))
           .cause()
           .isInstanceOf(RaftException.ChangeRejected.class)
-          .hasMessage("too few members would be up to date with the log");
+          .hasMessage("too few members would be up to date with the log after the change");
       cluster.write("after");
     }
   }
