@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InstanceCluster implements Cluster {
   /** The delay between a compaction and pruning on an instance that isn't the leader. */
-  private static final Duration FOLLOWER_PRUNE_DELAY = Duration.ofMinutes(1);
+  private static final Duration NON_LEADER_PRUNE_DELAY = Duration.ofMinutes(1);
 
   private final String name;
   private final String progress;
@@ -195,7 +195,7 @@ public final class InstanceCluster implements Cluster {
     }
     return clientIsWaiting || instances().leads()
         ? LogPoller.PAUSE_MAX.multipliedBy(2)
-        : FOLLOWER_PRUNE_DELAY;
+        : NON_LEADER_PRUNE_DELAY;
   }
 
   @Override

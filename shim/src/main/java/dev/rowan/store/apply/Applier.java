@@ -62,7 +62,7 @@ public final class Applier {
   private final PendingBatch pending;
   private final Lessor leases;
   private final TxnApplier txns;
-  private final MirrorApplier follower;
+  private final MirrorApplier mirror;
   private final MetaState meta;
   private final CommandAccess access;
   private final AuthAdmin auth;
@@ -96,7 +96,7 @@ public final class Applier {
     this.pending = pending;
     this.leases = pending.leases();
     this.txns = new TxnApplier(pending, identity, quota);
-    this.follower = new MirrorApplier(pending);
+    this.mirror = new MirrorApplier(pending);
     this.meta = pending.metaState();
     this.access = new CommandAccess(pending.auth(), pending.leases());
     this.auth = new AuthAdmin(pending.auth(), pending::setMeta, pending.position());
@@ -113,7 +113,7 @@ public final class Applier {
    */
   @SuppressWarnings("unchecked") // Each case returns its command's response type.
   public <R> R apply(Command<R> command, Caller caller) throws LogException {
-    follower.checkOwner(command);
+    mirror.checkOwner(command);
     checkAlarms(command);
     access.check(command, caller);
     Object response =
@@ -131,7 +131,7 @@ public final class Applier {
           case Command.Alarm(var request) -> alarm(request);
           case Command.Downgrade change -> downgrade(change.action(), change.target());
           case Command.Auth<?> change -> auth.apply(change.command(), caller, header());
-          case Command.OfMirror<?> step -> follower.apply(step);
+          case Command.OfMirror<?> step -> mirror.apply(step);
           case Command.PutMeta(var row) -> putMeta(row);
           case Command.BeginTerm(var term) -> beginTerm(term);
         };
@@ -287,7 +287,7 @@ public final class Applier {
       leases.renewAll();
     }
     List<Lease> ended = leases.expired(expire.leasesMax(), expire.overdue());
-    if (!follower.owns()) {
+    if (!mirror.owns()) {
       // A mirror's leases expire at the source, and a frozen store's leases don't expire at all.
       ended.forEach(leases::renew);
       return 0;
@@ -301,7 +301,7 @@ public final class Applier {
 
   private MetaRow putMeta(MetaRow row) {
     if (row.bucket().equals(MirrorRows.BUCKET)) {
-      follower.store(row);
+      mirror.store(row);
     } else {
       pending.setMeta(row.bucket(), row.id(), row.blob());
     }

@@ -16,7 +16,7 @@ public final class LeaseExpiry {
   private static final int LEASES_MAX = 500;
 
   /** How long an instance that isn't the leader waits before it revokes an expired lease. */
-  private static final Duration FOLLOWER_DELAY = Duration.ofSeconds(2);
+  private static final Duration NON_LEADER_DELAY = Duration.ofSeconds(2);
 
   private final Leadership leadership;
   private final @Nullable LongSupplier electedTerm;
@@ -49,7 +49,7 @@ public final class LeaseExpiry {
   public void expire(boolean leases) {
     boolean leads = leadership.isLeader();
     if (electedTerm == null) {
-      Duration overdue = leads ? Duration.ZERO : FOLLOWER_DELAY;
+      Duration overdue = leads ? Duration.ZERO : NON_LEADER_DELAY;
       if (leases) {
         submit.accept(new Command.ExpireLeases(LEASES_MAX, overdue));
       }
