@@ -81,7 +81,10 @@ class ArchitectureTest {
   private static final DescribedPredicate<JavaClass> GENERATED =
       resideInAPackage("dev.rowan.proto..");
 
-  /** The warm-up code, which trains the class cache and isn't part of a server. */
+  /**
+   * Matches the warm-up code, which isn't part of a server. It runs a sample workload to build the
+   * JVM's class cache.
+   */
   private static final DescribedPredicate<JavaClass> OF_WARMUP =
       resideInAPackage("dev.rowan.cli.warmup");
 
@@ -105,9 +108,12 @@ class ArchitectureTest {
         .check(ROWAN.that(not(resideInAPackage("dev.rowan.migrations.."))));
   }
 
-  /** A group may depend only on the groups that are listed after it in docs/dev/ARCHITECTURE.md. */
+  /**
+   * A group of packages may depend only on the groups that are listed after it in
+   * docs/dev/ARCHITECTURE.md.
+   */
   @Test
-  void eachGroupDependsOnlyOnLowerGroups() throws IOException {
+  void eachPackageGroupDependsOnlyOnLowerLayers() throws IOException {
     List<String> groups = listed("Groups");
     try (Stream<Path> directories =
         Files.list(Sources.ROOT.resolve("shim/src/main/java/dev/rowan"))) {
@@ -131,8 +137,8 @@ class ArchitectureTest {
   }
 
   /**
-   * The history classes are exempt, because commands also read the history directly from a log,
-   * without opening a store.
+   * The history classes are exempt, because CLI commands use them to read a log without opening a
+   * store.
    */
   @Test
   void storeInternalsAreNotUsedOutsideTheStore() {
@@ -161,7 +167,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void onlyTheServerChoosesTheMode() {
+  void onlyServerClassAndCliReadQuorumConfig() {
     noClasses()
         .that()
         .resideOutsideOfPackage("dev.rowan.cli..")
@@ -174,7 +180,7 @@ class ArchitectureTest {
   }
 
   @Test
-  void storeDoesNotDependOnNetworkServerOrQuorum() {
+  void storeDoesNotDependOnNetworkingOrClusterPackages() {
     noClasses()
         .that()
         .resideInAPackage("dev.rowan.store..")
@@ -321,7 +327,8 @@ class ArchitectureTest {
   }
 
   /**
-   * Quorum members and the code that replaces kine are exempt, because both work directly on files.
+   * Quorum members and the migration from kine are exempt from this rule, because both work
+   * directly on database files.
    */
   @Test
   void serverDoesNotDependOnSpecificDialect() {

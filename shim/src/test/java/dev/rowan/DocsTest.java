@@ -220,7 +220,7 @@ class DocsTest {
   }
 
   @Test
-  void citedRulesAreInTheContract() throws IOException {
+  void everyCitedRuleIdIsDefinedInContractDocument() throws IOException {
     List<String> rules = Documents.groups(DEFINITION, Files.readString(Documents.CONTRACT));
     Map<String, Set<String>> missing = new TreeMap<>();
     for (Path source : Sources.all()) {

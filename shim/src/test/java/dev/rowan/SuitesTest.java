@@ -75,8 +75,8 @@ final class SuitesTest {
   }
 
   /**
-   * A method inherits the tags of its class and superclasses. It therefore can't run in an earlier
-   * suite than its class, and a superclass must not declare a suite.
+   * A test method inherits the tags of its class and superclasses. It therefore can't be moved to a
+   * faster suite than that of its class, and a superclass must not declare a suite.
    */
   @Test
   void suiteTagsDoNotConflict() {
@@ -115,8 +115,8 @@ final class SuitesTest {
   }
 
   /**
-   * The allowed exceptions simulate a slow disk, a slow network, and a client's backoff before a
-   * retry.
+   * Sleeping is allowed only to simulate a slow disk, a slow network, or a client's backoff before
+   * a retry.
    */
   @Test
   void testsWaitForConditionsInsteadOfSleeping() {

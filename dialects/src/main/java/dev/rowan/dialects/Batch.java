@@ -30,9 +30,9 @@ public record Batch(
     List<MetaRow> meta,
     long timeMillis) {
   /**
-   * Marks the timestamp of this batch and of later batches as unknown. An instance without a
-   * history must pass this value once per second, because other instances may be storing
-   * timestamps.
+   * Marks the timestamp of this batch and of later batches as unknown. An instance that retains no
+   * history must pass this value once per second, because otherwise its batches would inherit a
+   * timestamp that another instance stored.
    */
   public static final long UNKNOWN_TIME = -1;
 

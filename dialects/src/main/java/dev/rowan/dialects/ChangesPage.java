@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects one page of the changes after a known head. Rows are added one at a time, and the page
- * always ends at a revision boundary. Not thread safe.
+ * Collects one page of the changes made since the caller's last known head. Rows are added one at a
+ * time, and the page always ends at a revision boundary. Not thread safe.
  */
 public final class ChangesPage {
   /**

@@ -33,8 +33,8 @@ public interface CommitLog {
   }
 
   /**
-   * Reads roughly {@code rowsMax} rows of changes after a head, in id order and with values. A
-   * revision is never split.
+   * Reads the changes made since the caller's last known head: roughly {@code rowsMax} rows, in id
+   * order and with values. A revision is never split.
    *
    * @throws LogException.Pruned if some of these changes have already been deleted
    * @throws LogException.Corrupt if the log went backwards, or belongs to a different store
@@ -79,9 +79,9 @@ public interface CommitLog {
   void append(Batch batch) throws LogException;
 
   /**
-   * The number of recent batches for which the log retains the heads and the tombstones of meta
-   * rows. This only limits disk usage and doesn't affect correctness: an instance that falls
-   * further behind gets {@link LogException.Pruned} and reloads the log. That takes 65 s at 4,000
+   * The number of recent batches whose heads and meta row tombstones the log retains. The limit
+   * bounds disk usage and doesn't affect correctness: an instance that falls further behind gets
+   * {@link LogException.Pruned} and reloads the log. Falling that far behind takes 65 s at 4,000
    * batches per second, the highest rate measured for one instance on PostgreSQL.
    */
   long BATCHES_REMEMBERED = 1 << 18;

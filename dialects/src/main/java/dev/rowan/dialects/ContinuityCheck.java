@@ -3,8 +3,8 @@ package dev.rowan.dialects;
 /**
  * Checks that rows arrive in id order and that no revision is missing. Not thread safe.
  *
- * <p>For example, {@code new Continuity(7)} accepts rows with the revisions 3, 5, 8, 8, 9, because
- * pruning may have left gaps up to revision 7. It rejects the sequence 3, 9.
+ * <p>For example, {@code new ContinuityCheck(7)} accepts rows with the revisions 3, 5, 8, 8, 9,
+ * because pruning may have left gaps up to revision 7. It rejects the sequence 3, 9.
  */
 public final class ContinuityCheck {
   private final long completeAfter;

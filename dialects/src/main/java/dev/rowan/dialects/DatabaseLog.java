@@ -18,9 +18,9 @@ public interface DatabaseLog extends RevisionLog {
   }
 
   /**
-   * Starts a bulk load, as {@link #beginBulkLoad} does, that adds later revisions of the store that
-   * this log mirrors. Revisions may be skipped, so readers may have to reload the log. An existing
-   * {@link History} is preserved, and the timestamps of the new revisions are unknown.
+   * Like {@link #beginBulkLoad}, but appends newer revisions from a mirror's source to an existing
+   * log. Revisions may be skipped, so readers may have to reload the log. An existing {@link
+   * History} is preserved, and the timestamps of the new revisions are unknown.
    *
    * @throws LogException.Conflict if the head of the log isn't {@code base}
    */

@@ -38,15 +38,14 @@ public interface History {
   int KEY_BYTES_MAX = 2000;
 
   /**
-   * The resolution of timestamps. Only one is stored per interval, so a change may have happened up
-   * to one interval after its timestamp.
+   * The resolution of timestamps. Only one timestamp is stored per interval of this length, so a
+   * change may have happened up to one interval after its timestamp.
    */
   Duration TIME_PRECISION = Duration.ofSeconds(1);
 
   /**
-   * The maximum tolerated clock error, whether from skew between instances or from a clock being
-   * set back. A timestamp can be ahead by at most this amount, and one further in the future is
-   * invalid.
+   * The maximum tolerated clock error, caused by skew between instances or by a clock being set
+   * back. A timestamp further in the future than this is invalid.
    */
   Duration CLOCK_SKEW_MAX = Duration.ofMinutes(10);
 
@@ -77,8 +76,8 @@ public interface History {
   int expire(long throughEnd, int rowsMax) throws LogException;
 
   /**
-   * Returns whether rows should expire early because the disk is nearly full. True only if a full
-   * disk would be fatal to the log, and the log can reuse the freed space.
+   * Returns whether rows should expire early because the disk is nearly full. Always false unless
+   * the log can reuse the freed space and can't survive a full disk.
    */
   default boolean isLowOnSpace() throws LogException {
     return false;

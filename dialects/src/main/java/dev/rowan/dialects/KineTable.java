@@ -54,8 +54,8 @@ public final class KineTable implements AutoCloseable {
       ByteString.copyFromUtf8("compact_rev_key_apiserver");
 
   /**
-   * The format of the value that kine stores under {@link #APISERVER_COMPACT_KEY}. It starts with
-   * the key's version, and newer kine releases append the client's value.
+   * The format of the value that kine stores under {@link #APISERVER_COMPACT_KEY}: the key's
+   * version, followed in newer kine releases by the value that the client wrote.
    */
   private static final Pattern VERSIONED = Pattern.compile("(?s)([0-9]{1,18})(?:\\|(.*))?");
 

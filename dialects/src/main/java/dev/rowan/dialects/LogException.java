@@ -68,7 +68,7 @@ public abstract sealed class LogException extends Exception {
     }
   }
 
-  /** Some changes after the known head were pruned before the caller read them. Reload the log. */
+  /** Some changes were pruned before the caller could read them. The caller must reload the log. */
   public static final class Pruned extends LogException {
     private static final long serialVersionUID = 1;
 
@@ -90,8 +90,8 @@ public abstract sealed class LogException extends Exception {
   }
 
   /**
-   * The log is bound to one server, but the call reached another and had no effect. The new server
-   * may be missing commits, so the store must recover before it uses the log again.
+   * A call reached a different database server than the expected one, and had no effect. The new
+   * server may be missing commits, so the store must recover before it uses the log again.
    */
   public static final class ServerChanged extends Unavailable {
     private static final long serialVersionUID = 1;

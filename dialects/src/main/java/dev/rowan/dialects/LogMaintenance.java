@@ -29,12 +29,13 @@ public interface LogMaintenance {
   default void readAhead(long[] ids) throws LogException {}
 
   /**
-   * Enables the retention of pruned rows, after which older versions of Rowan reject the store. If
-   * history retention is configured, this is called at every startup, before the log is loaded.
+   * Enables the history, which retains pruned rows. Older versions of Rowan reject a store that has
+   * a history. If history retention is configured, this is called at every startup, before the log
+   * is loaded.
    *
    * <p>From then on, callers use {@link History#move} instead of {@link #prune}. A call to {@code
-   * prune} leaves a gap, and the history restarts after that gap. The history also restarts if
-   * previously excluded keys are included.
+   * prune} leaves a gap, and the history restarts after that gap. The history also restarts if a
+   * prefix is removed from the exclusions.
    *
    * @param excluded the prefixes of keys that aren't retained. Their rows are passed to {@code
    *     move} without an end revision. Each prefix is a single line of text

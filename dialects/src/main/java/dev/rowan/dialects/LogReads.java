@@ -57,7 +57,7 @@ public record LogReads(Connection connection, Sql sql) {
     continuity.end(head.revision());
   }
 
-  /** Fills a page with the changes after a head. */
+  /** Fills a page with the changes made since the caller's last known head. */
   public Changes changes(Head known, ChangesPage page) throws SQLException, LogException {
     pages(
         RenderedStatement.ROWS_AFTER,
@@ -71,7 +71,7 @@ public record LogReads(Connection connection, Sql sql) {
     return page.end(changed);
   }
 
-  /** Reads the meta rows that haven't been removed, in the same order as a scan. */
+  /** Reads the meta rows that haven't been removed, sorted by bucket and id. */
   public void liveMeta(Consumer<MetaRow> rows) throws SQLException {
     meta(rows, RenderedStatement.LIVE_META);
   }

@@ -19,9 +19,10 @@ public interface LogScans {
   void scan(long throughId, ScanVisitor visitor) throws LogException;
 
   /**
-   * Scans the whole log. The caller must prevent later compactions from pruning rows during the
-   * scan. An SQLite file can then be read in several short snapshots, with WAL checkpoints in
-   * between. A single long snapshot would postpone the checkpoint, which would then stall commits.
+   * Scans the whole log. The caller must ensure that no rows are pruned during the scan. That
+   * guarantee allows an SQLite file to be read in several short snapshots, with WAL checkpoints in
+   * between. A single long snapshot would postpone checkpoints, and the resulting large checkpoint
+   * would stall commits.
    */
   default void scanUnpruned(ScanVisitor visitor) throws LogException {
     scan(Long.MAX_VALUE, visitor);

@@ -23,8 +23,8 @@ public final class Schema {
   public static final int HISTORY = 2;
 
   /**
-   * Added to the stored version while the store is a mirror. An older version of Rowan then rejects
-   * the store instead of accepting writes to it.
+   * An offset that is added to the stored schema version while the store is a mirror. It makes
+   * older versions of Rowan reject the store instead of accepting writes to it.
    */
   public static final int MIRROR = 100;
 

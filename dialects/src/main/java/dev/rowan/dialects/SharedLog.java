@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log to which other instances also append. The default methods suit a quorum, because its leader
- * appends on behalf of all members and it has its own member list.
+ * A log to which other instances also append. The default methods are intended for a Raft quorum,
+ * which needs no write lock and has its own member list.
  */
 public interface SharedLog extends RevisionLog {
   /** Returned by {@link #awaitAppend} if no notification arrived. */

@@ -12,7 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a store that has been written to, read without opening or locking the store.
+ * A summary of a store that has received writes. It is read without opening or locking the store.
  *
  * @param position the number of batches appended so far
  * @param token the token of the latest batch

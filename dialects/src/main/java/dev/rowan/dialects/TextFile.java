@@ -10,8 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Reads password and settings files in the encodings that editors and shells produce. These are
- * UTF-8 and UTF-16, which Windows PowerShell writes. A byte order mark is required only for UTF-16.
+ * Reads password and settings files in the encodings that editors and shells produce: UTF-8, or
+ * UTF-16 as written by Windows PowerShell. A byte order mark is required only for UTF-16.
  */
 public final class TextFile {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
@@ -55,8 +55,8 @@ public final class TextFile {
   }
 
   /**
-   * Strips the byte order mark and trailing line breaks from a value that was read from a file.
-   * This also applies to environment variables that Kubernetes sets from a Secret.
+   * Strips the byte order mark and trailing line breaks from a value. The value may come from a
+   * file, or from an environment variable that Kubernetes sets from a Secret.
    */
   public static String value(String text) {
     int end = text.length();

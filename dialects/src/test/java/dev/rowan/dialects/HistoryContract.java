@@ -250,7 +250,7 @@ public interface HistoryContract extends LogFixture {
     assertThat(history.state()).isEqualTo(before);
   }
 
-  /** Without the size limit, one step could take longer than the request timeout. */
+  /** Without a size limit, one expiry step could take longer than the request timeout. */
   @Test
   default void expiryStepStopsEarlyOnLargeRows() throws LogException {
     ByteString value = ByteString.copyFrom(new byte[3 << 19]);
@@ -266,7 +266,8 @@ public interface HistoryContract extends LogFixture {
   }
 
   /**
-   * Writes wait for the move, and on a database server a large move could exceed the call timeout.
+   * A move to the history must stay small, because it blocks writes and could time out on a
+   * database server.
    */
   @Test
   default void moveStopsEarlyOnLargeRows() throws LogException {
@@ -355,7 +356,7 @@ public interface HistoryContract extends LogFixture {
 
   @Test
   default void reportedSizeExcludesHistory() throws LogException {
-    byte[] random = new byte[4096]; // Some servers compress non-random values.
+    byte[] random = new byte[4096]; // Use random bytes, because some servers compress values.
     new SplittableRandom(1).nextBytes(random);
     ByteString value = ByteString.copyFrom(random);
     List<LogRow> rows =

@@ -36,8 +36,8 @@ public interface HistoryTimesContract extends LogFixture {
   }
 
   /**
-   * If only excluded keys were written, the history has no rows to expire, so its start must
-   * advance with the timestamps.
+   * Expiring timestamps must also advance the start of the history. If only excluded keys were
+   * written, there are no rows whose expiry would advance it.
    */
   @Test
   default void historyStartsAtOldestRemainingTimestamp() throws LogException {
@@ -73,7 +73,7 @@ public interface HistoryTimesContract extends LogFixture {
         .containsExactly(NOON.toEpochMilli(), 0, 0, later.toEpochMilli());
     assertThat(history.revisionAt(NOON.minusMillis(1))).isZero();
     assertThat(history.revisionAt(NOON)).isEqualTo(2);
-    // Revisions 3 and 4 have no timestamps, so they may also predate this time.
+    // Revisions 3 and 4 may also be earlier than this time, but their timestamps are unknown.
     assertThat(history.revisionAt(later.minusMillis(1))).isEqualTo(2);
     assertThat(history.revisionAt(later)).isEqualTo(5);
   }

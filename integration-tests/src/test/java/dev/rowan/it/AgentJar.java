@@ -18,8 +18,8 @@ public final class AgentJar {
   private AgentJar() {}
 
   /**
-   * Returns the JVM flags that load the agent. A JVM with an agent can't use the class cache, so
-   * the flags also limit JIT compilation to keep startup fast.
+   * Returns the JVM flags that load the agent. The flags also limit JIT compilation to speed up
+   * startup, because a JVM with an agent can't use the AOT class cache.
    *
    * @param faultSettingsFile the file that contains the agent's {@link
    *     dev.rowan.it.agent.FaultSettings}

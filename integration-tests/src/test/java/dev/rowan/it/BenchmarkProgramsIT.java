@@ -13,7 +13,8 @@ import org.junit.jupiter.api.Test;
 final class BenchmarkProgramsIT {
   @Test
   void goTestsOfBenchmarkAndLoadGeneratorPass() throws IOException {
-    // These settings match those of go/build, so that its compiled libraries can be reused.
+    // Use the same settings as the go/build script, so that the libraries it compiled can be
+    // reused.
     ProcessBuilder command =
         new ProcessBuilder(
                 "go",

@@ -56,8 +56,8 @@ public final class Browser implements AutoCloseable {
   }
 
   /**
-   * The browser and driver binaries. Installed binaries are preferred to downloading the
-   * distribution's packages.
+   * The browser and driver binaries. If they aren't installed, they are downloaded as Debian
+   * packages.
    *
    * @param driver the command that starts the driver; empty if no driver is available, in which
    *     case the reason is printed

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Runs Rowan's servers and commands in this JVM. Each server is ready when it is returned. */
+/**
+ * Runs Rowan's servers and commands in this JVM. Methods that start a server wait until it is
+ * ready.
+ */
 public final class Embedded implements Server.Running {
   private final String[] arguments;
   private EmbeddedRowan rowan;

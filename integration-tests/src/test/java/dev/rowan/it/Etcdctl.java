@@ -18,7 +18,8 @@ public final class Etcdctl {
     Map<String, String> environment = command.environment();
     String programs = String.valueOf(GoBinaries.path(GoProgram.ETCDCTL).getParent());
     environment.merge("PATH", programs, (path, first) -> first + ":" + path);
-    // A snapshot has no timeout by default, and may be large.
+    // Snapshot commands get a long timeout, because a snapshot may be large and etcdctl sets no
+    // timeout for them by default.
     String timeout = command.command().contains("snapshot") ? "10m" : "30s";
     TIMEOUTS.forEach((flag, variable) -> {
       // etcdctl rejects a setting that is given both as a flag and as an environment variable.

@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Runs Rowan's launcher script, as users do. The script runs in a directory that contains the
- * packaged server but no sources, because inside the repository it would start a second build. All
- * test JVMs share that directory and its class caches.
+ * Runs Rowan's launcher script, as users do. Inside the repository, the script would start a second
+ * build, so it runs in a separate directory that contains only the packaged server. All test JVMs
+ * share that directory and its AOT class caches.
  */
 public final class Launcher {
   private static final Path DIST =
@@ -64,8 +64,8 @@ public final class Launcher {
   }
 
   /**
-   * Copies the script to another directory and links the same build there. The caller may add
-   * sources.
+   * Copies the launcher script to another directory, with a symbolic link to the packaged server.
+   * The caller may add source files.
    */
   public static Path copy(Path directory) throws IOException {
     Path built = Once.SCRIPT.resolveSibling("shim/target/dist");
@@ -76,7 +76,8 @@ public final class Launcher {
   }
 
   /**
-   * Copies the script and the build to another directory, without class caches. Returns the script.
+   * Copies the launcher script and the packaged server to another directory, without the AOT class
+   * caches. Returns the path of the copied script.
    */
   public static Path untrained(Path directory) throws IOException {
     Path copy = Files.createDirectories(directory.resolve("shim/target/dist"));
@@ -103,7 +104,7 @@ public final class Launcher {
     return command;
   }
 
-  /** Prepares the directory once per JVM. */
+  /** Prepares the launcher's directory once per JVM. */
   private static final class Once {
     static final Path SCRIPT = make();
 
@@ -155,12 +156,13 @@ public final class Launcher {
     }
 
     /**
-     * Trains the class caches listed in {@code -Drowan.caches}, and marks the remaining caches as
-     * failed so that no training runs during a test. A cache pays off after about 50 server starts.
+     * Builds the AOT class caches listed in {@code -Drowan.caches}. The other caches are marked as
+     * failed, so that the launcher doesn't build them during a test. Building a cache pays off
+     * after about 50 server starts.
      */
     private static void train(Path directory) throws IOException {
       List<String> wanted = List.of(System.getProperty("rowan.caches", "").split(",", -1));
-      // The launcher names its caches in the same way.
+      // Compute the same key that the launcher uses in the file names of its class caches.
       String key =
           Exec.output(
                   "sh",

@@ -15,8 +15,8 @@ import java.util.List;
  */
 public final class Rowan {
   /**
-   * JVM flags for suites that look for races. Those suites need the optimising compiler, which
-   * reorders memory accesses. The module's pom disables that compiler for all other servers.
+   * JVM flags that enable the optimising compiler, which the module's pom disables by default.
+   * Tests that look for races need this compiler, because it reorders memory accesses.
    */
   public static final List<String> OPTIMISED = List.of("-XX:TieredStopAtLevel=4");
 

@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A running server and its client port. Closing it stops the server and deletes its data, because
- * the tests start hundreds of etcd servers and each preallocates 128 MB. The log is kept under
- * {@code target}.
+ * A running server and its client port. Closing it stops the server and deletes its data. The data
+ * would otherwise pile up, because the tests start hundreds of etcd servers that preallocate 128 MB
+ * each. The log is kept under {@code target}.
  *
  * @param directory the directory that contains the data and the log
  * @param others the other cluster members, which are closed together with this server
@@ -30,7 +30,7 @@ public record Server(String name, Running running, int port, Path directory, Lis
 
   /** Controls a server that runs either in its own process or in this JVM. */
   interface Running {
-    /** Kills a process, or closes an embedded server. */
+    /** Stops the server by killing its process, or by closing it if it is embedded. */
     void stop();
 
     /** Starts the stopped server with the same flags, and waits until it is ready. */

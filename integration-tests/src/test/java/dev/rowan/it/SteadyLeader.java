@@ -13,7 +13,7 @@ public final class SteadyLeader {
 
   private SteadyLeader() {}
 
-  /** Returns the timing flags, followed by the given ones. */
+  /** Returns the flags that lengthen the election timeout, followed by the given flags. */
   public static String[] flags(String... more) {
     return Stream.concat(TIMING.stream(), Stream.of(more)).toArray(String[]::new);
   }

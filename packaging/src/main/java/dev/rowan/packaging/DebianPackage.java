@@ -40,8 +40,8 @@ record DebianPackage(String version, Path file) {
   private static final String DATA = "data.tar";
 
   /**
-   * Downloads a package for the given architecture, preferring a newer security update to the
-   * released version.
+   * Downloads a package for the given architecture. If there is a newer security update, that
+   * version is downloaded instead.
    */
   static DebianPackage of(String name, Architecture machine, Downloads downloads)
       throws IOException, InterruptedException {

@@ -32,8 +32,8 @@ record Distribution(Path directory) {
     runtime(lib);
     Files.writeString(directory.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
     manual(inputs);
-    // Set the timestamps before building the class caches, because changing a jar's modification
-    // time invalidates them.
+    // Set the timestamps before building the class caches, because a cache becomes invalid if a
+    // jar's modification time changes.
     setTimes(inputs.time());
     for (String kind : KINDS) {
       train(kind);
@@ -79,7 +79,8 @@ record Distribution(Path directory) {
       try {
         train(kind, cache);
       } catch (IOException e) {
-        // The run is retried, because another process may have taken the ports that it uses.
+        // Retry building the class cache, because another process may have taken the ports that the
+        // temporary server needs.
         Files.deleteIfExists(cache);
         Files.deleteIfExists(cache.resolveSibling(kind + ".aot.config"));
         if (attempt == TRAININGS_MAX) {
@@ -98,8 +99,8 @@ record Distribution(Path directory) {
             directory.resolve("runtime/bin/java").toString(),
             "-XX:AOTCacheOutput=" + cache,
             "@" + directory.resolve("lib/jvm.options"),
-            // Limit the heap, because above 32 GB the JVM uses larger pointers, and JVMs with
-            // smaller heaps couldn't use the resulting cache.
+            // Limit the heap size. Above 32 GB the JVM uses uncompressed pointers, and the
+            // resulting class cache would be unusable with smaller heaps.
             "-Xmx1g",
             "-Dorg.sqlite.lib.path=" + natives,
             "-Djava.library.path=" + natives,

@@ -56,7 +56,8 @@ record Image(Distribution distribution, Path work) {
       entries.add(Entry.Directory.of(directory));
     }
     entries.add(new Entry.Directory("tmp", 01777, Entry.ROOT));
-    // A new volume inherits the owner of its mount point.
+    // The data directories must belong to the image's user, because a new volume inherits the owner
+    // of its mount point.
     entries.add(Entry.Directory.of("bitnami"));
     for (String data : List.of("var/lib/rowan", "var/lib/etcd", "bitnami/etcd", "db")) {
       entries.add(new Entry.Directory(data, 0755, USER));
@@ -108,7 +109,8 @@ record Image(Distribution distribution, Path work) {
             "build",
             "-trimpath",
             "-buildvcs=false",
-            // The tests use the same flag, so both builds share Go's cache.
+            // The tests build with the same flag, so that they share Go's build cache with this
+            // build.
             "-gcflags=all=-dwarf=0",
             "-ldflags=-s -w -buildid=",
             "-o",

@@ -24,23 +24,23 @@ final class RuntimeImage {
    */
   private static final Set<String> UNDETECTED_MODULES =
       Set.of(
-          // These provide Kerberos, which a database may require.
+          // These modules provide Kerberos, which a database may require.
           "jdk.security.auth",
           "jdk.security.jgss",
-          // Some JDKs have TLS with elliptic curves in this separate module.
+          // Some JDKs need this separate module for TLS with elliptic curves.
           "jdk.crypto.ec",
-          // Netty and Protobuf use direct memory.
+          // Netty and Protobuf need this module to access direct memory.
           "jdk.unsupported",
-          // This provides the Linux-specific socket options.
+          // This module provides the Linux-specific socket options.
           "jdk.net",
-          // Monitoring tools attach as agents.
+          // Monitoring tools need these modules to attach as Java agents.
           "java.instrument",
           "jdk.management",
           "jdk.management.agent",
           // jOOQ needs these modules, but jdeps doesn't analyze jOOQ.
           "java.sql",
           "java.xml",
-          // Flyway reads its scripts from the jar.
+          // Flyway needs this module to read its scripts from the jar.
           "jdk.zipfs");
 
   /**

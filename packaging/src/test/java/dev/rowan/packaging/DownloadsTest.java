@@ -30,7 +30,7 @@ class DownloadsTest {
   }
 
   @Test
-  void defaultProxySelectorIsUsedWithoutProxyVariable() {
+  void defaultProxySelectorIsUsedIfProxyVariableIsUnset() {
     assertThat(Downloads.proxy(Map.of())).isSameAs(ProxySelector.getDefault());
   }
 }

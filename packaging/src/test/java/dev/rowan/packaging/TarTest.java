@@ -66,7 +66,7 @@ class TarTest {
   }
 
   @Test
-  void treePreservesExecutableBitsAndSymlinks() throws IOException {
+  void archivingDirectoryPreservesExecutableBitsAndSymlinks() throws IOException {
     Path program = Files.createFile(directory.resolve("program"));
     assertThat(program.toFile().setExecutable(true)).isTrue();
     Files.createDirectory(directory.resolve("sub"));

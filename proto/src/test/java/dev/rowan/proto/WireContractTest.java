@@ -96,8 +96,8 @@ class WireContractTest {
   }
 
   /**
-   * Extensions and top-level names from other packages would add to the wire format without
-   * appearing in the table.
+   * Extensions are forbidden because they would add to the wire format without appearing in the
+   * reference table of etcd's API.
    */
   @Test
   void noExtensionsOrOptionalFieldsAreDeclared() {

@@ -1,4 +1,4 @@
 package dev.rowan.raft;
 
-/** The cluster and the member that a directory belongs to. They never change. */
+/** The ids of the cluster and the member that a log directory belongs to. They never change. */
 public record MemberIdentity(long clusterId, long memberId) {}

@@ -3,8 +3,8 @@ package dev.rowan.raft;
 import java.io.IOException;
 
 /**
- * Thrown if the leader's store doesn't descend from this member's store. Restarting doesn't fix
- * this.
+ * Thrown if this member's store has diverged from the leader's, or has a different origin.
+ * Restarting the member doesn't help.
  */
 public final class OtherStoreException extends IOException {
 

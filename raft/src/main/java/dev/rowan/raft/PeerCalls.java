@@ -5,14 +5,14 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The application's handlers for calls from other members. Calls can arrive as soon as {@code
- * RaftMembers.open} returns. The handlers must not block, although Raft itself doesn't depend on
- * their threads.
+ * RaftMembers.open} returns. The handlers must not block, even though they don't run on a thread
+ * that Raft itself depends on.
  */
 public interface PeerCalls {
 
   /**
-   * The maximum size of a description in bytes. It is small because the caller isn't authenticated
-   * yet.
+   * The maximum size in bytes of the result of {@link #describe}. The limit is small because the
+   * caller isn't authenticated yet.
    */
   int DESCRIPTION_BYTES_MAX = 64 << 10;
 

@@ -38,7 +38,10 @@ public final class PeerDirectory {
     listing = new Listing(byId, any, any && all.stream().allMatch(PeerAddress::secure));
   }
 
-  /** Replaces the ids of the members that the application has removed. */
+  /**
+   * Sets the ids of all members that the application has removed from the cluster, replacing the
+   * previous set.
+   */
   public void setRemoved(Set<Long> ids) {
     removed = Set.copyOf(ids);
   }
@@ -72,7 +75,10 @@ public final class PeerDirectory {
     return List.of(new PeerAddress(endpoint, listensSecurely || now.anySecure));
   }
 
-  /** Returns whether all listed addresses require TLS. Returns false if no members are listed. */
+  /**
+   * Returns whether the addresses of all known members require TLS. Returns false if no members
+   * have been set.
+   */
   public boolean allSecure() {
     return listing.allSecure;
   }

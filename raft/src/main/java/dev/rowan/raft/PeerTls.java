@@ -9,7 +9,8 @@ import io.netty.handler.ssl.SslContext;
 public interface PeerTls {
 
   /**
-   * Returns the context for incoming connections. The engine's peer host is the caller's address.
+   * Returns the TLS context for incoming connections. The caller's address is passed to the SSL
+   * engine as its peer host.
    */
   SslContext server();
 
@@ -22,8 +23,8 @@ public interface PeerTls {
   SslContext client();
 
   /**
-   * Returns whether {@link #server} verifies the certificates of callers. {@link #client} verifies
-   * certificates either way.
+   * Returns whether incoming connections ({@link #server}) verify the peer's certificate. Outgoing
+   * connections ({@link #client}) always do.
    */
   default boolean checksCallers() {
     return true;

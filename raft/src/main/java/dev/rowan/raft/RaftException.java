@@ -23,14 +23,17 @@ public abstract sealed class RaftException extends Exception {
     }
   }
 
-  /** The directory belongs to another cluster or member, or its owner is unknown. */
+  /**
+   * The log directory belongs to another cluster or member, or it isn't known which member it
+   * belongs to.
+   */
   public static final class WrongDirectory extends RaftException {
     public WrongDirectory(String message) {
       super(message);
     }
   }
 
-  /** A file of the log is missing or damaged. Nothing was changed. */
+  /** A Raft log file is missing or damaged. No files were modified. */
   public static final class DamagedLog extends RaftException {
     private final Path file;
 
@@ -83,7 +86,8 @@ public abstract sealed class RaftException extends Exception {
   }
 
   /**
-   * The entry or call may already have been executed, or may be executed later, but at most once.
+   * The outcome of a proposal or call is unknown. It may have been executed already or may be
+   * executed later, but never more than once.
    */
   public static final class UnknownOutcome extends RaftException {
     public UnknownOutcome(String message) {

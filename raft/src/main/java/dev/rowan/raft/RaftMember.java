@@ -85,7 +85,7 @@ public interface RaftMember extends AutoCloseable {
 
   /**
    * Returns the members known to have replicated the latest configuration ({@link #peers}). The set
-   * is empty until the membership change is complete and committed. Only the leader has this
+   * is empty while a membership change is incomplete or uncommitted. Only the leader has this
    * information about other members.
    */
   Set<Long> membersWithLatestConfiguration();
@@ -100,8 +100,8 @@ public interface RaftMember extends AutoCloseable {
   List<PeerProgress> progress();
 
   /**
-   * Makes this member step down as leader whenever {@code stalled} returns true, which means that
-   * the member can't propose its clients' requests.
+   * Makes this member step down as leader whenever {@code stalled} returns true. The supplier
+   * should return true while the member can't propose its clients' requests.
    */
   void stepDownWhile(BooleanSupplier stalled);
 

@@ -41,8 +41,9 @@ public interface RaftStateMachine {
   }
 
   /**
-   * Returns the entry that removes all other members from the state, or null if none is needed. A
-   * forced recovery appends this entry together with its change to Raft's configuration.
+   * Returns the entry that removes all other members from the state machine, or null if none is
+   * needed. A forced recovery appends this entry when it removes those members from Raft's
+   * configuration.
    */
   default @Nullable ByteString soleMemberEntry(long memberId) {
     return null;
@@ -60,8 +61,8 @@ public interface RaftStateMachine {
   void apply(LogPosition position, ByteString entry) throws IOException;
 
   /**
-   * Stores the applied entries. This method is called shortly after they are applied, so that
-   * several entries share one transaction and clients don't wait for it.
+   * Stores the applied entries. Storing is deferred until shortly after {@link #apply}, so that
+   * several entries share one transaction and clients don't wait for that transaction.
    */
   default void store() throws IOException {}
 
@@ -98,8 +99,8 @@ public interface RaftStateMachine {
 
   /**
    * Durably replaces the state with another member's snapshot. The file is a verified copy of the
-   * one that {@link #snapshot} wrote on that member. It is deleted afterwards, unless this method
-   * has moved it. If this method fails, it must leave the file unchanged.
+   * one that {@link #snapshot} wrote on that member. The caller deletes the file afterwards, unless
+   * this method has moved it. If this method fails, it must leave the file unchanged.
    */
   void install(Path file, LogPosition position) throws IOException;
 }

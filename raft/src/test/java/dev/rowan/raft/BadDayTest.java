@@ -131,7 +131,7 @@ class BadDayTest {
   }
 
   @Test
-  void removalIsRejectedIfTooFewMembersWouldBeUpToDate() throws Exception {
+  void removalIsRejectedIfItWouldLeaveNoUpToDateMajority() throws Exception {
     RaftConfig.Timing impatient =
         new RaftConfig.Timing(Duration.ofMillis(50), Duration.ofSeconds(1), Duration.ofSeconds(3));
     try (Cluster cluster = new Cluster(directory).timing(impatient).begin(3)) {
@@ -148,8 +148,8 @@ class BadDayTest {
   }
 
   /**
-   * Without a safeguard, Ratis would still treat the first learner as new, and would abandon both
-   * that learner and the membership change.
+   * Ratis by itself would still be waiting for the first learner to catch up, and would drop both
+   * that learner and the second membership change.
    */
   @Test
   void stoppedLearnerDoesNotPreventAnotherFromJoining() throws Exception {
@@ -168,7 +168,8 @@ class BadDayTest {
   }
 
   /**
-   * The entry that adds the new member reached only that member before another leader was elected.
+   * A leader sends the entry that adds a member only to that new member, and is then replaced by
+   * another leader.
    */
   @Test
   void newMemberKeepsRunningIfItsAdditionIsNeverCommitted() throws Exception {

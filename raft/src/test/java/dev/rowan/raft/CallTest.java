@@ -139,7 +139,7 @@ class CallTest {
   }
 
   @Test
-  void callToStoppedOrUnknownMemberFailsAsNotSent() throws Exception {
+  void callToStoppedOrUnknownMemberFailsWithoutBeingSent() throws Exception {
     try (Cluster cluster = Cluster.of(3, directory)) {
       Cluster.get(call(cluster, 1, 3, "there", LONG));
       cluster.close(3);
@@ -300,7 +300,7 @@ class CallTest {
   }
 
   @Test
-  void completedCallReleasesItsCapacityBeforeCallbackRuns() throws Exception {
+  void completedCallStopsCountingTowardsLimitBeforeCallbackRuns() throws Exception {
     RaftConfig.Limits d = RaftConfig.Limits.DEFAULT;
     RaftConfig.Limits one =
         new RaftConfig.Limits(

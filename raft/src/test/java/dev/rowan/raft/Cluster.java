@@ -102,10 +102,10 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Sets an election timeout of 10 s for members that are opened after this call. Even on a slow
-   * disk, the target of a leadership transfer then collects its votes before the old leader
-   * campaigns again. The first election doesn't wait for the timeout. If that election fails, the
-   * next one starts up to 20 s later.
+   * Sets an election timeout of 10 s for members that are opened after this call. That is long
+   * enough for a leadership transfer to finish on a slow disk before the old leader campaigns
+   * again. The first election still starts immediately, but if it fails, the next one starts up to
+   * 20 s later.
    */
   public Cluster longElections() {
     timing = LONG_ELECTIONS;

@@ -96,7 +96,7 @@ class CrashTest {
         }
       }
     } catch (IOException e) {
-      // This is expected, because the test kills the process.
+      // Reading from the process fails when the test kills it, which is expected.
       return;
     }
   }

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a delayed snapshot that is overtaken by entries from the next leader. */
+/** Tests a snapshot that arrives only after a new leader has already sent later entries. */
 @Suite.Ci
 class LateCopyTest {
   private static final RaftConfig.Limits LONG_LOG = log(1_000);
@@ -34,7 +34,7 @@ class LateCopyTest {
     }
   }
 
-  /** Blocks the installation of a received snapshot until it is released. */
+  /** Blocks the installation of a received snapshot until the test lets it continue. */
   private static final class SlowSnapshot implements RaftMetrics.Observer {
     final CountDownLatch arrived = new CountDownLatch(1);
     final CountDownLatch released = new CountDownLatch(1);
@@ -94,8 +94,8 @@ class LateCopyTest {
           });
       assertThat(cluster.ledger(behind).installs()).isZero();
 
-      // Close this member first, because it would receive the configuration again after an
-      // election.
+      // Close this member first. Otherwise a newly elected leader would resend the configuration to
+      // it.
       cluster.close(behind);
       List.copyOf(cluster.open()).forEach(cluster::close);
       RaftMember restarted = cluster.open(behind, RaftConfig.Start.NEW);

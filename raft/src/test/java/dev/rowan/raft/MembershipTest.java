@@ -289,7 +289,10 @@ class MembershipTest {
     }
   }
 
-  /** The member is a voter in the new configuration, and a learner in the old one. */
+  /**
+   * The leader restarts in the middle of a promotion, while the member is a voter in the new
+   * configuration but a learner in the old one.
+   */
   @Test
   void newLeaderCompletesPendingPromotion() throws Exception {
     try (Cluster cluster = Cluster.of(1, directory)) {
@@ -312,8 +315,8 @@ class MembershipTest {
   }
 
   /**
-   * The other members were reinitialized with the same ids, and the old member's log is longer than
-   * theirs.
+   * All members but one are reinitialized with the same ids. The remaining member still has its old
+   * log, which is longer than theirs.
    */
   @Test
   void memberOfPreviousClusterRejectsReadsAndStops() throws Exception {
@@ -368,7 +371,7 @@ class MembershipTest {
   }
 
   @Test
-  void removedMemberStopsWhenRefusedOnExistingConnection() throws Exception {
+  void removedMemberStopsWhenLeaderRefusesItsCall() throws Exception {
     try (Cluster cluster = new Cluster(directory).longElections().begin(3)) {
       long leader = cluster.awaitLeader();
       long removed = cluster.aFollower();
@@ -386,7 +389,10 @@ class MembershipTest {
     }
   }
 
-  /** The surviving member doesn't know the caller, because it was down when the caller joined. */
+  /**
+   * A member of the old cluster calls the recovered member. The recovered member was down when that
+   * caller joined, so it doesn't know the caller.
+   */
   @Test
   void recoveredMemberRejectsUnknownPeerFromOldCluster() throws Exception {
     try (Cluster cluster = new Cluster(directory);
@@ -403,7 +409,7 @@ class MembershipTest {
   }
 
   @Test
-  void recoveredMemberFollowsUnknownLeaderOfNewCluster() throws Exception {
+  void recoveredMemberFollowsLeaderThatJoinedWhileItWasDown() throws Exception {
     try (Cluster cluster = Cluster.of(1, directory)) {
       cluster.close(1);
       cluster.open(1, RaftConfig.Start.FORCE_NEW);

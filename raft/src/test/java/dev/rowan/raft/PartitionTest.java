@@ -121,7 +121,7 @@ class PartitionTest {
   }
 
   @Test
-  void proposalsOfIsolatedLeaderFailAsNotProposed() throws Exception {
+  void proposalsOfIsolatedLeaderAreReportedAsLost() throws Exception {
     open(Cluster.QUICK);
     long old = cluster.awaitLeader();
     Cluster.get(cluster.propose(old, "before"));

@@ -80,7 +80,7 @@ class RaftMemberTest {
   }
 
   @Test
-  void proposalOnFollowerFailsAsNotProposed() throws Exception {
+  void proposalOnFollowerIsRejected() throws Exception {
     try (Cluster cluster = Cluster.of(3, directory)) {
       long follower = cluster.aFollower();
 

@@ -108,7 +108,7 @@ class RaftMetricsTest {
         }
       }
       await().atMost(Cluster.PATIENCE).until(() -> cluster.member(left).status().leaderId() == 0);
-      // The first read may have been slow.
+      // Take a baseline, because the earlier successful read may have been counted as slow.
       long slow = measures.readsSlow();
 
       assertThatThrownBy(() -> Cluster.get(cluster.member(left).readIndex()))

@@ -23,7 +23,7 @@ class RestoredMemberTest {
   @TempDir Path directory;
 
   @Test
-  void emptyMembersWaitUntilMajorityHasRestoredData() throws Exception {
+  void membersWithoutDataWaitUntilMajorityIsRestored() throws Exception {
     try (Cluster cluster = new Cluster(directory).timing(SLOW_HEARTBEATS)) {
       for (long id = 1; id <= 3; id++) {
         cluster.register(id, Ports.freeAddress());
@@ -53,7 +53,7 @@ class RestoredMemberTest {
     Ledger.seed(cluster.dir(id).resolve("ledger"), "restored");
   }
 
-  /** Waits until a member has learned the term of the restored member's election. */
+  /** Waits until a member has advanced to the term in which the restored member is campaigning. */
   private static void awaitTerm(Cluster cluster, long id) {
     await().atMost(Cluster.PATIENCE).until(() -> cluster.member(id).status().term() > 0);
   }

@@ -71,8 +71,8 @@ final class ArchiveOptions {
 
   static ArchiveConfig archive(FlagValue url, Arguments given, Map<String, String> env)
       throws UsageException {
-    // S3 environment variables are ignored for a local directory. They may be set for the server's
-    // backups, and must not make this command fail.
+    // The S3 environment variables are ignored if the archive is a local directory. They may have
+    // been set for the server's backups, and must not make this command fail.
     boolean directory = url.text().startsWith("file:");
     Map<String, String> variables = new HashMap<>(env);
     variables.keySet().removeIf(name -> directory && name.contains("_BACKUP_S3_"));

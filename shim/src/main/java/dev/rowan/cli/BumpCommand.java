@@ -36,7 +36,7 @@ record BumpCommand(Endpoint endpoint, Path record, long amount) implements Invoc
       """;
 
   /**
-   * The amount that etcd's documentation recommends, which covers a week at 1,500 writes per
+   * The revision bump that etcd's documentation recommends, which covers a week at 1,500 writes per
    * second.
    */
   private static final long DEFAULT_AMOUNT = 1_000_000_000;

@@ -41,8 +41,8 @@ public final class CommandLine {
       return help(rest, env);
     }
     if (first.equals(ETCD)) {
-      // The full list of flags is printed here, because scripts search etcd's help for specific
-      // flags.
+      // When run as etcd, the help lists all flags instead of the overview, because scripts search
+      // etcd's help for specific flags.
       Invocation server = server(rest, env, terminal);
       return server instanceof Invocation.Print(String text) && text.equals(Help.overview())
           ? new Invocation.Print(Help.flags())
@@ -105,7 +105,7 @@ public final class CommandLine {
 
   /**
    * Returns the first argument, which may be a command name. A path to etcd or kine is reduced to
-   * its file name, because their containers may be started with a command such as {@code
+   * its file name, because a container may be started with a command such as {@code
    * /usr/local/bin/etcd --name a}.
    */
   private static String firstWord(List<String> args) {

@@ -27,7 +27,7 @@ public final class GcTrigger {
    */
   private static final Duration BUSY_PERIOD = Duration.ofMillis(500);
 
-  /** The growth, in bytes, that must be exceeded before a collection is triggered. */
+  /** The old generation must grow by more than this many bytes before a collection is triggered. */
   static final long GROWTH_MIN = 16L << 20;
 
   private final LongSupplier usedBytes;
@@ -48,8 +48,8 @@ public final class GcTrigger {
   }
 
   /**
-   * Starts checking the heap periodically. Does nothing unless the JVM uses one of Rowan's two
-   * memory profiles.
+   * Starts checking the heap periodically. Does nothing unless the JVM runs with one of Rowan's two
+   * garbage collector configurations.
    */
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {

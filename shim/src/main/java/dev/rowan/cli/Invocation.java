@@ -111,10 +111,10 @@ public sealed interface Invocation {
   /** Serves the console of a remote store on a local port. Port 0 selects a free port. */
   record ServeConsole(List<LiveSource> servers, int port) implements Invocation {}
 
-  /** Asks a mirror to transfer the ownership of the store, and exits. */
+  /** Asks a mirror to switch ownership between itself and its source, and exits. */
   record Switch(List<LiveSource> servers, SwitchRequest request) implements Invocation {}
 
-  /** Logs the notes about the flags, and then runs the server. */
+  /** Logs any notices about the given flags, and then runs the server. */
   record Serve(ServerConfig config, List<Flags.Note> notes) implements Invocation {}
 
   private static String memberNote(Endpoint from, @Nullable Moment at) {

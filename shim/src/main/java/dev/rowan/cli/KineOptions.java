@@ -39,8 +39,8 @@ final class KineOptions {
   private static final Set<String> REFUSED = Set.of("identity-provider");
 
   /**
-   * The size of the largest request that kube-apiserver accepts. It is the default here because
-   * kine accepts more than etcd's 1.5 MiB.
+   * The default request size limit, which is the largest request that kube-apiserver accepts.
+   * etcd's default of 1.5 MiB isn't used, because kine accepts larger requests.
    */
   private static final int REQUEST_BYTES_MAX = 3 << 20;
 
@@ -90,10 +90,10 @@ final class KineOptions {
 
   private final Arguments given;
 
-  /** The server flags that the translation has produced, by name. */
+  /** The server flags that have been translated from kine's flags, keyed by name. */
   private final Map<String, FlagValue> translated = new HashMap<>();
 
-  /** The names of the SQLite options that were removed from the endpoint. */
+  /** The names of the SQLite connection parameters that were removed from the endpoint URL. */
   private final List<String> ignoredOptions = new ArrayList<>();
 
   private KineOptions(Arguments given) {
@@ -173,8 +173,8 @@ final class KineOptions {
     store(env);
     limitRequests(env);
     Flags flags = Flags.read(translated, env);
-    // The fair policy is the default because kine has no space alarm, so its users wouldn't know
-    // that they have to disarm one.
+    // The quota policy defaults to "fair" because kine has no NOSPACE alarm, so its users wouldn't
+    // know how to recover from one.
     flags.defaultTo(Flag.QUOTA_POLICY, "fair");
     for (String option : ignoredOptions) {
       flags.note(
@@ -187,7 +187,7 @@ final class KineOptions {
       }
     }
     FlagValue endpoint = flags.get(Flag.ENDPOINT);
-    // The endpoint may come from a configuration file, to which kine's flags don't apply.
+    // kine's flags don't apply to an endpoint that comes from a configuration file.
     boolean own = endpoint.equals(translated.get(Flag.ENDPOINT.key()));
     boolean remote = own && !endpoint.text().startsWith("sqlite:");
     FlagValue connections = value(KineFlags.CONNECTIONS, FlagType.ANY, "");
@@ -200,8 +200,8 @@ final class KineOptions {
     if (!(server instanceof Invocation.Serve(var config, var notes))) {
       return server;
     }
-    // Without an endpoint, kine's data is in kine's default file, even if Rowan's store is
-    // configured to be elsewhere.
+    // If no endpoint is given, kine's data is in kine's default file, regardless of where Rowan's
+    // store is.
     Endpoint kine =
         flags.given(Flag.ENDPOINT) == null
             ? new Endpoint.Sqlite(KineFlags.DEFAULT_FILE)
@@ -220,8 +220,8 @@ final class KineOptions {
   }
 
   /**
-   * Sets a server flag. The value records the name of kine's flag, so that error messages use that
-   * name.
+   * Sets a server flag. The name of the corresponding kine flag is stored with the value, for use
+   * in error messages.
    */
   private void put(Flag flag, String name, String text) {
     translated.put(flag.key(), new FlagValue(flag.type, text, "--" + name));

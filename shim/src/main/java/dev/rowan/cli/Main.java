@@ -41,9 +41,9 @@ public final class Main {
   private static final String SQLITE_LIBRARY = "org.sqlite.lib.path";
 
   /**
-   * The property that sets the SQLite driver's temporary directory, which defaults to the
-   * system-wide one. The driver cleans that directory by deleting all files whose names start with
-   * the driver's name and version.
+   * The property that sets the SQLite driver's temporary directory, which defaults to the system's.
+   * In that directory, the driver deletes every file whose name starts with the driver's name and
+   * version.
    */
   private static final String SQLITE_TEMPORARY = "org.sqlite.tmpdir";
 

@@ -81,8 +81,8 @@ final class PointInTimeArgument {
   }
 
   /**
-   * Returns whether the words together specify a single point in time. For example, "5 m" is not
-   * one, because it is parsed as a revision followed by a key.
+   * Returns whether the words together specify a single point in time. For example, "5 m" doesn't,
+   * because it is parsed as revision 5 followed by the key "m".
    */
   private static boolean isOneMoment(String words) {
     return !words.matches("[0-9]+ \\S+")
@@ -166,8 +166,8 @@ final class PointInTimeArgument {
           day.atTime(LocalTime.parse(time.indexOf(':') == 1 ? "0" + time : time))
               .atZone(zone)
               .toInstant();
-      // The console truncates timestamps to whole seconds. Using the end of the second ensures that
-      // the displayed change is included.
+      // A time in whole seconds means the end of that second. The console truncates timestamps, so
+      // a time copied from it would otherwise exclude the change that it belongs to.
       return clock.group("seconds") != null && clock.group("fraction") == null
           ? start.plusMillis(999)
           : start;

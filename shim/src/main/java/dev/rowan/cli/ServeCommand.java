@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * a failure stops the server.
  */
 final class ServeCommand {
-  /** Test frameworks wait for exactly this line. */
+  /** The log message that signals readiness. Test frameworks wait for exactly this text. */
   private static final String READY = "ready to serve client requests";
 
   /**

@@ -74,7 +74,7 @@ enum Subcommand {
 
   final String summary;
 
-  // The lambdas have no state.
+  // The enum is still immutable, because the parsers are stateless lambdas.
   @SuppressWarnings("ImmutableEnumChecker")
   final Parser parser;
 

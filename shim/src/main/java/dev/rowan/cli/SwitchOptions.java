@@ -24,8 +24,8 @@ final class SwitchOptions {
       """;
 
   /**
-   * The default observation period. It covers three lease renewals by each kube-apiserver, which
-   * renews its lease every ten seconds.
+   * The default time for which the source is watched for clients that bypass the mirror. It covers
+   * three lease renewals, because kube-apiserver renews its lease every ten seconds.
    */
   private static final Duration OBSERVE = Duration.ofSeconds(30);
 

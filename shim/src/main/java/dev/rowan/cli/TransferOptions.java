@@ -30,8 +30,8 @@ import java.util.function.BiFunction;
 final class TransferOptions {
 
   /**
-   * The environment variable that can be used instead of --user, to keep the password off the
-   * command line, where other users can see it.
+   * The environment variable that can be used instead of --user. It keeps the password off the
+   * command line, which other users can see.
    */
   private static final String USER_VARIABLE = "ROWAN_IMPORT_USER";
 
@@ -174,8 +174,8 @@ final class TransferOptions {
     Subcommand.EXPORT.rejectExtraArguments(given, 1);
     Path file = FlagValue.path("export", given.others().getFirst());
     Moment at = CommandFlag.AT.moment(given);
-    // Only the flag selects an archive. ETCD_BACKUP_URL is ignored because it is also set whenever
-    // the command runs in the server's environment.
+    // An archive is exported only if --backup-url is given as a flag. ETCD_BACKUP_URL is ignored,
+    // because the command may have inherited it from the server's environment.
     FlagValue url = given.flags().get(Flag.BACKUP_URL.key());
     if (url == null) {
       ArchiveOptions.rejectAccess(given, "--backup-url");

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit extension that runs an empty store on a free port. In a static field it starts one server
- * for the test class, and in an instance field one for each test.
+ * A JUnit extension that runs an empty store on a free port. If the extension is registered in a
+ * static field, all tests of the class share one server. If it is registered in an instance field,
+ * each test gets its own server.
  *
  * <pre>
  * &#64;RegisterExtension static final RowanExtension ROWAN = new RowanExtension();

@@ -77,8 +77,9 @@ public final class Mirror implements Upstream, AutoCloseable {
   private final CallGate leaderGate;
 
   /**
-   * A separate gate for lease calls. etcd's client sends renewals with the require-leader option,
-   * but renewals depend only on the source and not on the mirror's data.
+   * Rejects lease calls while the source is unavailable. etcd's client sends renewals with the
+   * require-leader option. They have their own gate because they depend only on the source, and not
+   * on the mirror's data.
    */
   private final CallGate leaseGate;
 
@@ -88,7 +89,7 @@ public final class Mirror implements Upstream, AutoCloseable {
   private final Map<Loop, Loop.Step> loops = new LinkedHashMap<>();
 
   /**
-   * The meta rows that contain the mirroring state, as of the last batch. Accessed by the
+   * The meta rows that contain the mirror's state, as of the last committed batch. Accessed by the
    * sequencer's thread.
    */
   private Map<ByteString, ByteString> rows;
@@ -294,7 +295,8 @@ public final class Mirror implements Upstream, AutoCloseable {
     if (!mayServe()) {
       read.reject(EtcdError.USER_EMPTY.exception());
     } else if (keeper.hasForeignCorruptAlarm()) {
-      // Another store may have taken over, in which case the source is missing that store's writes.
+      // The source's CORRUPT alarm may mean that another mirror has taken over. The source's data
+      // would then be stale.
       read.reject(EtcdError.CORRUPT.exception());
     } else {
       poller.whenCurrent(read);

@@ -49,14 +49,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Routes client commands according to the store's ownership. Thread-safe and non-blocking.
+ * Routes each client command to this store or to its source, depending on the ownership phase.
+ * Thread-safe and non-blocking.
  *
  * <pre>
  * OWN         this store applies the command
- * FOLLOWING   the source applies it, and the client gets the response once the mirror has the
- *             result, unless the source has been compacted past the mirror
+ * FOLLOWING   the source applies it; the response waits until the mirror has the result,
+ *             unless the source has compacted revisions that the mirror is missing
  * SWITCHING   the command waits, unless it renews a lease
- * FROZEN      writes wait, and so do renewals, because the restored etcd wouldn't know of them
+ * FROZEN      writes wait, and so do renewals, because an etcd cluster that is restored from
+ *             this store would miss them
  * </pre>
  *
  * <p>This instance's view of the ownership may be stale. That is safe, because the store rejects
@@ -71,8 +73,8 @@ final class Relay implements AutoCloseable {
   private static final int COMMANDS_MAX = 10_000;
 
   /**
-   * The additional time that a write waits while the store is frozen, so that it survives a quick
-   * restore. kube-apiserver gives up after 34 s.
+   * The additional time that a write waits while the store is frozen for a rollback to etcd. If
+   * etcd is restored quickly, the write still succeeds. kube-apiserver gives up after 34 s.
    */
   private static final Duration FROZEN_WAIT_MAX = Duration.ofSeconds(25);
 
@@ -93,7 +95,10 @@ final class Relay implements AutoCloseable {
   private final Set<Call<?>> pending = ConcurrentHashMap.newKeySet();
   private final AtomicLong bytes = new AtomicLong();
 
-  /** The commands that are waiting for a source member or for a change of ownership. */
+  /**
+   * The commands that are waiting for a member of the source to become available, or for the
+   * ownership to change.
+   */
   @GuardedBy("this")
   private List<Call<?>> held = new ArrayList<>();
 
@@ -102,7 +107,7 @@ final class Relay implements AutoCloseable {
   /**
    * Creates a relay.
    *
-   * @param checkSource triggers the poller to check the source member that is in use
+   * @param checkSource triggers a check of the source's member that is currently in use
    * @param memory limits the total size of pending commands, and the size of each response
    */
   Relay(
@@ -152,8 +157,8 @@ final class Relay implements AutoCloseable {
     }
 
     /**
-     * Returns whether the command is a read. Reads are relayed only when the source has been
-     * compacted past the mirror.
+     * Returns whether the command is a read. Reads are relayed only if the source has compacted
+     * revisions that the mirror is missing.
      */
     boolean readsKeys() {
       return command instanceof Command.Txn(TxnRequest txn) && RequestChecks.readOnly(txn);
@@ -236,15 +241,16 @@ final class Relay implements AutoCloseable {
     }
     Ownership ownership = copy.ownership();
     Ownership.Phase phase = ownership.getPhase();
-    // Renewals are still relayed during a switch, and a fenced source accepts them. Otherwise the
-    // leases would expire on the source if the switch were aborted.
+    // Lease renewals are relayed even during a switch, so that the leases are still alive on the
+    // source if the switch is aborted. A fenced source still accepts renewals.
     boolean renews = call.command instanceof Command.LeaseKeepAlive;
     boolean relays =
         phase == Ownership.Phase.FOLLOWING || (phase == Ownership.Phase.SWITCHING && renews);
     SourceClient member =
         !relays ? null : renews ? source.memberForRenewals(ownership) : source.ready(ownership);
     if (relays && call.readsKeys() && keeper.hasForeignCorruptAlarm()) {
-      // Another store may have taken over, in which case the source is missing that store's writes.
+      // The source's CORRUPT alarm may mean that another mirror has taken over. The source's data
+      // would then be stale.
       call.fail(EtcdError.CORRUPT.exception());
     } else if (member != null) {
       send(call, member, ownership);
@@ -396,10 +402,10 @@ final class Relay implements AutoCloseable {
   }
 
   /**
-   * Forwards the source's response to the client, if the store's ownership still allows it.
+   * Forwards the source's response to the client, unless a change of ownership has invalidated it.
    *
-   * @param copied whether the mirror reached the response's revision; false if a compaction of the
-   *     source prevented that
+   * @param copied whether the mirror reached the response's revision; false if a compaction on the
+   *     source prevented it
    */
   private <R> void answer(
       Call<R> call, R response, boolean copied, Ownership sentOwnership, Ownership now) {
@@ -420,8 +426,8 @@ final class Relay implements AutoCloseable {
   }
 
   /**
-   * Returns whether the source's change at the given revision is known to be preserved in this
-   * store. A forced switch gives no such guarantee.
+   * Returns whether this store is guaranteed to keep the change that the source made at the given
+   * revision. A forced switch gives no such guarantee.
    */
   private static boolean isPreserved(long revision, Ownership sentOwnership, Ownership now) {
     return now.getTakeovers() == sentOwnership.getTakeovers()
@@ -432,13 +438,14 @@ final class Relay implements AutoCloseable {
   }
 
   /**
-   * Copies a command's effects if they produce no watch event. This applies to lease grants, lease
-   * revocations and compactions.
+   * Applies a relayed command's effects to the mirror if they produce no watch event. Such commands
+   * are lease grants, lease revocations and compactions.
    */
   private CompletableFuture<Void> copyEventlessEffects(
       Command.OfClient<?> command, Object response, Ownership sentOwnership) {
     if (MirrorRows.isSourceCompactedPastMirror(copy.ownership())) {
-      // A recopy is pending, and a commit here would force it to wait or to start over.
+      // The mirror is about to be recopied from a snapshot. A commit here would force the recopy to
+      // wait or to start over.
       return CompletableFuture.failedFuture(EtcdError.OWNER_CHANGED.exception());
     }
     if (response instanceof LeaseGrantResponse lease) {

@@ -9,15 +9,15 @@ import java.io.IOException;
 /** Remembers the tokens of the most recent batches, to determine whether a batch was appended. */
 final class BatchOutcomes {
   /**
-   * The number of tokens to remember. Fewer batches than this are applied while any one proposal is
-   * pending.
+   * The number of batch tokens to remember. This exceeds the number of batches that can be applied
+   * while a proposal is pending.
    */
   private static final int TOKENS = 1 << 16;
 
   /** A ring buffer of tokens, indexed by position. */
   private final long[] tokens = new long[TOKENS];
 
-  /** The first position whose token is remembered. */
+  /** The oldest log position for which the batch's token is still known. */
   private long rememberedFrom;
 
   private Head head;
@@ -62,8 +62,9 @@ final class BatchOutcomes {
   }
 
   /**
-   * Checks that this member's store hasn't diverged from the proposer's. Both have applied the same
-   * earlier entries, so this member must already have reached the head that the entry expects.
+   * Checks that this member's store hasn't diverged from the store of the member that proposed an
+   * entry. Both have applied the same earlier entries, so this member must already have reached the
+   * log head that the entry expects.
    */
   void checkNotDiverged(LogPosition at, long position, long token) throws IOException {
     if (position > head.position() || (position == head.position() && token != head.token())) {

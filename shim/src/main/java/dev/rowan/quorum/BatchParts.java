@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Reassembles a batch that spans several entries, one batch at a time. Used by the applier thread.
  *
  * <p>An incomplete batch is discarded when another batch starts. It is also discarded on every
- * append, because its expected head is then stale. A successful batch is therefore never
- * interleaved with an append, so a member that stops partway through can replay the whole batch.
+ * append, because the log head that it expects is then stale. No append can therefore fall between
+ * the entries of a successful batch. This lets a member that stops partway through replay the whole
+ * batch.
  */
 final class BatchParts {
   private final List<dev.rowan.proto.rowanpb.Batch> parts = new ArrayList<>();

@@ -171,8 +171,9 @@ public final class Bootstrap {
   }
 
   /**
-   * Returns the first response that matches --initial-cluster. Other responses are skipped, because
-   * a lagging follower may not know yet that this member was added.
+   * Asks the other members for the member list, and returns the first list that matches
+   * --initial-cluster. Other lists are skipped, because a lagging follower may not know yet that
+   * this member was added.
    */
   private ClusterInfo firstMatchingResponse() throws StartException, InterruptedException {
     StartException rejection = null;
@@ -195,8 +196,8 @@ public final class Bootstrap {
   }
 
   private @Nullable StartException disagreement(ClusterInfo answer) {
-    // Compare the URLs before the member count, because --initial-cluster merges members that are
-    // unnamed or share a name.
+    // Compare the URLs before the number of members. The number can be misleading, because members
+    // that are unnamed or share a name count as one in --initial-cluster.
     Set<PeerUrl> given = new HashSet<>();
     config.members().forEach(member -> given.addAll(member.peerUrls()));
     Set<PeerUrl> known = new HashSet<>();

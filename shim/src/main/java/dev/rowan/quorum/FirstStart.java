@@ -18,10 +18,11 @@ import org.slf4j.LoggerFactory;
  * then uses. There are three cases:
  *
  * <ul>
- *   <li>The data was restored for a member. The directory already contains the identity and the
- *       list.
- *   <li>The data was restored for a member, but the directory is missing. The identity and the list
- *       come from the flags, which must yield the data file's cluster id.
+ *   <li>The data was restored as a quorum member. The directory already contains the identity and
+ *       the list.
+ *   <li>The data was restored as a quorum member, but the directory is missing. The identity and
+ *       the list come from the flags. The cluster id derived from the flags must match the data
+ *       file's.
  *   <li>The data belongs to a single server. The server becomes a one-member cluster and keeps its
  *       cluster id.
  * </ul>
@@ -65,8 +66,8 @@ final class FirstStart {
     if (identity == null || directory.hasLog() || directory.first().isEmpty()) {
       return;
     }
-    // The same restored directory may have been copied to every member, so the flags determine the
-    // identity.
+    // Take the identity from the flags, because the same restored directory may have been copied to
+    // every member.
     if (identity.memberId() != config.self().id()
         && identity.clusterId() == config.newClusterId()
         && directory.first(config.self().id()) != null) {
@@ -140,9 +141,10 @@ final class FirstStart {
   }
 
   /**
-   * Checks that the other members of --initial-cluster may be ignored. Ignoring them is risky: if
-   * they started with the same flags, they would form a second cluster without this data. As in
-   * etcd, it is allowed only after a restore or with --force-new-cluster.
+   * Checks that this server may start as a one-member cluster although --initial-cluster lists
+   * other members. If those members started with the same flags, they would form a second cluster
+   * without this server's data. As in etcd, such a startup is allowed only after a restore or with
+   * --force-new-cluster.
    */
   private void checkMayIgnoreOthers(Head head) throws StartException, InterruptedException {
     String advice =

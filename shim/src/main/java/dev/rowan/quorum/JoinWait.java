@@ -84,9 +84,9 @@ final class JoinWait {
   }
 
   /**
-   * Asks the other members whether this member was removed. This is needed only when Raft's latest
-   * configuration omits this member, because Raft runs its own check otherwise. Must be called
-   * after waiting for a leader, because the election may need this member's vote.
+   * Asks the other members whether this member was removed. Does nothing if Raft's latest
+   * configuration includes this member, because Raft then runs its own check. Must be called after
+   * waiting for a leader, because the election may need this member's vote.
    */
   private void checkNotRemoved() throws StartException, InterruptedException {
     long self = raft.memberId();

@@ -89,7 +89,8 @@ final class LeadershipTransfer {
   }
 
   /**
-   * Waits until the pending requests have completed. This member forwards them to the new leader.
+   * Waits until the requests that other members forwarded to this member have completed. This
+   * member passes them on to the new leader.
    */
   private void awaitDrained() throws InterruptedException {
     try {

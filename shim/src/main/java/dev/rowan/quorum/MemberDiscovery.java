@@ -28,11 +28,12 @@ final class MemberDiscovery implements Bootstrap.MemberListQuery {
   private static final Logger LOG = LoggerFactory.getLogger(MemberDiscovery.class);
 
   /**
-   * How long to wait for a response after a member has accepted the connection. etcd uses the same
-   * value. A busy member may take seconds to respond. Giving up early could let this member start
-   * after losing its log, and then vote twice. Members that start at the same time don't wait this
-   * long, because each one either refuses the connection or immediately replies that it is
-   * starting.
+   * How long to wait for a response after another member has accepted the connection. etcd uses the
+   * same value. The timeout is long because a busy member may take seconds to respond. Without its
+   * response, a member that has lost its log could start and vote twice.
+   *
+   * <p>The timeout doesn't delay members that start at the same time, because each one either
+   * refuses the connection or immediately replies that it is starting.
    */
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 

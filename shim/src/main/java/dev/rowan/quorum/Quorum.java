@@ -166,9 +166,9 @@ public final class Quorum {
   }
 
   /**
-   * Returns the members to use while the cluster has no member list yet. With --force-new-cluster,
-   * this member is the only one. Otherwise they come from the directory, or from --initial-cluster
-   * if that flag includes this member.
+   * Returns the members to use until the cluster has a member list. With --force-new-cluster, this
+   * member is the only one. Otherwise they come from the first source that lists this member: its
+   * directory, or --initial-cluster.
    */
   private static List<Member> initialMembers(
       QuorumConfig config, RaftConfig raft, MemberDirectory directory) {
@@ -309,8 +309,8 @@ public final class Quorum {
               .map(PeerUrl::dialAddress)
               .toList());
     }
-    // A joining member first replays member lists from before it was added. Ignore them, because
-    // the addresses in its flags are more recent.
+    // A joining member first replays the member lists from before it was added. Ignore those lists,
+    // because the addresses in the member's flags are more recent.
     if (!addresses.containsKey(raft.memberId())) {
       return;
     }

@@ -47,7 +47,7 @@ public record QuorumConfig(
   /** The name of the log directory within the data directory. */
   public static final String DIRECTORY = "raft";
 
-  /** How the member joins its quorum, if it has no data yet. */
+  /** How the member joins its quorum if the member has no data yet. */
   public enum Start {
     /** The member creates a new quorum from the members of --initial-cluster. */
     NEW,
@@ -120,7 +120,8 @@ public record QuorumConfig(
   /**
    * Returns the Raft configuration for a member that already has data.
    *
-   * @throws StartException if the flags describe a different member of its cluster
+   * @throws StartException if the flags describe a different member than the one that the data
+   *     belongs to
    */
   RaftConfig forExistingData(
       MemberIdentity known, MemberDirectory stored, @Nullable PeerTls peerTls)
@@ -179,7 +180,10 @@ public record QuorumConfig(
     return config(initialIdentity(), peers, RaftConfig.Start.NEW, peerTls);
   }
 
-  /** Returns the ids that this member would have in a new quorum of {@code members}. */
+  /**
+   * Returns the cluster id and member id that this member would have in a new quorum of {@code
+   * members}.
+   */
   MemberIdentity initialIdentity() {
     return new MemberIdentity(newClusterId(), self().id());
   }

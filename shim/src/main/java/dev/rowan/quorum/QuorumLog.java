@@ -198,7 +198,8 @@ public final class QuorumLog implements SharedLog {
     }
     switch (machine.outcome(batch)) {
       case APPENDED -> {}
-      // The batch may be included in the snapshot that this member has just received.
+      // The outcome is unknown if this member has just installed a snapshot, which may or may not
+      // include the batch.
       case FORGOTTEN ->
           throw new LogException.UnknownOutcome(
               "appending: the outcome is no longer known", forgotten(batch));
@@ -207,8 +208,8 @@ public final class QuorumLog implements SharedLog {
   }
 
   /**
-   * Returns the error for a rejected batch. Either the head has moved, or another large batch was
-   * interleaved with this batch's entries.
+   * Returns the error for a rejected batch. Either another batch was appended first, or the entries
+   * of another large batch were interleaved with this batch's entries.
    */
   private LogException rejected(Batch batch) {
     Head now = machine.head();

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the entries of the quorum's log to this member's file. A batch is appended only if its
- * expected head matches the current head. Every member reaches the same decision, so their files
- * stay identical.
+ * Applies the entries of the quorum's log to this member's file. A batch is appended only if it was
+ * built on the file's current head. Every member reaches the same decision, so their files stay
+ * identical.
  *
  * <p>Raft's applier thread delivers the entries. Any thread may wait for an entry to be applied.
  */
@@ -60,16 +60,25 @@ final class QuorumMachine implements RaftStateMachine {
   @GuardedBy("lock")
   private final RecentBatches recent = new RecentBatches();
 
-  /** Written by the applier under the lock; other threads read it under the lock. */
+  /**
+   * The position of the last applied entry. The applier thread writes it under the lock, and other
+   * threads read it under the lock.
+   */
   private LogPosition applied = LogPosition.NONE;
 
   /** The last log position that was recorded in the file. Used by the applier thread. */
   private LogPosition stored = LogPosition.NONE;
 
-  /** See {@link #configuredIndex}. Used by the applier. */
+  /**
+   * The index of the last Raft configuration entry, or -1 if unknown ({@link #configuredIndex}).
+   * Used by the applier thread.
+   */
   private long configured = -1;
 
-  /** See {@code Note.birth}. Written by the applier. */
+  /**
+   * The token that distinguishes this cluster from another one started with the same flags ({@code
+   * Note.birth}). Written by the applier thread.
+   */
   private volatile long birth;
 
   private final BatchParts parts = new BatchParts();
@@ -184,8 +193,8 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   /**
-   * Applies a membership change. Discards any partially collected batch, so that the stored
-   * position can advance past its entries.
+   * Applies a membership change. Discards any incomplete batch, so that the position stored in the
+   * file can advance past that batch's entries.
    */
   private void change(LogPosition position, MemberChange change) throws IOException {
     parts.clear();
@@ -407,8 +416,8 @@ final class QuorumMachine implements RaftStateMachine {
   }
 
   /**
-   * Returns the changes since the given head, or null if they aren't cached and must be read from
-   * the file.
+   * Returns the changes since the caller's last known head, or null if they aren't cached and must
+   * be read from the file.
    */
   @Nullable Changes recentSince(Head known, int rowsMax) {
     lock.lock();
@@ -416,7 +425,8 @@ final class QuorumMachine implements RaftStateMachine {
       if (known.equals(head)) {
         return new Changes(head, List.of(), List.of(), false);
       }
-      // A head with the same position but a different token belongs to another store.
+      // If the known head has the current position but a different token, it belongs to another
+      // store.
       return known.position() == head.position() ? null : recent.since(known, head, rowsMax);
     } finally {
       lock.unlock();

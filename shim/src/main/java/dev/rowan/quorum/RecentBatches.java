@@ -69,7 +69,7 @@ final class RecentBatches {
   }
 
   /**
-   * Returns the changes since the given head.
+   * Returns the changes since the caller's last known head.
    *
    * @param now the head after the most recent batch
    * @return null if the cache doesn't reach back that far, or if there are more than {@code
@@ -90,8 +90,8 @@ final class RecentBatches {
   }
 
   /**
-   * Returns the batches after the given head, or an empty deque if they aren't all cached. Usually
-   * there is only one such batch.
+   * Returns the batches after the caller's last known head, or an empty deque if they aren't all
+   * cached. Usually there is only one such batch.
    */
   private Deque<Batch> after(Head known) {
     Deque<Batch> following = new ArrayDeque<>();

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * A member of a new quorum that starts from restored data. Every member is restored to the same
  * state, each on its own host.
  *
- * <p>The restored state is treated as the result of the log's first entry, in the term before the
- * first election. The log starts after that entry, so a member that is added later receives a
- * snapshot of the store.
+ * <p>The restored state counts as the first entry of the Raft log, with a term that precedes the
+ * first election. The stored log starts after that entry, so a member that is added later receives
+ * a snapshot of the store.
  *
  * @param file the member's data file
  * @param directory the directory of the member's log, where the member's identity and the initial
@@ -45,10 +45,10 @@ public record SeededMember(Path file, Path directory, long memberId, List<Member
   }
 
   /**
-   * A store that hasn't been used by a member yet.
+   * A store that hasn't been used by a quorum member yet.
    *
-   * @param seeded whether the store was restored for a member; otherwise it belongs to a single
-   *     server
+   * @param seeded whether the store was restored as a quorum member; otherwise it belongs to a
+   *     single server
    * @param follower whether the store is a mirror of another store
    */
   record Found(Head head, boolean seeded, boolean follower) {}

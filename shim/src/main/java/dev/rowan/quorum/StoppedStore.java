@@ -68,7 +68,7 @@ public final class StoppedStore implements AutoCloseable {
       throw new LogException.Unavailable(
           "applying the member's log to a copy of %s: %s".formatted(file, e.getMessage()), e);
     }
-    // The Raft log belongs to a different file in the same data directory.
+    // Ignore the Raft log, because it belongs to a different data file in the same directory.
     store.close();
     return new StoppedStore(endpoint.openExisting());
   }
@@ -111,7 +111,10 @@ public final class StoppedStore implements AutoCloseable {
     return note.hasApplied() ? QuorumMachine.position(note) : LogPosition.NONE;
   }
 
-  /** Returns the state machine, creating the copy of the file on first use. */
+  /**
+   * Returns a state machine that applies entries to a temporary copy of the member's file. The copy
+   * is created on first use.
+   */
   private QuorumMachine machine(MemberFile member, Path spool) throws IOException {
     if (machine == null) {
       try {

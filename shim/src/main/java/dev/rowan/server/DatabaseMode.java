@@ -55,7 +55,8 @@ final class DatabaseMode implements Mode {
     Store store = opening.loadStore(log, cluster);
     try {
       if (config.follow() == null && MirrorRows.owns(store.ownership())) {
-        // An interrupted initial copy or switch may have left the log marked as a mirror.
+        // The log may still be marked as a mirror's log if an initial copy or a takeover was
+        // interrupted.
         log.markMirror(false);
       }
       return store;

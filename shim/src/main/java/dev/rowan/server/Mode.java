@@ -30,8 +30,8 @@ interface Mode {
   default void start(CloseStack parts) {}
 
   /**
-   * Returns whether this server was started with --force-new-cluster, which discards any writes
-   * that it missed.
+   * Returns whether this server was started with --force-new-cluster. Any writes that this server
+   * had not received are then lost.
    */
   default boolean isForced() {
     return false;
@@ -56,8 +56,8 @@ interface Mode {
   }
 
   /**
-   * Returns the gate for calls that may use the local copy of the store when the other members are
-   * down. Returns null if this process has no such copy.
+   * Returns the gate that lets certain calls use the local copy of the store while the other
+   * members are down. Returns null if this process has no local copy.
    */
   default @Nullable LeaderlessGate survivorGate(Store store, Host host) {
     return null;

@@ -78,7 +78,10 @@ public final class Server implements AutoCloseable {
 
   private Server() {}
 
-  /** Starts a server. The startup can't be aborted, and a later fatal error is only logged. */
+  /**
+   * Starts a server, with no way to abort the startup. If a fatal error occurs later, it is only
+   * logged.
+   */
   public static Server start(ServerConfig config) throws StartException {
     return start(config, new CompletableFuture<>(), e -> LOG.error("the store cannot continue", e));
   }
@@ -142,7 +145,8 @@ public final class Server implements AutoCloseable {
     }
     reportIfOverQuota(store);
     BackupConfig backup = config.backup();
-    // The backup is closed after the port, so that it uploads the last acknowledged write.
+    // The backup is closed after the client port, so that the final upload includes the last
+    // acknowledged write.
     BackupStatus backups =
         backup == null
             ? null
@@ -212,8 +216,8 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Logs an error if the store exceeds its quota. This can happen because kine has no quota, and an
-   * import doesn't enforce Rowan's.
+   * Logs an error if the store exceeds its quota. This can happen after an import, because kine has
+   * no quota and the import doesn't enforce one.
    */
   private static void reportIfOverQuota(Store store) {
     long quotaBytes = store.status().getDbSizeQuota();
@@ -244,7 +248,7 @@ public final class Server implements AutoCloseable {
   }
 
   /**
-   * Adds the Lock and Election services, which call the other services with their caller's
+   * Adds the Lock and Election services. They call the other services with the client's
    * credentials.
    */
   private void addLockAndElection(ServerConfig config, Services storeServices)

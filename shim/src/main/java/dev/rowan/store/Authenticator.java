@@ -79,7 +79,7 @@ public final class Authenticator {
   }
 
   /**
-   * Returns whether auth is certainly disabled. Always false for a shared store, because another
+   * Returns whether auth is known to be disabled. Always false for a shared store, because another
    * instance may have just enabled auth.
    */
   public boolean isCertainlyDisabled() {
@@ -162,8 +162,8 @@ public final class Authenticator {
               .submit(new Command.Auth<>(new AuthCommand.RenewToken(digest)))
               .whenComplete((written, rejection) -> {
                 if (rejection != null) {
-                  // Retry the renewal at the token's next use, because other instances would
-                  // otherwise expire the token.
+                  // Retry the renewal the next time the token is used. Without a renewal, other
+                  // instances would expire the token.
                   tokens.renewalFailed(digest);
                 }
               });

@@ -28,7 +28,7 @@ public final class BackupAccess {
     this.parts = parts;
   }
 
-  /** Reads the head from the database, which may be ahead of this instance. */
+  /** Reads the log's head from the database. The result may be newer than this instance's head. */
   public Head head() throws LogException {
     return parts.log.head();
   }
@@ -57,7 +57,8 @@ public final class BackupAccess {
    * compacted.
    *
    * @param holder the name to log if the hold times out
-   * @return the hold, which has already been released if some of these rows may have been pruned
+   * @return the hold. If some of the changes may already have been pruned, the hold is returned in
+   *     the released state
    */
   public PruningHold holdPruning(String holder, long revision, Duration atMost) {
     return parts.pruner.hold(holder, revision, atMost);
@@ -70,12 +71,14 @@ public final class BackupAccess {
     return parts.pruner.hold(holder, atMost);
   }
 
-  /** Returns the meta rows that the backup had stored at the time the log was read. */
+  /** Returns the backup's metadata rows, as of the time when this instance loaded the log. */
   public List<MetaRow> notes() {
     return parts.state.backupNotes();
   }
 
-  /** Returns the most recent revisions that were not caused by a client. */
+  /**
+   * Returns the most recent revisions that were created by lease expiry rather than by a client.
+   */
   public LeaseExpiries expiries() {
     return parts.sequencer.expiries();
   }

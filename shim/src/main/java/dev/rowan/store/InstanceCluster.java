@@ -29,15 +29,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster that consists of the instances that share a database, or of the single instance that
- * uses a SQLite file.
+ * A cluster of instances that share a database. With a SQLite file, the cluster has a single
+ * instance.
  */
 public final class InstanceCluster implements Cluster {
   /** The delay between a compaction and pruning on an instance that isn't the leader. */
   private static final Duration NON_LEADER_PRUNE_DELAY = Duration.ofMinutes(1);
 
   private final String name;
-  private final String progress;
+  private final String nameSuffix;
   private final Supplier<List<String>> clientUrls;
   private volatile @Nullable Instances instances;
   private @Nullable Failover failover;
@@ -51,13 +51,13 @@ public final class InstanceCluster implements Cluster {
   /**
    * Creates the cluster as seen by this instance.
    *
-   * @param progress distinguishes instances that share a log and have the same name
+   * @param nameSuffix distinguishes instances that share a log and have the same name
    * @param clientUrls supplies the URLs at which clients reach this instance; called for each
    *     heartbeat
    */
-  public InstanceCluster(String name, String progress, Supplier<List<String>> clientUrls) {
+  public InstanceCluster(String name, String nameSuffix, Supplier<List<String>> clientUrls) {
     this.name = name;
-    this.progress = progress;
+    this.nameSuffix = nameSuffix;
     this.clientUrls = clientUrls;
   }
 
@@ -78,13 +78,13 @@ public final class InstanceCluster implements Cluster {
   @Override
   public void join(RevisionLog log, Clock clock) throws LogException {
     SharedLog shared = log instanceof SharedLog others ? others : null;
-    memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + progress : name);
+    memberId = Identity.memberId(log.head().clusterId(), shared != null ? name + nameSuffix : name);
     instances = Instances.join(shared, memberId, name, clientUrls, clock);
   }
 
   /**
-   * Binds the log to its current database server. Must be called after {@link #join}. This method
-   * blocks.
+   * Records which database server currently stores the log, so that a failover can be detected.
+   * Must be called after {@link #join}. This method blocks.
    */
   Failover bind(RewindableLog log, StoreConfig config, Host host) throws LogException {
     failover =
@@ -153,8 +153,8 @@ public final class InstanceCluster implements Cluster {
   }
 
   /**
-   * Registers this instance if necessary. Even an instance that only serves reads must register,
-   * because its clients observe revisions.
+   * Registers this instance if necessary. An instance that only serves reads must register too,
+   * because its clients see revisions that a failover could lose.
    */
   private void register(Set<Long> registered, CommandQueue sequencer) {
     if (!registered.contains(instances().id())) {
@@ -185,8 +185,8 @@ public final class InstanceCluster implements Cluster {
 
   /**
    * Returns how long to wait before pruning, so that other instances can still read the rows. A
-   * non-leader waits longer, so that the leader can prune first, unless a client is waiting for the
-   * pruning.
+   * non-leader normally waits longer, so that the leader prunes first. The extra delay is skipped
+   * if a client is waiting for the pruning.
    */
   @Override
   public Duration pruneDelay(boolean clientIsWaiting) {

@@ -25,21 +25,24 @@ import org.slf4j.LoggerFactory;
  * delay.
  */
 final class Instances implements Failover.Peers {
-  /** Interval between an instance's heartbeats, which also query the other instances. */
+  /**
+   * The interval between an instance's heartbeats. Each heartbeat also fetches the list of live
+   * instances.
+   */
   static final Duration ANNOUNCE_PERIOD = Duration.ofSeconds(3);
 
   private static final Logger log = LoggerFactory.getLogger(Instances.class);
 
   /**
-   * The upper bits of this version's instance ids. They distinguish it from earlier versions, which
-   * use entirely random ids and don't register themselves.
+   * The upper bits of every instance id. They distinguish this version from earlier versions of
+   * Rowan, whose instances use entirely random ids and don't register themselves.
    */
   private static final long ID_PREFIX = 0x526f77L;
 
   private static final int ID_RANDOM_BITS = 40;
 
   /**
-   * How long to remember an instance that runs an earlier version, after it was last seen. Such an
+   * How long an instance of an earlier Rowan version is remembered after it was last seen. Such an
    * instance may only be suspended, and could resume.
    */
   private static final Duration EARLIER_VERSION_REMEMBERED = Duration.ofHours(1);

@@ -49,8 +49,8 @@ record KvReads(
     Readers largeReads) {
 
   /**
-   * The maximum number of attempts to read the latest state. A read is retried when its rows are
-   * pruned concurrently.
+   * The maximum number of attempts to read the latest state. A read is retried if its rows are
+   * pruned while it is running.
    */
   private static final int ATTEMPTS_MAX = 10;
 
@@ -62,7 +62,7 @@ record KvReads(
 
   /**
    * The maximum number of rows in a small read. With etcd's default request size limit, such a read
-   * takes at most 24 MiB, and usually a few KiB.
+   * uses at most 24 MiB of memory, and usually a few KiB.
    */
   private static final int SMALL_ROWS_MAX = 16;
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LostWrites {
   /**
-   * An upper bound on the number of revisions that a source issues while it is being copied. This
-   * is also the default of {@code rowan bump}.
+   * An upper bound on the number of revisions that a source can create while it is being copied. It
+   * is also the default amount for {@code rowan bump}.
    */
   private static final long UNSEEN_REVISIONS = 1_000_000_000;
 
@@ -79,11 +79,12 @@ public final class LostWrites {
   }
 
   /**
-   * Raises a mirror's revision if its database has ever changed timelines, as in a failover. The
-   * database may then have lost an earlier switch and all later revisions. May be called from any
-   * thread.
+   * Raises a mirror's revision if its database has ever changed timelines, as in a failover. Such a
+   * database may have lost the record of an earlier takeover, along with all later revisions. May
+   * be called from any thread.
    *
-   * @return the skipped revisions, or empty if the store has been written to since the skip
+   * @return the skipped revisions, or empty if the store has been written to since they were
+   *     skipped
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPossibleSwitch() {
     return parts.sequencer.runBetweenBatches(() -> {
@@ -96,8 +97,8 @@ public final class LostWrites {
   }
 
   /**
-   * Raises a mirror's revision far beyond the given revision, which its source is known to have
-   * reached. May be called from any thread.
+   * Raises a mirror's revision far beyond a revision that the source is known to have reached. May
+   * be called from any thread.
    */
   public CompletableFuture<Optional<RevisionSkip>> skipPast(long revision) {
     return parts.sequencer.runBetweenBatches(() -> {
@@ -112,8 +113,8 @@ public final class LostWrites {
   }
 
   /**
-   * Returns the most recent skip, or null if the store has never skipped revisions. May be called
-   * from any thread.
+   * Returns the most recently skipped range of revisions, or null if the store has never skipped
+   * any. May be called from any thread.
    */
   public @Nullable RevisionSkip lastSkip() {
     return failover.lastSkip();
@@ -136,7 +137,7 @@ public final class LostWrites {
   }
 
   /**
-   * Sets the callbacks that keep the local record up to date.
+   * Sets the callbacks that update this host's record of the last served state.
    *
    * @param headMoved called when the head advances; must not block
    * @param missingChanged called when {@link #isMissing} changes; may block

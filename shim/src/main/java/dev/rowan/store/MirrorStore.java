@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MirrorStore {
   /**
-   * The timeout for adding revisions. It is effectively unlimited, because the duration depends on
-   * the store's size.
+   * The timeout for bulk loading newer revisions from the source. It is effectively unlimited,
+   * because the duration depends on the store's size.
    */
   private static final Duration EXTENSION_MAX = Duration.ofDays(1);
 
@@ -60,8 +60,8 @@ public final class MirrorStore {
   }
 
   /**
-   * Reads the change at a revision that has exactly one change. Returns null if the revision has
-   * several changes or is missing from the log. This method blocks.
+   * Returns the only change of a revision, or null if the revision has several changes or is
+   * missing from the log. This method blocks.
    */
   public @Nullable LogRow onlyChange(long revision) throws LogException {
     List<@Nullable LogRow> rows =
@@ -70,8 +70,8 @@ public final class MirrorStore {
   }
 
   /**
-   * Submits a client's command to the local sequencer. The command is rejected unless this store is
-   * the owner.
+   * Submits a client's command to the local sequencer. The command is rejected unless this store,
+   * rather than its source, accepts writes.
    */
   public <R> void submitLocally(Command<R> command, Caller caller, StreamObserver<R> reply) {
     parts.sequencer.submit(command, caller, reply);
@@ -139,7 +139,10 @@ public final class MirrorStore {
     }
   }
 
-  /** Sets or removes the marker that makes older versions reject the store. This method blocks. */
+  /**
+   * Sets or removes the mirror marker, which makes older versions of Rowan reject the store. This
+   * method blocks.
+   */
   public void mark(boolean mirror) throws LogException, InterruptedException {
     var _ =
         parts.sequencer.runMaintenance(() -> {

@@ -510,8 +510,8 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Lists the resources that occupy space under a prefix, limited to those that the caller may
-   * read.
+   * Lists the resources under a prefix, with the space that they use. Only resources that the
+   * caller may read are included.
    */
   public HistoryResourcesResponse.Builder resources(
       ByteString prefix, Predicate<ByteString> readable) {
@@ -534,7 +534,8 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Returns the head that corresponds to the current view, or to the view that is being published.
+   * Returns the log head for the current view. While a new view is being published, the result may
+   * already be the head for that view.
    */
   public Head head() {
     return parts.state.head();
@@ -586,17 +587,17 @@ public final class Store implements AutoCloseable {
   }
 
   /**
-   * Returns whether this store or its source accepts writes, as far as this instance has read the
-   * log. The result may be more recent than the {@link #view}.
+   * Returns which side accepts writes: this store or its source. The result reflects the log as far
+   * as this instance has read it, so it may be more recent than the {@link #view}.
    */
   public Ownership ownership() {
     return parts.state.ownership().committed().ownership();
   }
 
   /**
-   * Closes the watch streams, which would otherwise stay open indefinitely. Shortly before the
-   * grace period expires, aborts long database calls and responds to any requests that are still
-   * waiting for an unavailable database.
+   * Closes the watch streams at shutdown, because they would otherwise stay open indefinitely.
+   * Shortly before the grace period expires, long database calls are aborted, and requests that are
+   * still waiting for an unavailable database get a response.
    */
   public void closeStreams(Duration grace) {
     parts.closeStreams(grace);

@@ -60,10 +60,12 @@ public record StoreConfig(
    *     policy is fair
    */
   public record QuotaPolicy(boolean fair, Map<ByteString, Long> limits) {
-    /** The size that a SQLite file may reach with the fair policy, as a multiple of the quota. */
+    /**
+     * The maximum size of a SQLite file under the fair quota policy, as a multiple of the quota.
+     */
     public static final int FAIR_FILE_FACTOR = StoreSize.PAGE_OVERHEAD_FACTOR_MAX;
 
-    /** As in etcd, the NOSPACE alarm rejects all puts until an operator disarms it. */
+    /** etcd's policy: the NOSPACE alarm blocks all puts until an operator disarms it. */
     public static final QuotaPolicy ALARM = new QuotaPolicy(false, Map.of());
   }
 

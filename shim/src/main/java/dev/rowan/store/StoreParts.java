@@ -107,8 +107,8 @@ final class StoreParts {
   final @Nullable Sharing sharing;
 
   /**
-   * The link to the source, or null unless the store may mirror another store. Set before the store
-   * starts.
+   * The link to the mirror's source, or null if the store isn't configured as a mirror. Set before
+   * the store starts.
    */
   volatile @Nullable Upstream upstream;
 
@@ -373,7 +373,7 @@ final class StoreParts {
   }
 
   /**
-   * Returns whether this store is the owner and therefore accepts writes itself, as far as this
+   * Returns whether this store accepts writes itself rather than mirroring a source, as far as this
    * instance knows.
    */
   boolean owns() {
@@ -479,8 +479,8 @@ final class StoreParts {
   }
 
   /**
-   * Deregisters this instance. Otherwise a failover within the next few seconds would have to
-   * assume that writes were lost.
+   * Deregisters this instance. If it stayed registered, a failover in the next few seconds would
+   * have to assume that writes it had acknowledged were lost.
    */
   private void deregister() {
     try {

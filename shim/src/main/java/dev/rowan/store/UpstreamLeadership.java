@@ -19,8 +19,8 @@ record UpstreamLeadership(Leadership own, Upstream upstream) implements Leadersh
   }
 
   /**
-   * Ignores the state of the source, because the backup and the leader's other tasks don't depend
-   * on the source.
+   * Returns whether this instance leads, even if the source is unreachable. The backup and the
+   * leader's other tasks don't depend on the source.
    */
   @Override
   public boolean isLeader() {

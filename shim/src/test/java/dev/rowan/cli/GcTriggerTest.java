@@ -38,7 +38,8 @@ class GcTriggerTest {
   }
 
   /**
-   * Memory that survives a collection is still in use, so it must not trigger another collection.
+   * Memory that survives a garbage collection is still in use, so it must not trigger another
+   * collection.
    */
   @Test
   void heapThatStaysLargeIsNotCollectedAgain() {

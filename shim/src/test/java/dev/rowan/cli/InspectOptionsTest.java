@@ -100,7 +100,7 @@ class InspectOptionsTest {
   }
 
   @Test
-  void rowanSpecificFlagsCanBeSetThroughRowanVariables() throws UsageException {
+  void rowanSpecificFlagsCanBeSetThroughEnvironmentVariables() throws UsageException {
     var serve =
         (Invocation.Serve)
             CommandLine.parse(

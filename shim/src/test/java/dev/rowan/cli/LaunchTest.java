@@ -147,7 +147,7 @@ final class LaunchTest {
   }
 
   @Test
-  void argumentsArePassedAfterTheCommand() {
+  void launcherPassesSubcommandFollowedByItsArguments() {
     assertThat(launched("/bin/kine", "--endpoint", "a b")).isEqualTo("kine --endpoint a b");
     assertThat(launched("/bin/rowan", "kine", "--debug")).isEqualTo("kine --debug");
   }

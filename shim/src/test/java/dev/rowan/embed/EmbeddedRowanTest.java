@@ -105,7 +105,7 @@ final class EmbeddedRowanTest {
   }
 
   @Test
-  void processLevelFlagIsRejected() {
+  void flagThatAffectsWholeProcessIsRejected() {
     assertThatThrownBy(() -> EmbeddedRowan.start("--log-level=debug"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll("--log-level", "SLF4J");

@@ -7,8 +7,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The randomly chosen faults of one instance in a simulation run. A fault may be injected into one
- * step of a switch. Each call to the source is a step, and so is each append that changes the
- * ownership. Thread-safe.
+ * step of the mirror's takeover. A step is either a call to the source or a log append that changes
+ * which store accepts writes. Thread-safe.
  */
 final class Faults {
   /** The kind of fault injected into a step. */
@@ -20,7 +20,7 @@ final class Faults {
     LOSE_RESPONSE,
     /** The call fails, but the simulation delivers it to the source later. */
     ARRIVE_LATE,
-    /** The step blocks until the switch is considered abandoned. */
+    /** The step blocks until the takeover attempt is considered abandoned. */
     STALL,
     /** Another mirror fences the source just before the call. */
     RIVAL,

@@ -34,8 +34,8 @@ final class FaultyLink {
   private final Set<Sent<?, ?>> open = ConcurrentHashMap.newKeySet();
 
   /**
-   * A latch that holds back the responses to lease renewals until it reaches zero. Sending a
-   * renewal decrements it.
+   * A latch that counts down with each lease renewal sent. Responses to renewals are held back
+   * until it reaches zero.
    */
   volatile CountDownLatch renewalsAwaited = new CountDownLatch(0);
 

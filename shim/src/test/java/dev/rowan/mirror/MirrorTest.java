@@ -165,7 +165,7 @@ class MirrorTest {
 
   private Running mirror(String... flags) throws Exception {
     return start(
-        "follower",
+        "mirror",
         0,
         Stream.concat(Stream.of("--follow=http://127.0.0.1:" + sourcePort), Stream.of(flags))
             .toArray(String[]::new));
@@ -200,7 +200,7 @@ class MirrorTest {
 
   private int query(String sql) throws SQLException {
     try (var connection =
-            DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("follower/rowan.db"));
+            DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("mirror/rowan.db"));
         var statement = connection.createStatement();
         var result = statement.executeQuery(sql)) {
       return result.next() ? result.getInt(1) : 0;
@@ -229,7 +229,7 @@ class MirrorTest {
     await().until(() -> format() == 2);
     assertThat(run(0, mirror)).isEqualTo("Rowan owns the store, since revision 3\n");
     mirror.stop();
-    assertThat(start("follower", 0).get("c")).containsExactly("3");
+    assertThat(start("mirror", 0).get("c")).containsExactly("3");
   }
 
   @Test
@@ -263,19 +263,19 @@ class MirrorTest {
     mirror().stop();
 
     assertThat(format()).isEqualTo(101);
-    assertThatThrownBy(() -> start("follower", 0))
+    assertThatThrownBy(() -> start("mirror", 0))
         .hasMessageContaining("Start Rowan with --follow");
     String peer = "http://127.0.0.1:" + Ports.free();
     assertThatThrownBy(() ->
-            start("follower", 0, "--initial-cluster=default=" + peer, "--listen-peer-urls=" + peer))
+            start("mirror", 0, "--initial-cluster=default=" + peer, "--listen-peer-urls=" + peer))
         .hasMessageContaining("a quorum cannot");
     assertThat(mirror().get("a")).containsExactly("1");
   }
 
   @Test
-  void followingWithNonEmptyStoreIsRefused() throws Exception {
+  void nonEmptyStoreCannotBecomeMirror() throws Exception {
     source();
-    Running own = start("follower", 0);
+    Running own = start("mirror", 0);
     own.put("mine", "1");
     assertThat(run(1, own)).contains("runs without --follow");
     own.stop();
@@ -421,7 +421,7 @@ class MirrorTest {
     String flag = "--on-lost-writes=" + onLostWrites;
     Running source = source();
     mirror().stop();
-    Path file = directory.resolve("follower/rowan.db");
+    Path file = directory.resolve("mirror/rowan.db");
     Path old = Files.copy(file, directory.resolve("old.db"));
     Running owner = mirror();
     run(0, owner, "--observe=0s");
@@ -431,7 +431,7 @@ class MirrorTest {
     Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
     if (onLostWrites.equals("stop")) {
       assertThatThrownBy(() -> mirror(flag)).hasMessageContaining("rowan bump");
-      command(0, List.of("bump", "--data-dir=" + directory.resolve("follower")));
+      command(0, List.of("bump", "--data-dir=" + directory.resolve("mirror")));
     }
     mirror(flag).stop();
 
@@ -446,14 +446,14 @@ class MirrorTest {
   void mirrorRestoredFromOlderFileKeepsSourceRevisions() throws Exception {
     source();
     mirror().stop();
-    Path file = directory.resolve("follower/rowan.db");
+    Path file = directory.resolve("mirror/rowan.db");
     Path old = Files.copy(file, directory.resolve("old.db"));
     Running mirror = mirror();
     long relayed = mirror.put("a", "relayed");
     mirror.stop();
     Files.move(old, file, StandardCopyOption.REPLACE_EXISTING);
 
-    assertThat(command(1, List.of("bump", "--data-dir=" + directory.resolve("follower"))))
+    assertThat(command(1, List.of("bump", "--data-dir=" + directory.resolve("mirror"))))
         .contains("mirrors another store");
     assertThat(mirror().put("b", "")).isEqualTo(relayed + 1);
   }
@@ -498,7 +498,7 @@ class MirrorTest {
   }
 
   @Test
-  void mirrorRecopiesSourceAfterFallingBehindCompaction() throws Exception {
+  void mirrorRecopiesSourceIfMissedRevisionsWereCompacted() throws Exception {
     String archive = "--backup-url=" + Files.createDirectory(directory.resolve("archive")).toUri();
     Running source = source();
     Running before = mirror("--history-retention=1h", archive);
@@ -535,11 +535,12 @@ class MirrorTest {
   }
 
   /**
-   * Records that the source has compacted revisions that the mirror still needs. No snapshot
-   * reaches the given revision, so the recopy never finishes.
+   * Records that the source has compacted revisions that the mirror still needs, which makes the
+   * mirror copy the source again. That copy never finishes, because no snapshot reaches the given
+   * revision.
    */
   private void markAsOvertaken(long compactRevision) throws LogException {
-    try (RevisionLog log = Endpoint.parse("", directory.resolve("follower")).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory.resolve("mirror")).open(true)) {
       MetaRow stored = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.OWNERSHIP);
       var ownership = MirrorRows.ownership(stored.blob()).toBuilder();
       append(
@@ -553,7 +554,7 @@ class MirrorTest {
    * stored no fingerprint.
    */
   private void deleteFingerprint() throws LogException {
-    try (RevisionLog log = Endpoint.parse("", directory.resolve("follower")).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory.resolve("mirror")).open(true)) {
       MetaRow stored = MetaRows.read(log).find(MirrorRows.BUCKET, MirrorRows.OWNERSHIP);
       var id = ByteString.copyFromUtf8("former/" + MirrorRows.ownership(stored.blob()).getFence());
       assertThat(MetaRows.read(log).find(MirrorRows.BUCKET, id)).isNotNull();
@@ -624,7 +625,7 @@ class MirrorTest {
   }
 
   @Test
-  void forcedSwitchDuringRecopyRequiresAcceptIncompleteFlag() throws Exception {
+  void forcedSwitchToIncompleteMirrorRequiresExplicitFlag() throws Exception {
     Running source = source();
     source.put("copied", "1");
     mirror().stop();
@@ -689,7 +690,7 @@ class MirrorTest {
   }
 
   @Test
-  void enablingAuthOnFormerSourceIsReportedAsChange() throws Exception {
+  void formerSourceIsReportedAsChangedWhenAuthIsEnabled() throws Exception {
     Running source = source();
     Running mirror = mirror();
     run(0, mirror, "--observe=0s");
@@ -731,7 +732,7 @@ class MirrorTest {
   }
 
   @Test
-  void fenceSetByEarlierVersionIsRestoredAfterBeingLifted() throws Exception {
+  void sourceFencedByEarlierVersionIsFencedAgainIfFenceIsLifted() throws Exception {
     Running source = source();
     Running owner = mirror();
     run(0, owner, "--observe=0s");
@@ -752,7 +753,7 @@ class MirrorTest {
   void switchDeletesFingerprintLeftByAbandonedSwitch() throws Exception {
     source();
     mirror().stop();
-    try (RevisionLog log = Endpoint.parse("", directory.resolve("follower")).open(true)) {
+    try (RevisionLog log = Endpoint.parse("", directory.resolve("mirror")).open(true)) {
       append(
           log,
           new MetaRow(MirrorRows.BUCKET, ByteString.copyFromUtf8("former/1"), SourceClient.ALL));
@@ -780,7 +781,7 @@ class MirrorTest {
   }
 
   @Test
-  void forcedSwitchNeedsAssumeStoppedFlagIfSourceWasReplaced() throws Exception {
+  void forcedSwitchRequiresExplicitFlagIfSourceWasReplaced() throws Exception {
     String dead = "http://127.0.0.1:" + Ports.free();
     Running source = start("source", sourcePort, "--advertise-client-urls=" + dead);
     Running mirror = mirror();

@@ -17,8 +17,8 @@ final class SimulatedClock implements Clock, AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(5);
 
   /**
-   * The clock resumes after a step has taken this many ticks, because such a step must be waiting
-   * for a timeout.
+   * The maximum number of ticks for which the clock stays paused. A simulation step that takes
+   * longer must be waiting for a timeout.
    */
   private static final int HELD_TICKS_MAX = 2_000;
 

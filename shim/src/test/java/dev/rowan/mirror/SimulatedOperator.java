@@ -70,7 +70,9 @@ final class SimulatedOperator {
   private volatile long compactRevision;
   private int nextMember = 3;
 
-  /** The source's revision at the time when each lifted fence was restored. */
+  /**
+   * For each fence that was lifted and then set again, the source's revision when it was set again.
+   */
   private final Map<Long, Long> refenced = new ConcurrentHashMap<>();
 
   SimulatedOperator(SimulatedTakeover simulation, Set<String> coverage) {
@@ -107,8 +109,8 @@ final class SimulatedOperator {
   }
 
   /**
-   * Returns the events strictly between two revisions, if a compaction removed them without waiting
-   * for the mirror. Otherwise returns null.
+   * Returns the events that a watcher missed because the source was compacted ahead of the mirror.
+   * Both revision bounds are exclusive. Returns null if there was no such compaction.
    */
   @Nullable List<Event> compactedEvents(long after, long compacted) {
     return compacted <= after || compacted > compactRevision
@@ -292,7 +294,7 @@ final class SimulatedOperator {
 
   /**
    * Keeps two leases alive across a switch, for longer than their TTL. One is renewed through the
-   * source and the other through the mirror. Neither may expire on the new owner, because another
+   * source and the other through the mirror. Neither may expire after the switch, because another
    * client could then acquire the lock that the lease protects.
    */
   void holdLocksAcross(SimulatedInstance instance, Callable<Boolean> switchOver) throws Exception {

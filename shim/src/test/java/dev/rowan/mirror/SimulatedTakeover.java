@@ -136,10 +136,12 @@ final class SimulatedTakeover implements AutoCloseable {
   /** The latest revision that each instance's watcher has received. */
   private final AtomicLongArray watched;
 
-  /** The ownership as currently stored in the database. */
+  /** The database's current record of whether the source or the mirror accepts writes. */
   private volatile Ownership ownership = Ownership.newBuilder().setPhase(Phase.FOLLOWING).build();
 
-  /** Whether a competing mirror takes over, having found no fence on the source except its own. */
+  /**
+   * Whether a competing mirror has won the takeover, because it was the first to fence the source.
+   */
   private volatile boolean rivalOwns;
 
   private long forcedAt = Long.MAX_VALUE;
@@ -179,8 +181,8 @@ final class SimulatedTakeover implements AutoCloseable {
     first =
         new InitialCopy(
             List.of(url(0)), this::connect, InProcessServer.CONFIG, new CompletableFuture<>());
-    assertThat(first.attempt(endpoint("follower"))).isTrue();
-    database = endpoint("follower").open(true);
+    assertThat(first.attempt(endpoint("mirror"))).isTrue();
+    database = endpoint("mirror").open(true);
     watched = new AtomicLongArray(shared ? 2 : 1);
     for (int i = 0; i < watched.length(); i++) {
       watched.set(i, 1);
@@ -275,7 +277,7 @@ final class SimulatedTakeover implements AutoCloseable {
       boolean fenced = source.alarms().stream().anyMatch(a -> a.getMemberID() == now.getFence());
       if (!fenced || rivalOwns || source.view().revision() != operator.fencedRevision(now)) {
         promises.broken(
-            "two stores are writable: the source is at %d with %s, the follower has %s"
+            "two stores are writable: the source is at %d with %s, the mirror has %s"
                 .formatted(source.view().revision(), source.alarms(), now));
       }
     }
@@ -578,8 +580,8 @@ final class SimulatedTakeover implements AutoCloseable {
   }
 
   /**
-   * Waits for the short leases to expire on whichever store owns them, and then verifies the
-   * contents of the final owner.
+   * Waits for the short leases to expire, and then verifies the contents of the store that ended up
+   * accepting writes.
    */
   private void finish() throws InterruptedException {
     stopClients();

@@ -41,7 +41,7 @@ class SourcePollerTest {
     var timing =
         new MirrorTiming(Clock.SYSTEM, LONG, Duration.ZERO, Duration.ofNanos(1), LONG, LONG, LONG);
     Host host = SmallStore.host();
-    Endpoint endpoint = Endpoint.parse("", directory.resolve("follower"));
+    Endpoint endpoint = Endpoint.parse("", directory.resolve("mirror"));
     List<URI> urls = List.of(SimulatedTakeover.url(0));
     try (InProcessServer etcd =
         InProcessServer.owner(Endpoint.parse("", directory.resolve("source")), SmallStore.host())) {

@@ -67,7 +67,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void eventsExceedingMemoryLimitArriveInOrderAsWholeRevisions() throws Exception {
+  void revisionsArriveCompleteAndInOrderWhenMemoryLimitIsExceeded() throws Exception {
     List<Long> taken = new ArrayList<>();
     try (SourceWatch watch = SourceWatch.open(member, 2, directory, true)) {
       for (int i = 0; i < 40; i++) {
@@ -115,7 +115,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void memberPositionIncludesCompactRevision() {
+  void sourceMemberReportsCurrentAndCompactRevision() {
     IntStream.range(0, 20).forEach(_ -> write(1));
     assertThat(member.position(-1)).isEqualTo(new SourceClient.Position(21, -1));
 
@@ -138,7 +138,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void responseFromAnotherClusterFailsOnlyTheWatch() {
+  void watchFailsIfResponseComesFromAnotherCluster() {
     var stranger = new SourceClient(member.etcd, 1, Duration.ofMinutes(1));
     try (SourceWatch watch = SourceWatch.open(stranger, 2, directory)) {
       assertThatThrownBy(() -> watch.take(Duration.ofMinutes(1)))
@@ -148,7 +148,7 @@ class SourceWatchTest {
   }
 
   @Test
-  void failureBeforeRequestIsSentFailsOnlyTheWatch() {
+  void watchOnClosedChannelFailsWhenReadRatherThanWhenOpened() {
     var url =
         new LiveSource(URI.create("http://nobody:1"), null, null, null, null, ByteString.EMPTY);
     ManagedChannel closed = InProcessChannelBuilder.forName("nobody").directExecutor().build();

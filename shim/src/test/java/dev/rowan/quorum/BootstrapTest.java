@@ -35,7 +35,10 @@ class BootstrapTest {
   /** The response of each running member, by address. */
   private Map<String, ClusterInfo> running = Map.of();
 
-  /** The values that {@code running} takes in each later round of queries. */
+  /**
+   * The members' responses in later discovery rounds. Each element replaces {@code running} for one
+   * round.
+   */
   private final Deque<Map<String, ClusterInfo>> later = new ArrayDeque<>();
 
   private final List<String> asked = new ArrayList<>();
@@ -261,7 +264,7 @@ class BootstrapTest {
             "--force-new-cluster: " + directory() + " contains no member log to continue from");
   }
 
-  /** The flag would remove the running members, whose data may be newer. */
+  /** --force-new-cluster would remove the running members, whose data may be newer. */
   @Test
   void forceNewClusterIsRefusedWhileAnotherMemberIsRunning() throws Exception {
     directoryOf(77, A.id());

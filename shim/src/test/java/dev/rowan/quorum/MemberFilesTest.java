@@ -147,7 +147,7 @@ final class MemberFilesTest {
   }
 
   @Test
-  void survivorKeepsItsDataWhenOtherMembersCreateNewStore() throws Exception {
+  void memberKeepsItsDataWhenWipedPeersCreateNewStore() throws Exception {
     for (int i = 0; i < 3; i++) {
       create();
     }

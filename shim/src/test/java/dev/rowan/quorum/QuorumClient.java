@@ -103,8 +103,8 @@ final class QuorumClient {
   }
 
   /**
-   * Writes to a member that a forced recovery abandoned. The response isn't checked, because such a
-   * member provides no guarantees.
+   * Writes to a member that was dropped from the cluster by --force-new-cluster. The response isn't
+   * checked, because such a member provides no guarantees.
    */
   boolean writeUnchecked(@Nullable SimulatedMember member) {
     return put(member, "stray" + writes++, 0) != null;
@@ -208,7 +208,7 @@ final class QuorumClient {
   }
 
   /**
-   * Stops tracking the writes that a forced recovery may lose. These are the writes after the
+   * Stops tracking the writes that --force-new-cluster may lose. These are the writes after the
    * highest revision that the surviving member has returned.
    */
   void continueWith(SimulatedMember survivor) {

@@ -88,7 +88,7 @@ final class QuorumLogTest extends RevisionLogContract<RevisionLog> {
   }
 
   @Test
-  void batchForOutdatedHeadConflictsAndChangesNothing() throws LogException {
+  void batchBasedOnStaleLogHeadIsRejectedAsConflict() throws LogException {
     Head before = log.head();
     log.append(batches.next(batches.put("a", "1")));
     Batch late = new Batches(before).next(new Batches(before).put("b", "1"));

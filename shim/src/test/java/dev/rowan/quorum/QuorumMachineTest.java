@@ -84,8 +84,8 @@ final class QuorumMachineTest {
   }
 
   /**
-   * After the installation, the old log can't be read, and callers that ask for the current log get
-   * the new one.
+   * Once the snapshot is installed, the old log can't be read, and callers that ask for the current
+   * log get the new one.
    */
   @Test
   void installedSnapshotReplacesLocalState() throws Exception {
@@ -129,7 +129,7 @@ final class QuorumMachineTest {
   }
 
   @Test
-  void batchForOutdatedHeadIsSkipped() throws Exception {
+  void batchBasedOnStaleLogHeadIsSkipped() throws Exception {
     try (MemberFile file = MemberFile.open(directory.resolve("rowan.db"), CLUSTER)) {
       QuorumMachine machine = new QuorumMachine(file, new Membership(List.of()));
       Head before = machine.head();

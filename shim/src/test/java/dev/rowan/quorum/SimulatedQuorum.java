@@ -106,12 +106,15 @@ final class SimulatedQuorum {
    */
   private Map<SimulatedMember, Boolean> tentativeMembers = members;
 
-  /** The members that a forced recovery abandoned. Their responses provide no guarantees. */
+  /**
+   * The members that were dropped from the cluster by --force-new-cluster. Their responses provide
+   * no guarantees.
+   */
   private final Set<SimulatedMember> lost = new HashSet<>();
 
   /**
-   * The archive's directory, or null if there is no backup. It is set to null once an abandoned
-   * member has run, because that member may have claimed the archive.
+   * The archive's directory, or null if there is no backup. It is set to null if a member dropped
+   * by --force-new-cluster runs again, because that member may have become the archive's writer.
    */
   private @Nullable Path archive;
 
@@ -123,8 +126,8 @@ final class SimulatedQuorum {
     disks = fillsDisks ? new HashMap<>() : null;
     flags.add("--initial-cluster-token=history-" + seed);
     flags.add("--max-learners=2");
-    // With the strict check off, a voter can miss a membership change, and recovery then requires
-    // the runbook.
+    // Without --strict-reconfig-check, a voter can miss a membership change. The cluster may then
+    // need the manual recovery described in the runbook.
     flags.add("--strict-reconfig-check=" + (random.nextInt(4) != 0));
     if (random.nextBoolean()) {
       archive = Files.createDirectories(directory.resolve("archive"));
@@ -132,7 +135,10 @@ final class SimulatedQuorum {
     }
   }
 
-  /** Runs one scenario, and returns how many times it needed the runbook. */
+  /**
+   * Runs one scenario, and returns how many times the cluster had to be recovered by following the
+   * runbook.
+   */
   static int run(long seed, Path directory, boolean fillsDisks) throws Exception {
     SimulatedQuorum quorum = new SimulatedQuorum(seed, directory, fillsDisks);
     try {
@@ -394,7 +400,7 @@ final class SimulatedQuorum {
         !learner);
     if (members.containsKey(added)) {
       start(added);
-      // Raft takes two entries to add the member as a learner, and two more to promote it.
+      // Raft needs two log entries to add the member as a learner, and two more to promote it.
       injectFaultAfter(leader(known()), random.nextInt(8), () -> false);
     }
   }
@@ -536,15 +542,16 @@ final class SimulatedQuorum {
     lost.remove(survivor);
     members = new LinkedHashMap<>(Map.of(survivor, true));
     tentativeMembers = members;
-    // Wait for the archive to catch up. The flag that lets the survivor continue the archive is in
-    // effect only until the next restart.
+    // Wait for the archive to catch up. The survivor may replace the archive's previous writer only
+    // until its next restart.
     until("the survivor takes a write", () -> client.write(survivor));
     awaitArchive();
     return true;
   }
 
   /**
-   * Restarts the abandoned members with their old data, and writes to them if they elect a leader.
+   * Restarts the members that --force-new-cluster dropped, with their old data. Writes to them if
+   * they elect a leader.
    */
   private void lostMembersReturn() throws Exception {
     List<SimulatedMember> returning = all.stream().filter(lost::contains).toList();
@@ -622,8 +629,8 @@ final class SimulatedQuorum {
   }
 
   /**
-   * Returns whether all members have logged the runbook message, and did so for the documented
-   * reason. That reason is a change of voters that is incomplete or that one member has missed.
+   * Returns whether all members have logged that they need manual recovery, and whether the cause
+   * is the documented one: a change of voters that is incomplete or that one member has missed.
    */
   private boolean needsRunbook(Runbooks logged, Collection<SimulatedMember> up) {
     List<Runbooks.Report> reports =

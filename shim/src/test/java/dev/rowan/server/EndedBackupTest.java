@@ -16,11 +16,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class EndedBackupTest {
   /**
-   * Checking only at startup isn't enough, because in a rolling restart every member starts as a
-   * follower.
+   * Only the leader records that the backup has been turned off. Doing so only at startup isn't
+   * enough, because in a rolling restart every member starts as a follower.
    */
   @Test
-  void followerMarksBackupAsEndedOnceItBecomesLeader(@TempDir Path directory) throws Exception {
+  void newLeaderRecordsThatBackupWasTurnedOff(@TempDir Path directory) throws Exception {
     try (var members = new TwoMembers(directory)) {
       Store follower = members.other.instance;
       var note =

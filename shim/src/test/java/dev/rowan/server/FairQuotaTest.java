@@ -114,7 +114,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void storeCompactsAfterFiveMinutesAndAcceptsRefusedWriterAgain() throws Exception {
+  void refusedClientCanWriteAgainAfterEarlyCompaction() throws Exception {
     try (LocalServer server = start("--quota-policy=fair", QUOTA)) {
       assertThatThrownBy(
               () -> IntStream.range(0, 100).forEach(_ -> put(server, REPORT, LARGE).join()))
@@ -147,7 +147,7 @@ final class FairQuotaTest {
   }
 
   @Test
-  void enablingPolicyDuringFloodDoesNotPenalizeLargestOwner() throws Exception {
+  void enablingFairPolicyDuringFloodDoesNotPenalizeLargestPrefix() throws Exception {
     try (LocalServer server = start(QUOTA)) {
       fill(server, PODS, 0.54);
       fill(server, REPORT, 0.87);
@@ -173,7 +173,7 @@ final class FairQuotaTest {
   @Suite.Ci
   @ParameterizedTest
   @ValueSource(doubles = {0.64, 0.73})
-  void ownerThatGrewIntoFreedSpaceIsNotBlamedForLaterFlood(double share) throws Exception {
+  void prefixThatGrewIntoFreedSpaceIsNotBlamedForLaterFlood(double share) throws Exception {
     try (LocalServer server = start(QUOTA, "--quota-policy=fair")) {
       KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(server.channel());
       fill(server, SECRETS, 0.72);

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An owner that is over its quota may still make some updates. Tests that these updates never use
- * up the space reserved for other owners.
+ * Some updates are still allowed under a key prefix that is over its quota. Tests that these
+ * updates never use up the space reserved for other prefixes.
  */
 @Suite.Clients
 final class FloodCleanupTest {
@@ -58,7 +58,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void objectsStuckOnFinalizersCannotUseUpReserve() throws Exception {
+  void objectsStuckOnFinalizersCannotExhaustReservedSpace() throws Exception {
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(object(FINALIZER, 20), FILLED);
     List<String> terminating = new ArrayList<>();
@@ -82,7 +82,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void growingEncryptedObjectsCannotUseUpReserve() throws Exception {
+  void growingEncryptedObjectsCannotExhaustReservedSpace() throws Exception {
     start(QUOTA_BYTES, NO_LIMIT);
     List<String> keys = flood(encrypted(250), FILLED);
 
@@ -93,7 +93,7 @@ final class FloodCleanupTest {
   }
 
   @Test
-  void encryptedObjectsGrowingPastTheirLimitCannotUseUpReserve() throws Exception {
+  void encryptedObjectsOverPrefixLimitCannotExhaustReservedSpace() throws Exception {
     start(QUOTA_BYTES, "/registry/example.com/=" + QUOTA_BYTES * 3 / 4);
     List<String> keys = flood(encrypted(250), "would exceed the limit");
 
@@ -120,8 +120,8 @@ final class FloodCleanupTest {
   }
 
   /**
-   * Creates objects until the quota rejects their owner's writes, and returns the keys in random
-   * order.
+   * Creates objects until the quota rejects further writes to their prefix, and returns the keys in
+   * random order.
    */
   private List<String> flood(String value, String refusal) {
     List<String> keys = new ArrayList<>();

@@ -37,7 +37,7 @@ class FloodSimulationTest {
 
   @Test
   @Timeout(value = 2, unit = TimeUnit.HOURS)
-  void onlyTheFloodIsRefusedAndTheStoreRecovers() {
+  void onlyRunawayClientIsRefusedAndStoreRecovers() {
     long first = Seed.get();
     Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(PARALLEL)) {

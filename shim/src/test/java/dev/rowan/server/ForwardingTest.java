@@ -340,7 +340,7 @@ class ForwardingTest {
   }
 
   @Test
-  void inFlightCommandTimesOutWithConnectionLostIfNoLeaderRemains() {
+  void timeoutErrorMentionsLostConnectionIfNoLeaderRemains() {
     members.other.delivery = Delivery.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);
@@ -415,7 +415,7 @@ class ForwardingTest {
   }
 
   @Test
-  void shutdownFailsPendingCommandsWithServerStopped() {
+  void pendingCommandsGetServerStoppedErrorAtShutdown() {
     members.other.delivery = Delivery.HOLDS;
     Future<PutResponse> asked = asked("a");
     await().until(() -> members.other.heldCalls() == 1);

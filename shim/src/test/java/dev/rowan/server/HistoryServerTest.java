@@ -300,7 +300,7 @@ class HistoryServerTest {
   }
 
   @Test
-  void shortNameNeedsPermissionOnlyForResolvedKey() throws Exception {
+  void lookupByShortNameRequiresPermissionOnlyForFullKey() throws Exception {
     try (EmbeddedRowan server = SingleServer.start(directory, "--bcrypt-cost=4")) {
       ManagedChannel channel = connect(server);
       put(channel, "/registry/deployments/shop/web", "here");

@@ -45,10 +45,7 @@ final class NotifyingLog {
     private boolean held;
     private long notifiedPosition;
 
-    /**
-     * Prevents this instance from reading the other instances' appends until the test releases the
-     * hold.
-     */
+    /** Hides the other instances' appends from this instance until the test releases them. */
     void hold() {
       synchronized (NotifyingLog.this) {
         held = true;

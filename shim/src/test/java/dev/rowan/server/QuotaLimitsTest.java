@@ -84,7 +84,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void callerSeesOnlyTheOwnersThatItMayRead() {
+  void quotaReportIncludesOnlyPrefixesThatCallerMayRead() {
     var _ = putsUntilRefused(KEY, "x".repeat(10_000));
 
     QuotaState state =
@@ -142,7 +142,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void updatesOfEncryptedObjectsAreRefusedAtThreeTimesTheLimit() {
+  void encryptedObjectUpdatesAreRefusedAtThreeTimesPrefixLimit() {
     String encrypted = "k8s:enc:aescbc:v1:key:" + "x".repeat(10_000);
     IntStream.range(0, 31).forEach(i -> put(KEY + i % 10, encrypted));
 
@@ -150,7 +150,7 @@ final class QuotaLimitsTest {
   }
 
   @Test
-  void newLeasesMayExceedALimitByAQuarter() {
+  void newLeaseObjectsMayExceedPrefixLimitBy25Percent() {
     var _ = putsUntilRefused("/a/filler", "x".repeat(100));
 
     IntStream.range(0, 20)

@@ -74,8 +74,8 @@ class SharedAuthTest {
   private AuthBlockingStub root;
 
   /**
-   * Limits how many pages the other instance may read. It takes effect only after a test has
-   * installed it in that instance's log.
+   * Limits how many pages of the log the second instance may read. It has no effect until a test
+   * attaches it to that instance's log.
    */
   private final Semaphore pages = new Semaphore(1);
 

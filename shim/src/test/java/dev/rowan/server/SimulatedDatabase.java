@@ -136,10 +136,15 @@ final class SimulatedDatabase {
     }
 
     /**
-     * Returns the states of a server that lags by up to the given number of commits, with two
-     * exceptions. The first batch is never lost, because a store without an epoch looks as if an
-     * earlier version had created it. The last revision skip is never lost, because recovering from
-     * that loss requires a surviving instance or a local record.
+     * Returns the states of a server that lags by up to the given number of commits. Two kinds of
+     * commit are never dropped:
+     *
+     * <ul>
+     * <li>The first batch, because a store without an epoch looks as if an earlier version of Rowan
+     *     had created it.
+     * <li>The last revision skip, because recovering from its loss requires a surviving instance or
+     *     a local record of the last served revision.
+     * </ul>
      */
     private synchronized List<Tables> lagging(int commits) {
       int kept = Math.max(2, states.size() - commits);
@@ -203,10 +208,16 @@ final class SimulatedDatabase {
     /** Whether to drop all connections in the middle of the next read that spans several pages. */
     volatile boolean losesNextPage;
 
-    /** The process can't start its recovery until this supplier returns true. */
+    /**
+     * Delays failover recovery: the process can't start recovering until this supplier returns
+     * true.
+     */
     volatile BooleanSupplier mayInspect = () -> true;
 
-    /** The number of recovery appends after which the process is killed. */
+    /**
+     * The number of log appends that the process may make during failover recovery before it is
+     * killed.
+     */
     final AtomicInteger appendsUntilKill = new AtomicInteger(Integer.MAX_VALUE);
 
     final AtomicInteger inspections = new AtomicInteger();
@@ -232,7 +243,10 @@ final class SimulatedDatabase {
       return server;
     }
 
-    /** Returns whether the process has accepted the given server and is registered on it. */
+    /**
+     * Returns whether the process uses the given database server as its primary, and has registered
+     * itself there.
+     */
     boolean isReady(Server server) {
       return fingerprint == Primary.ANY
           || (fingerprint == server.identity.fingerprint()

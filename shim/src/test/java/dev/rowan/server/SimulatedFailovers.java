@@ -91,7 +91,10 @@ final class SimulatedFailovers implements AutoCloseable {
   private final List<Fault> faults = new ArrayList<>();
   private @Nullable Server former;
 
-  /** The commit count when all servers were last known to be registered. */
+  /**
+   * The database's commit count at the last time that all servers were known to be registered in
+   * it.
+   */
   private int registeredCommits;
 
   private int polls;
@@ -131,9 +134,9 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Runs a scenario in which a standby misses a pruning step. A key is put and deleted, the put is
-   * pruned, and one server then loads the log. The standby, which still contains the put, is
-   * promoted, and that server prunes the tombstone.
+   * Runs a scenario in which a standby misses a pruning step. A key is put and deleted, and the put
+   * is pruned. One Rowan server then loads the log. Next, the standby is promoted while it still
+   * contains the put. Finally, the Rowan server prunes the tombstone.
    */
   void pruneDeletionAfterPromotion() {
     assertThat(servers).hasSizeGreaterThan(1);
@@ -257,8 +260,8 @@ final class SimulatedFailovers implements AutoCloseable {
           });
       case POINT_IN_TIME_RECOVERY -> restore(old -> old.recoveredToEarlierTime(lag));
       case DUMP -> restore(old -> old.restoredFromDump(lag));
-      // The snapshot must not predate the registrations, because a server with an older epoch would
-      // look like a former primary.
+      // The volume snapshot must include the instances' registrations. Otherwise, the restored
+      // database would have an older epoch and look like a former primary.
       case VOLUME_SNAPSHOT -> restore(old -> old.restarted(sinceRegistration(old, lag)));
       case MACHINE_SNAPSHOT -> restoreAndBump(lag);
       case DATABASE_RESTART -> withoutLoss(() -> replace(fail().restarted(0)));
@@ -292,8 +295,8 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Promotes a standby while all running servers survive. A server that was killed earlier may
-   * still be registered.
+   * Promotes a standby without killing any running server. A server that was killed earlier may
+   * still be registered in the database.
    */
   private void promoteSafely(int lag) {
     Server old = fail();
@@ -310,7 +313,8 @@ final class SimulatedFailovers implements AutoCloseable {
 
   /**
    * Promotes a standby while one server is partway through reading another server's writes. The
-   * reader has published some of the revisions, but doesn't know their batches yet.
+   * reading server has published some of the revisions, but doesn't know yet which batches they
+   * belong to.
    */
   private void promoteDuringRead(SupervisedServer reader) {
     settle();
@@ -386,8 +390,8 @@ final class SimulatedFailovers implements AutoCloseable {
   }
 
   /**
-   * Simulates the restore of a machine snapshot. Such a restore can't be detected, so the runbook
-   * bumps the revision.
+   * Simulates restoring the database host from a snapshot. Rowan can't detect such a restore, so
+   * the operator bumps the revision manually.
    */
   private void restoreAndBump(int lag) {
     servers.forEach(SupervisedServer::kill);
@@ -471,7 +475,7 @@ final class SimulatedFailovers implements AutoCloseable {
         });
   }
 
-  /** Advances the clock when every server that can reach the database is waiting for the others. */
+  /** Advances the clock once all servers that can reach the database are waiting for each other. */
   private final class IdleDetector {
     private final Map<SimulatedDatabase.Log, Integer> inspections = new HashMap<>();
     private int commits;

@@ -23,16 +23,16 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * One seeded scenario for a complete server with a small quota. A cluster writes normally, a flood
- * fills the store, the server restarts, and the flood's objects are deleted the way Kubernetes
- * deletes objects with finalizers. The invariants are:
+ * of writes fills the store, and the server restarts. The flood's objects are then deleted the way
+ * Kubernetes deletes objects with finalizers. The invariants are:
  *
  * <ol>
- *   <li>The store never exceeds its quota.
- *   <li>None of the cluster's normal writes is refused, not even those of the largest owner.
- *   <li>The flood is refused only when the store is near its quota, and the error names the flood's
- *       owner, even after a restart.
- *   <li>Every step of the cleanup succeeds, after which the flood's owner can write again.
- *   <li>The reported sizes match the actual keys and values.
+ * <li>The store never exceeds its quota.
+ * <li>None of the cluster's normal writes is refused, not even those to the largest key prefix.
+ * <li>The flood is refused only when the store is near its quota, and the error mentions the
+ *     flooded prefix, even after a restart.
+ * <li>Every step of the cleanup succeeds, after which the flooded prefix accepts writes again.
+ * <li>The reported sizes match the actual keys and values.
  * </ol>
  */
 final class SimulatedFloods implements AutoCloseable {
@@ -41,7 +41,8 @@ final class SimulatedFloods implements AutoCloseable {
   private static final String SECRETS = "/registry/secrets/production/";
 
   /**
-   * The kinds of runaway client. Each kind specifies the owner that the quota errors must mention.
+   * The kinds of runaway client. Each kind specifies the key or prefix that the quota errors must
+   * mention.
    */
   enum Flood {
     NEW_OBJECTS(REPORTS + "team-a/ "),
@@ -174,8 +175,8 @@ final class SimulatedFloods implements AutoCloseable {
   }
 
   /**
-   * Waits until the flood's owner can write again. No client compacts, so a store that is still
-   * near its quota must compact itself after five minutes.
+   * Waits until the flooded prefix accepts writes again. No client compacts, so a store that is
+   * still near its quota must compact itself after five minutes.
    */
   private void awaitRecovery() {
     await()

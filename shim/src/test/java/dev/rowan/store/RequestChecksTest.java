@@ -98,7 +98,7 @@ class RequestChecksTest {
 
   /** Verifies contract rule KV-30. */
   @Test
-  void putThatSetsAnIgnoredValueOrLeaseIsRejected() {
+  void putThatBothSetsAndIgnoresValueOrLeaseIsRejected() {
     PutRequest.Builder put = PutRequest.newBuilder().setKey(bytes("a"));
 
     assertRejected(

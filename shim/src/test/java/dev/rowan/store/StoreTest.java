@@ -262,7 +262,7 @@ final class StoreTest {
   }
 
   @Test
-  void changesAreNotPrunedUntilHoldAdvancesPastThem() throws Exception {
+  void pruningHoldRetainsChangesUntilItIsAdvanced() throws Exception {
     Store store = open();
     for (int revision = 2; revision <= 6; revision++) {
       put(store, "a");

@@ -24,7 +24,7 @@ public final class CertificateParts {
   private static final int VERSION = 0xa0;
   private static final int EXTENSIONS = 0xa3;
 
-  /** Indexes into {@link #fields}. */
+  /** The positions of the certificate's fields in {@link #fields}. */
   private static final int SERIAL = 0;
 
   private static final int ALGORITHM = 1;

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A key manager that presents a file's certificate chain unchanged, as etcd does. Java's key stores
- * would reject a chain that is out of order. They would also not send a chain unless the peer lists
- * its issuer as acceptable. Immutable.
+ * aren't used because they reject a chain that is out of order, and send a chain only if the peer
+ * lists its issuer as acceptable. Immutable.
  */
 final class OwnCertificate extends X509ExtendedKeyManager {
   private static final String ALIAS = "key";
@@ -23,7 +23,10 @@ final class OwnCertificate extends X509ExtendedKeyManager {
     this.pair = pair;
   }
 
-  /** Returns the only alias if the key uses one of the given algorithms, or null otherwise. */
+  /**
+   * Returns this key manager's single alias if its key uses one of the given algorithms, or null
+   * otherwise.
+   */
   private @Nullable String alias(String... algorithms) {
     String own = pair.chain().getFirst().getPublicKey().getAlgorithm();
     return Arrays.asList(algorithms).contains(own) ? ALIAS : null;

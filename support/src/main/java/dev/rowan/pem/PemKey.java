@@ -46,8 +46,8 @@ public final class PemKey {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
       } catch (InvalidKeySpecException e) {
-        // The key uses another algorithm or is damaged. If no algorithm matches, the key is
-        // rejected below.
+        // The key is damaged or doesn't use this algorithm, so try the next one. If none matches,
+        // the key is rejected below.
       }
     }
     throw new InvalidKeyException(

@@ -54,9 +54,9 @@ public final class HostAddresses {
   }
 
   /**
-   * Returns the first address that accepts a connection. If none does, an address that didn't
-   * respond is preferred to one that refused. The caller therefore gets "connection refused" only
-   * if no address has a listener.
+   * Returns the first address that accepts a connection. If none does, prefers an address that
+   * didn't respond over one that refused the connection. The caller therefore gets "connection
+   * refused" only if no address has a listener.
    */
   static InetSocketAddress reachable(List<InetAddress> addresses, int port, Duration atMost)
       throws IOException {

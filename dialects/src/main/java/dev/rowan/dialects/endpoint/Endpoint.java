@@ -218,8 +218,8 @@ public sealed interface Endpoint {
     }
 
     /**
-     * Returns whether the store is known to be in one of the alternative locations ({@link
-     * LegacyLocations}).
+     * Returns whether the store is known to be in a fallback location, which is where the URL
+     * points if environment variables are ignored ({@link LegacyLocations}).
      */
     default boolean isInAlternativeLocation() {
       try {

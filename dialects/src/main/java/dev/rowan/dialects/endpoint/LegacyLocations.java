@@ -10,14 +10,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The locations that a PostgreSQL URL would refer to without environment variables such as
- * PGDATABASE. Earlier releases ignored these variables, and an operator may have set them only for
- * psql. So if the variables select a location without a store, an existing store in one of these
- * alternative locations is used instead. Thread safe.
+ * Fallback locations for a PostgreSQL store: where the URL points if environment variables such as
+ * PGDATABASE are ignored. Earlier releases ignored these variables, and an operator may have set
+ * them only for psql. If the location that the variables select has no store, an existing store in
+ * a fallback location is used instead. Thread safe.
  */
 public final class LegacyLocations {
   /**
-   * An alternative location.
+   * A fallback location in which the store may exist.
    *
    * @param ignoredSettings the names of the settings that are ignored for this location, for use in
    *     messages

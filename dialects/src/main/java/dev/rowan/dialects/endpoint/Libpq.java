@@ -59,7 +59,10 @@ final class Libpq {
           "max_protocol_version",
           "geqo");
 
-  /** The remaining parameters, mapped to their environment variables. */
+  /**
+   * Maps parameters to their environment variables, where the variable's name can't be derived from
+   * the parameter's.
+   */
   private static final Map<String, String> IRREGULAR =
       Map.of(
           "dbname", "PGDATABASE",
@@ -156,7 +159,7 @@ final class Libpq {
       }
       String[] parts = line.split("\\s*=\\s*", 2);
       if (parts.length < 2 || !parts[0].matches("[\\w.]+")) {
-        // The message doesn't quote the line, because it may be part of a password.
+        // The message doesn't quote the line, because the line may contain part of a password.
         throw new IllegalArgumentException(
             "line " + (i + 1) + " of " + file + " is not in the form name=value");
       }

@@ -63,7 +63,8 @@ final class MysqlTlsOptions {
       }
       case MODE -> {
         mode(setting);
-        // The driver's own TLS plugin has no equivalent of MySQL's PREFERRED mode.
+        // Use Rowan's TLS plugin, because the driver's own has no equivalent of MySQL's PREFERRED
+        // mode.
         if (value.toLowerCase(Locale.ROOT).startsWith("prefer")) {
           properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
         }
@@ -128,7 +129,7 @@ final class MysqlTlsOptions {
     properties.put(MysqlTls.OPTION, MysqlTls.TYPE);
   }
 
-  /** Validates the files, and sets the driver's properties. */
+  /** Validates the certificate and key files, and sets the driver's TLS properties. */
   void apply() {
     ClientKey.check(properties.get(MysqlTls.CERTIFICATE), properties.get(MysqlTls.KEY));
     rejectBoth(MysqlTls.ROOT, "sslrootcert or --ca-file", "serverSslCert");

@@ -174,7 +174,8 @@ final class MysqlUrl {
       case "compress" ->
           properties.put("useCompression", Boolean.toString(MysqlTlsOptions.isOn(setting)));
       case "maxAllowedPacket" -> {
-        // In the Go driver, 0 selects the server's limit, which Rowan always uses anyway.
+        // In the Go driver, 0 means "use the server's packet size limit", which Rowan always does
+        // anyway.
         if (!value.matches("0+|-[0-9]+")) {
           properties.put(name, value);
         }
@@ -265,7 +266,8 @@ final class MysqlUrl {
     variables.addTo(properties);
     if (!Arrays.stream(hosts.split(",", -1))
         .allMatch(host -> host.startsWith("/") || PostgresLocation.HOST.matcher(host).matches())) {
-      // The message doesn't quote the hosts, because they may be part of the credentials.
+      // The message doesn't quote the host list, because in a malformed endpoint it may contain
+      // part of the credentials.
       throw new IllegalArgumentException(
           "the endpoint's hosts are not in the form h1:3306,h2; in a user name or "
               + "password, write @ as %40, / as %2F and ? as %3F");

@@ -30,7 +30,7 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
   private static final List<String> SOCKET_DIRECTORIES = List.of("/var/run/postgresql", "/tmp");
 
   /**
-   * Combines the three lists into a location.
+   * Combines libpq's host, hostaddr and port lists into a location.
    *
    * @param socket whether to fall back to the default Unix socket if no host is specified and
    *     localhost is unreachable
@@ -86,8 +86,8 @@ record PostgresLocation(List<PostgresHost> hosts, List<String> addresses) {
    */
   private static PostgresLocation local(String port, boolean socket) {
     List<PostgresHost> hosts = new ArrayList<>(List.of(new PostgresHost("localhost", port)));
-    // Any user can create a socket in /tmp. As in kine, /tmp is therefore used only if the first
-    // directory doesn't exist.
+    // As in kine, /tmp is used only if /var/run/postgresql doesn't exist, because any user can
+    // create a socket in /tmp.
     SOCKET_DIRECTORIES.stream()
         .filter(directory -> Files.exists(Path.of(directory)))
         .limit(1)

@@ -44,11 +44,12 @@ final class PostgresOptions {
           "service",
           "servicefile",
           PassFile.OPTION,
-          // Rowan detects on its own whether it can use prepared statements.
+          // These parameters are unnecessary, because Rowan detects whether it can use prepared
+          // statements.
           "default_query_exec_mode",
           "statement_cache_capacity",
           "description_cache_capacity",
-          // Every value of this parameter allows protocol version 3.0.
+          // This parameter can be ignored, because all of its values allow protocol version 3.0.
           "max_protocol_version");
 
   /** Parameters that tune features which Rowan doesn't use or implements differently. */

@@ -120,7 +120,7 @@ final class PostgresTlsOptions {
     }
     boolean overridable = mode == null || mode.inherited();
     if (overridable && (is("ssl", "true") || is("ssl", ""))) {
-      // With ssl=true, pgjdbc verifies the server, whereas libpq treats it as sslmode=require.
+      // pgjdbc verifies the server if ssl=true, whereas libpq treats ssl=true as sslmode=require.
       mode = atLeast(mode, jdbc || root != null || factory != null ? VERIFY_FULL : REQUIRE, "ssl");
     }
     if (is("requiressl", "1") && (mode == null || mode.value().equals("prefer") || overridable)) {
@@ -314,7 +314,8 @@ final class PostgresTlsOptions {
     } else {
       driversKey = clientKey();
     }
-    // Without a CA file, kine trusts the system's CAs.
+    // Verifying a server without a CA file needs Rowan's factory, which trusts the system's CAs as
+    // kine does.
     if (needsRowanFactory == null
         && (root != null || !verifies() || factory != null || driversKey)) {
       return;
@@ -340,7 +341,7 @@ final class PostgresTlsOptions {
     Setting certificate = file(CERTIFICATE, "postgresql.crt");
     Setting key = file(KEY, "postgresql.key");
     boolean pair = certificate != null && key != null;
-    // A default certificate or key file is ignored unless its counterpart is also available.
+    // A default certificate or key file is used only if both a certificate and a key are available.
     if (certificate != null && (pair || settings.containsKey(CERTIFICATE))) {
       properties.put(CERTIFICATE, certificate.value());
     }

@@ -23,8 +23,8 @@ final class PostgresUrl {
   static final String DEFAULT_DATABASE = "rowan";
 
   /**
-   * A hint for endpoints that can't be parsed. Error messages don't quote such an endpoint, because
-   * the text may be part of a password.
+   * A hint that is added to the error for a malformed endpoint. The error doesn't quote the
+   * endpoint, because it may contain a password.
    */
   static final String ENCODING_HINT =
       "in a user name or password, write / as %2F, ? as %3F, # as %23 and @ as %40";
@@ -101,8 +101,8 @@ final class PostgresUrl {
       setIfAbsent("host", hosts.stream().map(PostgresHost::name).collect(Collectors.joining(",")));
       setIfAbsent("port", ports);
     } else if (hosts.size() == 1 && !ports.isEmpty()) {
-      // Earlier releases ignored the URL's port if the host= parameter was set, so a store may
-      // exist at the default port.
+      // Earlier releases ignored the URL's port if the host= parameter was set, so they may have
+      // created the store on the server at the default port.
       boolean moves = !replacing.value().startsWith("/");
       urlSettings.putIfAbsent(
           "port", new Setting(ports, "the URL's port (used with host=)", moves));

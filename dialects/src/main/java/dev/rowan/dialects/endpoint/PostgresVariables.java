@@ -85,8 +85,8 @@ final class PostgresVariables {
   }
 
   /**
-   * Sets the {@code options} property. As on the server, a separate parameter overrides the same
-   * setting in {@code options}.
+   * Sets the {@code options} property. If a setting is given both inside {@code options} and as its
+   * own parameter, the parameter wins, as it does on the server.
    */
   void addTo(Map<String, String> properties) {
     List<String> all = new ArrayList<>(options);

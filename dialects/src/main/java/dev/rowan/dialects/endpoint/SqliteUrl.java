@@ -78,8 +78,8 @@ final class SqliteUrl {
   }
 
   /**
-   * Removes the options that Rowan would reject. An option that makes the file temporary or
-   * read-only is kept, because ignoring it would change where the data is written.
+   * Removes the options that Rowan would reject, except those that make the file temporary or
+   * read-only. Ignoring such an option would change where the data is written.
    *
    * @param removed receives the names of the removed options
    */

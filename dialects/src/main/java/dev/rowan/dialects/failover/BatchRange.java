@@ -11,7 +11,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequence of consecutive batches. They can only be appended together, because the span retains
+ * A range of consecutive batches. They can only be appended together, because the range retains
  * only the last value of each meta row.
  *
  * @param from the head that the first batch builds on
@@ -30,7 +30,7 @@ public record BatchRange(Head from, List<Head> heads, List<LogRow> rows, List<Me
 
   /**
    * Returns the batches that follow the given head, or null if that head is the last one or isn't
-   * in this span.
+   * in this range.
    */
   public @Nullable BatchRange after(Head head) {
     long skipped = head.position() - from.position();
@@ -46,7 +46,7 @@ public record BatchRange(Head from, List<Head> heads, List<LogRow> rows, List<Me
         meta);
   }
 
-  /** Concatenates consecutive spans. */
+  /** Concatenates consecutive ranges of batches. */
   public static BatchRange join(List<BatchRange> spans) {
     List<Head> heads = new ArrayList<>();
     List<LogRow> rows = new ArrayList<>();

@@ -30,8 +30,8 @@ public interface FailoverLog extends RewindableLog, SharedLog {
   void bind(@Nullable Primary primary);
 
   /**
-   * Stores a row in {@link #BUCKET} without appending a batch. The row is visible only when the log
-   * is inspected.
+   * Stores a row in {@link #BUCKET} without appending a batch. The row is visible only through
+   * {@link #inspect}.
    */
   void report(MetaRow row) throws LogException;
 

@@ -34,8 +34,9 @@ public interface RewindableLog extends DatabaseLog {
   @Nullable Long tokenAt(long position, Primary primary) throws LogException;
 
   /**
-   * Appends a batch without rows that raises the revision, and compacts the log at that revision.
-   * Every reader that is at an earlier revision must then reload the log. The history is preserved.
+   * Skips ahead to a higher revision by appending a batch without rows, and compacts the log at
+   * that revision. Every reader that is at an earlier revision must then reload the log. The
+   * history is preserved.
    *
    * @throws LogException as {@link #append} does, or ServerChanged if a different server responded
    */

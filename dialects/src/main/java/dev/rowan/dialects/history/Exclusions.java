@@ -21,8 +21,8 @@ public final class Exclusions {
   public static void begin(Connection connection, Sql sql, List<ByteString> excluded)
       throws SQLException {
     sql.update(connection, RenderedStatement.SETTLE_HISTORY);
-    // The history must restart if previously excluded keys are included, because their earlier rows
-    // are missing.
+    // The history must restart if a prefix was removed from the exclusions, because the earlier
+    // rows of its keys are missing.
     if (excludeMore(stored(connection, sql), excluded)) {
       sql.update(connection, RenderedStatement.RESTART_HISTORY);
     }

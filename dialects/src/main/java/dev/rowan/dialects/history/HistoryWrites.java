@@ -63,7 +63,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  */
 public final class HistoryWrites {
-  /** The size limit in bytes for the rows that one step copies or deletes. */
+  /** The maximum total size, in bytes, of the rows that one transaction copies or deletes. */
   public static final long STEP_BYTES_MAX = 8 << 20;
 
   /**
@@ -347,17 +347,17 @@ public final class HistoryWrites {
         inlined(
             List.of(
                 completeFrom(lastEnd),
-                // Another instance may have deleted some of the rows while the first statement
-                // waited.
+                // Compute the size in SQL, because another instance may have deleted some of the
+                // rows while the first statement waited for its lock.
                 addBytes(total(rowBytes, HISTORY, in(HISTORY.ID, ids)).neg()),
                 deleteFrom(HISTORY_VALUE).where(in(HISTORY_VALUE.ID, ids)),
                 deleteFrom(HISTORY).where(in(HISTORY.ID, ids)))));
   }
 
   /**
-   * Returns a step that deletes expired timestamps and invalidates timestamps from an incorrect
-   * clock. The history then starts at a revision with a timestamp, so that readers can report its
-   * start time.
+   * Returns a step that deletes expired timestamps and invalidates those written by an incorrect
+   * clock. Afterwards, the history's first revision has a timestamp, so that readers can report
+   * when the history starts.
    */
   public Step expireTimes(Connection connection, long through, int timesMax) throws SQLException {
     // Keep the last timestamp in the expired range, because it also applies to later revisions.

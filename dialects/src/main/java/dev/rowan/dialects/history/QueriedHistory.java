@@ -56,8 +56,9 @@ public abstract class QueriedHistory implements History {
   private static final Logger LOG = LoggerFactory.getLogger(QueriedHistory.class);
 
   /**
-   * The maximum number of changes that a query selects by key range and then sorts by id. For more
-   * changes, it is faster to scan in descending id order and filter by key.
+   * The threshold between two query plans. With fewer changes in a key range, the query selects
+   * them by key and sorts them by id. With more, it is faster to scan in descending id order and
+   * filter by key.
    */
   private static final int SORTED_MAX = 10_000;
 
@@ -133,7 +134,8 @@ public abstract class QueriedHistory implements History {
   @Override
   public Page changes(long afterId, long beforeId, Keys keys, boolean deletionsOnly, int rowsMax)
       throws LogException {
-    // The version is inlined, because the planner uses the index of deletions only with a literal.
+    // The version is inlined, because the planner uses the index on deletions only if the version
+    // is a literal.
     Condition kind = deletionsOnly ? HISTORY.VERSION.eq(inline(0L)) : noCondition();
     Condition range = range(HISTORY.KEY, keys.from(), keys.to());
     Table<?> some = selectOne().from(HISTORY).where(range).limit(inline(SORTED_MAX)).asTable("n");
@@ -144,7 +146,8 @@ public abstract class QueriedHistory implements History {
     }
     Cursor last =
         searchEnd(keys, between(HISTORY.ID, afterId, beforeId).and(kind), HISTORY.ID.desc());
-    // The last searched row may be outside the key range, so its key isn't returned to the caller.
+    // The cursor omits the key of the last scanned row, because that key may be outside the range
+    // that the caller requested.
     long firstId = last == null ? 0 : RowId.first(RowId.revision(last.id()));
     Cursor end = firstId > afterId ? new Cursor(firstId, ByteString.EMPTY) : null;
     Field<byte[]> key = substring(HISTORY.KEY.coerce(String.class), inline(1)).coerce(HISTORY.KEY);
@@ -164,7 +167,7 @@ public abstract class QueriedHistory implements History {
   }
 
   /**
-   * Finds the last row that a search may scan, which bounds the duration of the search.
+   * Limits the duration of a substring search by finding the last row that it may scan.
    *
    * @return null if the search may scan all rows
    */

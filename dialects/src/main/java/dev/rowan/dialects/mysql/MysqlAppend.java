@@ -180,8 +180,8 @@ final class MysqlAppend {
   /**
    * Reads the state that explains why a batch was rejected.
    *
-   * @throws LogException.Unavailable if the server is read-only, because the next primary may not
-   *     have the batch
+   * @throws LogException.Unavailable if the server is read-only. Its state is then inconclusive,
+   *     because the next primary may not have the batch
    */
   static AppendConflict verdict(Connection connection, Batch batch)
       throws SQLException, LogException.Unavailable {
@@ -211,9 +211,9 @@ final class MysqlAppend {
   }
 
   /**
-   * Returns statements that delete the given rows and the records of old batches. The cutoff
-   * position is read beforehand, because a subquery in the DELETE would take locks that block
-   * appends.
+   * Returns statements that delete the given rows and the records of old batches. The position that
+   * separates old batches from recent ones is read beforehand, because a subquery in the DELETE
+   * would take locks that block appends.
    */
   static List<String> pruning(Snapshot now, long[] ids) {
     long forgotten =

@@ -18,8 +18,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Describes Rowan's tables in MySQL and MariaDB, and reads the existing tables with the same names
- * from {@code information_schema}.
+ * Describes the tables that Rowan expects in MySQL and MariaDB, and looks up existing tables with
+ * those names in {@code information_schema}.
  */
 final class MysqlCatalog implements Catalog {
   private static final List<Table> TABLES =

@@ -20,8 +20,8 @@ final class MysqlConnections extends ServerConnections {
    */
   @Override
   protected boolean isUsableAfter(LogException failure, Connection connection) {
-    // A full disk rejects every append. If each rejection discarded a connection, reads would run
-    // out of connections.
+    // Keep the connection if the disk is full. Every append fails in that state, so discarding a
+    // connection each time would leave none for reads.
     return failure instanceof LogException.Full && MysqlAppend.resetAfterBatch(connection);
   }
 

@@ -79,8 +79,8 @@ final class MysqlDataSource extends ServerDataSource {
   }
 
   /**
-   * Logs in. If the server rejects a password from a file, retries once, because the file may have
-   * changed or may contain trailing spaces.
+   * Logs in. If the password came from a file and is rejected, retries once, because the file may
+   * have changed or may contain trailing spaces.
    */
   private Connection login(Hosts.Address address) throws SQLException {
     String first = password();

@@ -45,8 +45,8 @@ public final class MysqlDatabase extends ServerDatabase {
           + (" SESSION wait_timeout = " + IDLE_TIMEOUT.toSeconds())
           + (", SESSION net_read_timeout = " + IDLE_TIMEOUT.toSeconds())
           + (", SESSION net_write_timeout = " + IDLE_TIMEOUT.toSeconds())
-          // Only MySQL runs the following versioned comment. Without it, MySQL returns table sizes
-          // that are up to a day old.
+          // Without this setting, MySQL returns table sizes that are up to a day old. It is in a
+          // versioned comment so that only MySQL runs it.
           + " /*!80003 , SESSION information_schema_stats_expiry = 0 */";
 
   /**
@@ -74,7 +74,7 @@ public final class MysqlDatabase extends ServerDatabase {
       Map.of(
           // This lets the driver send a whole transaction in one packet.
           "allowMultiQueries", "true",
-          // At this level, appends lock the rows that they write but take no gap locks.
+          // At READ COMMITTED, appends lock the rows that they write but take no gap locks.
           "transactionIsolation", "READ-COMMITTED",
           "initSql", LONG_SESSION,
           // The server can't prepare a multi-statement query.
@@ -212,8 +212,7 @@ public final class MysqlDatabase extends ServerDatabase {
   @Override
   protected void migrate(int version, boolean again) throws FlywayException {
     if (again) {
-      // The server commits each statement separately, so the record of a failed migration isn't
-      // rolled back.
+      // MySQL has no transactional DDL, so a failed migration leaves a record that must be removed.
       Schema.repair(source, DIRECTORY);
     }
     Schema.migrate(source, DIRECTORY, version);
@@ -240,8 +239,8 @@ public final class MysqlDatabase extends ServerDatabase {
   }
 
   /**
-   * Sets the idle time after which the server closes the session, both between packets and in the
-   * middle of a packet.
+   * Sets how long the client may be idle, between packets or in the middle of one, before the
+   * server closes the session.
    */
   static void setIdleTimeout(Connection connection, Duration silence) throws SQLException {
     long seconds = silence.toSeconds();

@@ -66,8 +66,8 @@ final class MysqlErrors implements ServerErrors {
   }
 
   /**
-   * Builds the error message. If a limit may have been exceeded, the message names it, because the
-   * server's message doesn't.
+   * Builds the error message. If the error suggests that a server limit was exceeded, adds the name
+   * of that limit, which the server's own message omits.
    */
   private static String message(SQLException e, String doing) {
     String variable =

@@ -42,7 +42,10 @@ final class MysqlHosts implements Hosts.Dialect {
 
   private static final Pattern PORT = Pattern.compile(":[0-9]+$");
 
-  /** Used only while a host is being elected, and only one election runs at a time. */
+  /**
+   * Needs no lock, because it is used only while a host is being selected, and only one selection
+   * runs at a time.
+   */
   private final ClusterMembers<Hosts.Address> cluster =
       new ClusterMembers<>(Sql.mysql(), new MysqlErrors());
 
@@ -95,8 +98,9 @@ final class MysqlHosts implements Hosts.Dialect {
   }
 
   /**
-   * Combines the failures of all hosts into one exception, which has the first error code that a
-   * server returned. A missing database takes priority, because Rowan can create it.
+   * Combines the failures of all hosts into one exception. Its error code is "unknown database" if
+   * any host reported that, because Rowan can create the database. Otherwise it is the first code
+   * that a server returned.
    */
   @Override
   public SQLException explain(List<SQLException> failures) {

@@ -16,18 +16,21 @@ import java.time.Duration;
  */
 final class MysqlLag {
   /**
-   * How long an outdated head may stay unchanged before it is accepted. A replica that is catching
-   * up applies many transactions per second.
+   * How long a server may report the same outdated head before it is assumed to have lost writes. A
+   * replica that is merely catching up applies many transactions per second.
    */
   static final Duration STALL_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * How long an outdated head may keep advancing before it is accepted. The wait is limited because
-   * the head also advances if the log has lost writes and another instance is appending.
+   * How long a server may report an outdated but advancing head before it is assumed to have lost
+   * writes. The limit is needed because appends by another instance also advance the head.
    */
   static final Duration LAG_MAX = Duration.ofMinutes(5);
 
-  /** Both timeouts restart if the interval between two checks exceeds this duration. */
+  /**
+   * The stall timeout and the lag timeout restart if the interval between two checks exceeds this
+   * duration.
+   */
   private static final Duration CHECK_INTERVAL_MAX = Duration.ofSeconds(5);
 
   private long newest;

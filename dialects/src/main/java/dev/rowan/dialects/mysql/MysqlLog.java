@@ -70,8 +70,7 @@ final class MysqlLog extends ServerLog {
   public void append(Batch batch) throws LogException {
     long expected = batch.expectedPosition();
     if (lag.newest() > expected) {
-      // Read the head first, because that fails on a lagging server. Such a server would otherwise
-      // accept the batch.
+      // Reading the head fails on a lagging server, which would otherwise accept the batch.
       var _ = head();
     }
     AppendConflict rejected = tryToAppend(batch);

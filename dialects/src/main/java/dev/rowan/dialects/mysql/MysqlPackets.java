@@ -115,7 +115,7 @@ final class MysqlPackets {
   }
 
   private void begin(Insert insert, ByteString id, ByteString value) throws LogException.Rejected {
-    // Escaping can turn each byte into two.
+    // Reserve twice the size, because escaping can turn each byte into two.
     long rowBytes = ROW_BYTES + 2L * (id.size() + value.size());
     if (rowBytes > rowBytesMax) {
       rowBytes = ROW_BYTES + escapedBytes(id) + escapedBytes(value);

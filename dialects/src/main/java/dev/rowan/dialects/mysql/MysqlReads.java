@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /** The queries that read the log in MySQL and MariaDB. */
 final class MysqlReads extends ServerReads {
   /**
-   * The maximum number of ids per query. The server sends all of a query's rows, even after they
-   * have exceeded the caller's size limit.
+   * The maximum number of ids per query. It is small because the server sends a query's whole
+   * result, even if it exceeds the caller's size limit.
    */
   private static final int IDS_MAX = 64;
 

@@ -74,8 +74,8 @@ record MysqlSettings(Map<String, String> variables) {
    * Otherwise, a new primary would briefly return stale data after a failover.
    */
   void makeConsistent(Connection connection) throws SQLException {
-    // This is set even on a single server, because other servers may join while the connection is
-    // open.
+    // Configure the session even in a single-node cluster, because other nodes may join while the
+    // connection is open.
     if (isGalera()) {
       set(connection, "wsrep_sync_wait = 1, SESSION wsrep_dirty_reads = 0");
     }

@@ -26,8 +26,8 @@ import java.util.stream.Collectors;
  */
 final class PostgresAppend {
   /**
-   * Enables warnings, in case they are turned off for the role. Only a warning reveals that the
-   * wait for standbys was cancelled.
+   * Enables warnings, in case they are turned off for the database role. If a commit's wait for
+   * synchronous standbys is cancelled, the server reports that only as a warning.
    */
   private static final String WARN = "set_config('client_min_messages', 'warning', true)";
 
@@ -102,8 +102,8 @@ final class PostgresAppend {
 
   /**
    * Locks a row so that the commit waits for the standbys. A row lock writes to the WAL but leaves
-   * no dead row. It also blocks further attempts, so that sessions don't pile up while a standby is
-   * down.
+   * no dead row. It also blocks other sessions that run this statement, so that waiting commits
+   * don't pile up while a standby is down.
    */
   private static final String AWAIT_STANDBYS =
       "SELECT %s, %s FROM {head} h ORDER BY position DESC LIMIT 1 FOR NO KEY UPDATE"

@@ -65,7 +65,8 @@ final class PostgresChanges {
   private PostgresChanges() {}
 
   /**
-   * Returns the statement's row limit, which leaves room to complete the last revision of a page.
+   * Returns the query's row limit. It exceeds the page size so that the page's last revision can be
+   * read completely.
    */
   private static long limit(int rowsMax) {
     return (long) rowsMax + RenderedStatement.VALUE_ROWS;
@@ -79,8 +80,8 @@ final class PostgresChanges {
       List<MetaRow> meta,
       List<Head> heads) {
     /**
-     * Returns the complete revisions among the rows, or null if the first revision exceeds the
-     * statement's limits.
+     * Returns a page of the revisions that were read completely, or null if even the first revision
+     * exceeds the query's limits.
      */
     @Nullable Changes page(Head known, int rowsMax) throws LogException {
       ChangesPage page = snapshot.pageAfter(known, rowsMax);

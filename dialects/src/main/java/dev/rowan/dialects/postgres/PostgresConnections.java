@@ -9,8 +9,8 @@ import java.util.Set;
 /** The connections to a PostgreSQL server. Thread-safe. */
 final class PostgresConnections extends ServerConnections {
   /**
-   * The time limit for cancelling statements during shutdown. A cancellation that starts just
-   * before the limit can double the total time.
+   * The time limit for cancelling statements during shutdown. The total time can be up to twice as
+   * long, because a cancellation may start just before the limit.
    */
   private static final Duration CANCELLING_MAX = Duration.ofSeconds(1);
 

@@ -55,8 +55,8 @@ public final class PostgresDatabase extends ServerDatabase {
       Map.of(
           PGProperty.APPLICATION_NAME, "rowan",
           PGProperty.TCP_KEEP_ALIVE, "true",
-          // This timeout applies to each address of each host. A lost packet is retransmitted after
-          // one second.
+          // The connect timeout applies to each address of each host. Two seconds allow for one
+          // lost packet, which is retransmitted after one second.
           PGProperty.CONNECT_TIMEOUT, "2",
           // This limits how long Rowan tries to cancel a statement during shutdown.
           PGProperty.CANCEL_SIGNAL_TIMEOUT, "1",
@@ -221,8 +221,8 @@ public final class PostgresDatabase extends ServerDatabase {
   @Override
   protected void prepareLongWork(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      // Behind a pooler, only test the connection, because a session setting would leak to other
-      // clients.
+      // Behind a pooler, only test the connection instead of disabling its timeouts, because a
+      // session setting would leak to other clients.
       PostgresDataSource.set(statement, pooled ? "SELECT 1" : NO_LIMITS_IN_SESSION);
     }
   }
@@ -356,8 +356,8 @@ public final class PostgresDatabase extends ServerDatabase {
     String path = searchPath();
     String named =
         path == null ? options.replaceFirst("(?is).*search[_-]path=(\\S+).*|.*", "$1") : path;
-    // If the path lists several schemas, the server skips those that the user has no privilege to
-    // use.
+    // With several schemas on the search path, the result depends on the user, because the server
+    // skips schemas that the user has no privileges on.
     return !named.isEmpty() && !named.contains("$user") && !named.contains(",");
   }
 

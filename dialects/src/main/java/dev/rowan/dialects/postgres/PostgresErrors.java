@@ -79,9 +79,9 @@ final class PostgresErrors implements ServerErrors {
   }
 
   /**
-   * Returns whether the error means that the server can't store a value. This is the case for error
-   * class 22, and for class 54 if the error names a table. Otherwise class 54 indicates a
-   * server-wide limit, such as an overdue vacuum.
+   * Returns whether the error means that the server can't store a value. That is true for SQLSTATE
+   * class 22, and for class 54 errors that name a table. Other class 54 errors indicate a
+   * server-wide problem, such as an overdue vacuum.
    */
   private static boolean rejectsContent(SQLException e) {
     return state(e).startsWith("22") || (state(e).startsWith("54") && !table(e).isEmpty());

@@ -74,8 +74,8 @@ final class PostgresHosts implements Hosts.Dialect {
   }
 
   /**
-   * Queries the server directly, because a pooler may still report the state that it saw at an
-   * earlier login.
+   * Runs a query instead of trusting the status reported at login, because a pooler may report a
+   * stale status.
    */
   @Override
   public boolean acceptsWrites(Connection connection) throws SQLException {

@@ -54,8 +54,8 @@ final class PostgresListener implements AutoCloseable {
   private volatile boolean hasListened;
 
   /**
-   * @param polls whether the listener must not connect, either because a pooler could hand the
-   *     listening connection to another client, or because there is no spare connection
+   * @param polls whether to poll instead of using LISTEN. Polling is needed if there is no spare
+   *     connection, or if a pooler could hand the listening connection to another client
    */
   PostgresListener(DataSource source, String channel, boolean polls) {
     this.source = source;
@@ -64,8 +64,8 @@ final class PostgresListener implements AutoCloseable {
   }
 
   /**
-   * Returns whether other instances may be listening. They are assumed to be if this instance has
-   * ever run LISTEN successfully, or deliberately polls instead.
+   * Returns whether to notify other instances of appends. They are assumed to be listening if
+   * LISTEN has ever succeeded on this instance, or if this instance is set to poll.
    */
   boolean notifies() {
     return polls || hasListened;

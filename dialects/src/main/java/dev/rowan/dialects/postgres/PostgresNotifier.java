@@ -19,7 +19,7 @@ final class PostgresNotifier {
   private final String channel;
   private final String sender;
 
-  /** The latest position to send, or 0 if no sender thread is running. */
+  /** The latest log position to send in a notification, or 0 if no sender thread is running. */
   private final AtomicLong newest = new AtomicLong();
 
   /**

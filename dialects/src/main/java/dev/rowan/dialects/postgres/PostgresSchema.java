@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PostgresSchema {
   /**
-   * The default schema. A store in it keeps the notification channel and lock ID of early releases,
-   * which didn't support schemas.
+   * The default schema. For compatibility, a store in this schema uses the same notification
+   * channel and lock ID as early releases, which didn't support schemas.
    */
   private static final String DEFAULT = "public";
 
@@ -49,8 +49,8 @@ final class PostgresSchema {
       """;
 
   /**
-   * Selects the other schemas that contain a store, but only if the given schema contains none.
-   * Requires no privileges on those schemas.
+   * If the given schema contains no store, selects the other schemas that do. Requires no
+   * privileges on those schemas.
    */
   private static final String OTHER_STORES =
       """
@@ -170,8 +170,7 @@ final class PostgresSchema {
 
   /** Returns the ID of the advisory lock that serves as the write lock. */
   long writeLock() {
-    // The number is arbitrary, so that no other application in the database is likely to use the
-    // same lock.
+    // An arbitrary number that no other application in the database is likely to use as a lock ID.
     long lock = 0x526f77616e547572L;
     return name.equals(DEFAULT) ? lock : lock ^ name.hashCode();
   }

@@ -42,8 +42,8 @@ final class PostgresWriteLock {
   }
 
   /**
-   * Acquires the lock and returns the changes after the known head. Returns null if the lock could
-   * not be acquired.
+   * Acquires the lock and returns the changes made since the caller's last known head. Returns null
+   * if the lock could not be acquired.
    */
   PostgresChanges.@Nullable Found acquire(Head known, int rowsMax) {
     try {

@@ -9,8 +9,9 @@ import java.util.List;
 /**
  * A transaction that appends to the log on a database server.
  *
- * @param batch the first new head, together with the rows of all the new heads
- * @param laterHeads the heads that follow the batch's head, if this is a replay
+ * @param batch the batch to append. In a replay of several batches, it has the first batch's head
+ *     and the rows of all batches
+ * @param laterHeads the heads of the remaining batches in a replay
  * @param skipsRevisions whether the batch advances the revision without adding rows
  * @param fingerprint the fingerprint of the only server that may accept the append; see {@link
  *     Primary}

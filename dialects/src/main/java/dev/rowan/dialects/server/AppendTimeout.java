@@ -20,10 +20,16 @@ public final class AppendTimeout {
 
   private static final Logger LOG = LoggerFactory.getLogger(AppendTimeout.class);
 
-  /** Batches with fewer deletions get no extra time, so that a failover is detected quickly. */
+  /**
+   * The minimum number of deletions for which a batch gets a longer timeout. Smaller batches keep
+   * the usual timeout, so that a failover is detected quickly.
+   */
   private static final int DELETIONS_MIN = 16;
 
-  /** The extra time per deletion, and the cap on the total extra time, both before any doubling. */
+  /**
+   * The extra time that an append is allowed per deletion. The total extra time is capped at {@link
+   * #EXTRA_TIME_MAX}, before any doubling after a timeout.
+   */
   private static final Duration PER_DELETION = Duration.ofMillis(10);
 
   private static final Duration EXTRA_TIME_MAX = Duration.ofMinutes(5);

@@ -119,7 +119,10 @@ public record Candidate(
     return replicatesFrom(other) ? Order.REPLICA : Order.UNKNOWN;
   }
 
-  /** Returns whether the store's current epoch started on this server. */
+  /**
+   * Returns whether the store's current epoch, which changes with each failover or restore, started
+   * on this server.
+   */
   private boolean isEpochOrigin() {
     return epoch != null && epoch.timeline().isOnSameServerAs(primary.timeline());
   }
@@ -129,8 +132,9 @@ public record Candidate(
   }
 
   /**
-   * Returns whether this server still replicates from the source. A promoted replica stops
-   * receiving the source's heartbeats. Both timestamps come from the source's clock.
+   * Returns whether this server still replicates from the source, by comparing their latest
+   * heartbeats. A promoted replica stops receiving the source's heartbeats. Both timestamps come
+   * from the source's clock.
    */
   private boolean replicatesFrom(Candidate source) {
     return source.heartbeat == null

@@ -46,8 +46,8 @@ public interface Catalog {
   List<Table> tables();
 
   /**
-   * Returns the existing objects that have a name required by a migration or by Flyway. The map is
-   * keyed by name. Doesn't modify the database.
+   * Returns the existing database objects whose names a migration or Flyway needs, keyed by name.
+   * Doesn't modify the database.
    */
   Map<String, ExistingObject> read(Connection connection) throws SQLException;
 

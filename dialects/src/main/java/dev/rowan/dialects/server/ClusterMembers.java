@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterMembers<S> {
   /**
-   * The check is repeated because Group Replication members apply each other's commits with a short
-   * delay.
+   * The maximum number of attempts to compare the servers. One attempt isn't enough, because Group
+   * Replication members apply each other's commits with a short delay.
    */
   private static final int ATTEMPTS_MAX = 3;
 
@@ -107,8 +107,8 @@ public final class ClusterMembers<S> {
   }
 
   /**
-   * Returns whether the other server's head is one of this server's earlier heads. If this server
-   * has already deleted the head at that position, the two are assumed to match.
+   * Returns whether the other server's head is an ancestor of this server's head. Assumes that it
+   * is if this server no longer retains that position.
    */
   private boolean hasEarlier(Connection server, LatestCommits own, LatestCommits other)
       throws SQLException {

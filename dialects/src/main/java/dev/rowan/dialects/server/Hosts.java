@@ -43,17 +43,13 @@ public final class Hosts implements AutoCloseable {
   /** The interval between checks of the other addresses. */
   private static final Duration CHECK_PERIOD = Duration.ofSeconds(1);
 
-  /**
-   * The interval between repeated elections, which run as long as a second server accepts writes.
-   */
+  /** How often the choice of server is re-evaluated while more than one server accepts writes. */
   private static final Duration RIVAL_PERIOD = Duration.ofSeconds(5);
 
-  /**
-   * How long an election waits for the remaining servers once it has found one that accepts writes.
-   */
+  /** How long to wait for the remaining servers after finding one that accepts writes. */
   static final Duration OTHERS_WAIT = Duration.ofSeconds(2);
 
-  /** Replaces {@link #OTHERS_WAIT} for a server that has already timed out. */
+  /** A shorter wait than {@link #OTHERS_WAIT}, used for a server that has already timed out. */
   private static final Duration STALLED_WAIT = Duration.ofMillis(300);
 
   private static final Executor THREADS =
@@ -65,12 +61,15 @@ public final class Hosts implements AutoCloseable {
   private final ReentrantLock electing = new ReentrantLock();
   private final AtomicBoolean checking = new AtomicBoolean();
 
-  /** Connections to the standbys, which stay open so that a check doesn't have to log in. */
+  /**
+   * Connections to the standbys. They stay open so that the periodic check for a promotion doesn't
+   * have to log in.
+   */
   private final Map<Address, Connection> probes = new ConcurrentHashMap<>();
 
   /**
-   * The probes whose results haven't been consumed by a check yet. Accessed only by the running
-   * check.
+   * The probes of other servers whose results haven't been consumed yet. Accessed only by the
+   * periodic check.
    */
   private final Map<Address, CompletableFuture<Boolean>> probing = new HashMap<>();
 
@@ -81,24 +80,24 @@ public final class Hosts implements AutoCloseable {
   private final Set<Address> previouslyChosen = ConcurrentHashMap.newKeySet();
 
   /**
-   * The chosen address. Null before the first election, and while several primaries cannot be
-   * ordered.
+   * The address of the server in use. Null until a server has been chosen, and while it is unclear
+   * which of several primaries is current.
    */
   private volatile @Nullable Address chosen;
 
   /** Completes when the chosen server is replaced. */
   private volatile CompletableFuture<?> nextChoice = new CompletableFuture<>();
 
-  /** The addresses that led to the chosen server at the last election. */
+  /** All addresses of the server in use, as of the time it was last chosen. */
   private volatile Set<Address> aliases = Set.of();
 
-  /** The addresses of the other servers that accepted writes at the last election. */
+  /** The addresses of the other servers that accepted writes when a server was last chosen. */
   private volatile Set<Address> rivals = Set.of();
 
   /** See {@link Ranking.Result#clusterId}. */
   private volatile long clusterId;
 
-  /** Whether a call to the chosen server has timed out since the last election. */
+  /** Whether a call to the current server has timed out since that server was last chosen. */
   private volatile boolean callTimedOut;
 
   /** Whether a call that timed out was a commit. */
@@ -213,7 +212,7 @@ public final class Hosts implements AutoCloseable {
     }
     electing.lock();
     try {
-      // Another thread may have run an election in the meantime.
+      // Another thread may have chosen a different server in the meantime.
       Address elected = chosen;
       if (elected != null && !elected.equals(current) && all.contains(elected)) {
         attempts.values().forEach(attempt -> closeUnless(null, attempt));
@@ -267,8 +266,8 @@ public final class Hosts implements AutoCloseable {
               .forEach(ip -> all.add(new Address(host, ip, id)));
         }
       } catch (UnknownHostException e) {
-        // Keep the current address, because a failed lookup doesn't mean that it has changed. If
-        // there is no current address, the driver will report the error.
+        // Keep the current address, because a failed DNS lookup doesn't mean that the address has
+        // changed. If there is no current address, the driver will report the error.
         Address current = chosen;
         all.add(
             current != null && current.host.equals(host) ? current : new Address(host, null, id));
@@ -450,7 +449,8 @@ public final class Hosts implements AutoCloseable {
   }
 
   /**
-   * Checks the addresses in the background, unless they were checked very recently. Never blocks.
+   * Checks in the background whether the primary has changed, unless that was checked very
+   * recently. Never blocks.
    */
   void checkSoon() {
     Watch watching = watch;

@@ -57,8 +57,9 @@ final class Pool {
   }
 
   /**
-   * Starts the pool, setting the system property only temporarily. HikariCP offers no other way to
-   * configure the setting, but system properties are shared with any application that embeds Rowan.
+   * Starts the pool, setting a HikariCP system property only while it starts. The property is the
+   * only way to configure the validation window, but it must not affect an application that embeds
+   * Rowan.
    */
   private static synchronized HikariDataSource start(HikariConfig config) {
     String before =

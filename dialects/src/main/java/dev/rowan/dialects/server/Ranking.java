@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Determines which of the writable servers in an election has the current data. */
+/** Determines which of several writable database servers has the current data. */
 final class Ranking {
   private final Hosts.Dialect dialect;
   private final Map<Address, Hosts.Session> sessions;
@@ -29,9 +29,10 @@ final class Ranking {
   /**
    * The server that the instance has been using.
    *
-   * @param stalled whether a commit has timed out, which is a reason to prefer an equivalent server
-   * @param locked whether a lock wait has timed out, which is a reason to prefer another cluster
-   *     member, but never a replica
+   * @param stalled whether a commit has timed out. If so, another server that is equally up to date
+   *     is preferred
+   * @param locked whether a lock wait has timed out. If so, another cluster member is preferred,
+   *     but never a replica
    * @param clusterId the cluster ID from the last {@link Result}
    */
   record Incumbent(@Nullable Address address, boolean stalled, boolean locked, long clusterId) {}
@@ -206,8 +207,8 @@ final class Ranking {
   }
 
   /**
-   * Returns the sort key that breaks ties between equivalent servers; lower is better. The
-   * incumbent is preferred unless it has stalled.
+   * Returns the sort key that breaks ties between equally up-to-date servers; lower is better. The
+   * server in use is preferred unless it has stalled.
    */
   private int preference(Address address) {
     return !address.equals(incumbent.address) ? 0 : incumbent.stalled ? 1 : -1;

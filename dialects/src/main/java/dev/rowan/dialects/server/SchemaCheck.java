@@ -159,8 +159,8 @@ final class SchemaCheck {
     for (Table table : tables(migration)) {
       ExistingObject existing = found.get(table.name());
       if (existing != null) {
-        // An atomic migration never adopts an existing table, so any extra columns were added by an
-        // operator.
+        // Extra columns are allowed if migrations are atomic. Such a migration never adopts another
+        // application's table, so an operator must have added them.
         String difference = difference(table, existing, !catalog.migratesAtomically());
         if (difference != null) {
           mismatches.add(difference);
@@ -202,9 +202,9 @@ final class SchemaCheck {
   }
 
   /**
-   * Returns whether the tables are left over from an abandoned history. On PostgreSQL all four must
-   * exist, because the migration drops all four. If one were missing, DROP would search the other
-   * schemas on the search path for it.
+   * Returns whether the history tables are left over from a store that was overwritten by a dump
+   * without history. On PostgreSQL all four tables must exist, because the migration drops all
+   * four. DROP would look for a missing table in the other schemas on the search path.
    */
   private boolean isAbandoned(List<String> matchingTables) throws SQLException {
     return matchingTables.contains(HISTORY_STATE)

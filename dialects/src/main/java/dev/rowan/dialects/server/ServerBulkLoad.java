@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class ServerBulkLoad implements BulkLoad {
   /**
-   * The idle timeout for a bulk load that continues an existing store. Without it, the uncommitted
+   * The idle timeout for a bulk load that appends to an existing store. Without it, the uncommitted
    * rows of a frozen process would block other instances' bulk loads. The timeout starts only at
    * the first row, because finding that row in a large snapshot can take a long time.
    */
@@ -32,7 +32,7 @@ public abstract class ServerBulkLoad implements BulkLoad {
   private boolean needsIdleTimeout;
   private Runnable release = () -> {};
 
-  /** The history that the bulk load continues, or null if there is none. */
+  /** The existing history to preserve across the bulk load, or null if there is none. */
   private @Nullable Continued history;
 
   private record Continued(ServerDatabase database, long firstRevision) {}
@@ -82,7 +82,8 @@ public abstract class ServerBulkLoad implements BulkLoad {
   }
 
   /**
-   * Continues the existing history. The timestamps of the loaded revisions are recorded as unknown.
+   * Preserves the existing history across the bulk load. The timestamps of the loaded revisions are
+   * recorded as unknown.
    */
   final void continueHistory(ServerDatabase database, long firstRevision) {
     history = new Continued(database, firstRevision);

@@ -35,10 +35,10 @@ public abstract class ServerConnections implements AutoCloseable {
    */
   private static final Duration RENEWAL_PAUSE = Duration.ofSeconds(2);
 
-  /** The minimum interval between tests of an unreachable server. */
+  /** The minimum interval between attempts to connect to an unreachable server. */
   private static final Duration TEST_PAUSE = Duration.ofMillis(200);
 
-  /** How long a call waits while another thread is testing the server. */
+  /** How long a call waits while another thread checks whether the server is reachable. */
   private static final Duration TEST_WAIT = Duration.ofSeconds(3);
 
   private final ServerDatabase database;
@@ -323,8 +323,8 @@ public abstract class ServerConnections implements AutoCloseable {
   }
 
   /**
-   * Tests the server with a connection outside the pool. The pool's own retries back off for up to
-   * five seconds while callers are waiting, which would prolong every outage.
+   * Checks whether the server is reachable, using a connection outside the pool. Relying on the
+   * pool would prolong every outage, because its retries back off for up to five seconds.
    */
   private void awaitServer() throws SQLException {
     try {

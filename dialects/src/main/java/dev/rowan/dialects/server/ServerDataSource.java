@@ -26,7 +26,7 @@ public abstract class ServerDataSource implements DataSource {
   public final void setLoginTimeout(int seconds) {}
 
   /**
-   * Returns 0, because on closing, the pool waits for a pending login for up to the returned time,
+   * Returns 0 so that the pool closes promptly. The pool waits up to this long for a pending login,
    * even if the server hangs.
    */
   @Override

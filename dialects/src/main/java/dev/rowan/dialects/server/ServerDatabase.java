@@ -168,8 +168,8 @@ public abstract class ServerDatabase {
   protected abstract Catalog catalog();
 
   /**
-   * Describes a dedicated location for Rowan's tables, such as "its own database", for use in
-   * messages.
+   * Returns a phrase such as "its own database", for messages that recommend a separate location
+   * for Rowan's tables.
    */
   protected String dedicatedLocation() {
     return "its own database";
@@ -268,8 +268,8 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Returns whether the store's history tables belong to Rowan. They may not, because an older
-   * release may have adopted another application's table. The log then runs without the history and
+   * Returns whether the store's history tables belong to Rowan. An older release may have mistaken
+   * another application's table for its own. In that case, the log runs without the history and
    * leaves those tables alone.
    */
   final boolean ownsHistory(Connection connection) throws SQLException {
@@ -467,7 +467,8 @@ public abstract class ServerDatabase {
       return KineSummary.read(connection, kineSql());
     } catch (SQLException e) {
       if (errors.isNotPermitted(e)) {
-        // The kine server that wrote the table may have connected as a different user.
+        // This user may be missing the privilege because kine created the table as a different
+        // user.
         throw new LogException.Unavailable(
             "looking for kine's data in "
                 + name

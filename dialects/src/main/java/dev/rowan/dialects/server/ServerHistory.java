@@ -62,7 +62,7 @@ final class ServerHistory extends QueriedHistory {
               statements.expireRows(connection, expiredEnd, throughEnd, rowsMax);
           if (step.count() == 0 && expiredEnd > 0) {
             // Rescan from the beginning, because rows with earlier end revisions may have been
-            // added since the first step.
+            // added since this round of expiry started.
             step = statements.expireRows(connection, 0, throughEnd, rowsMax);
           }
           expiredEnd = step.lastEnd();

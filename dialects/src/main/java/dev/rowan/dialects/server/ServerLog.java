@@ -52,14 +52,14 @@ public abstract class ServerLog implements FailoverLog {
   private static final Logger LOG = LoggerFactory.getLogger(ServerLog.class);
 
   /**
-   * The number of batches between trims. Whenever the position reaches a multiple of this number,
-   * the appending instance deletes that many of the oldest heads.
+   * The number of batches between deletions of old heads. Whenever the position reaches a multiple
+   * of this number, the appending instance deletes that many of the oldest heads.
    */
   private static final long TRIM_EVERY = 1024;
 
   /**
-   * The range of positions from which one trim deletes notices. It is wider than the trim interval,
-   * to cover missed trims.
+   * The number of log positions that each periodic cleanup of notices covers. It exceeds the
+   * interval between cleanups, in case one was missed.
    */
   private static final long NOTICES_TRIMMED = 8 * TRIM_EVERY;
 
@@ -76,7 +76,7 @@ public abstract class ServerLog implements FailoverLog {
   @GuardedBy("this")
   private @Nullable ServerHistory history;
 
-  /** Null until the log is first bound to a server. */
+  /** The only server that the log may use. Null until the log is first bound to a server. */
   private volatile @Nullable Primary bound;
 
   protected ServerLog(ServerDatabase database, ServerConnections connections, ServerReads reads) {
@@ -205,7 +205,7 @@ public abstract class ServerLog implements FailoverLog {
     reads.expect(primary == null ? ServerReads.NONE : primary.fingerprint());
   }
 
-  /** Unbinds the log if the server's timeline has changed even though its fingerprint hasn't. */
+  /** Stops using the server if its timeline has changed even though its fingerprint hasn't. */
   protected final void checkTimeline(Connection connection) throws SQLException, LogException {
     Primary known = bound;
     if (known != null
@@ -259,9 +259,7 @@ public abstract class ServerLog implements FailoverLog {
         });
   }
 
-  /**
-   * Creates the transaction that appends an ordinary batch on the server to which the log is bound.
-   */
+  /** Creates the transaction that appends an ordinary batch on the expected server. */
   protected final Append transaction(Batch batch) {
     return new Append(batch, List.of(), false, reads.fingerprint());
   }
@@ -314,7 +312,8 @@ public abstract class ServerLog implements FailoverLog {
       reads.checkServer(append.fingerprint(), verdict.fingerprint());
       return verdict;
     } catch (SQLException e) {
-      // An earlier attempt may have appended the batch. The next attempt will find out.
+      // The outcome is unknown, because an earlier attempt may have appended the batch. The
+      // caller's retry will resolve it.
       throw new LogException.UnknownOutcome(
           "reading the head of " + database.name() + ": " + e.getMessage(), e);
     }
@@ -375,7 +374,7 @@ public abstract class ServerLog implements FailoverLog {
       throws SQLException, LogException;
 
   /**
-   * Deletes old heads and notices if a trim is due at this position.
+   * Deletes old heads and notices if the periodic cleanup is due at this position.
    *
    * @param position the position at which this instance has just appended a batch
    */
@@ -571,7 +570,7 @@ public abstract class ServerLog implements FailoverLog {
   }
 
   /**
-   * Throws unless the connection leads to the bound server. This also rejects a replica, which
+   * Throws unless the connection leads to the expected server. This also rejects a replica, which
    * might let a privileged user write.
    */
   private void rejectOtherServer(Connection connection) throws SQLException, LogException {

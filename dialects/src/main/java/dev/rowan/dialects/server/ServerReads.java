@@ -60,7 +60,7 @@ public abstract class ServerReads {
     this.fingerprint = fingerprint;
   }
 
-  /** Throws unless the result came from the bound server. */
+  /** Throws unless the result came from the expected server. */
   public final void checkServer(long actual) throws LogException.ServerChanged {
     checkServer(fingerprint, actual);
   }
@@ -208,7 +208,10 @@ public abstract class ServerReads {
     endSnapshot(connection);
   }
 
-  /** Reads the changes after the known head in one transaction, fetching a few rows per query. */
+  /**
+   * Reads the changes made since the caller's last known head. Uses one transaction, and fetches a
+   * few rows per query.
+   */
   protected final Changes changesInPages(Connection connection, Head known, int rowsMax)
       throws SQLException, LogException {
     beginSnapshot(connection);

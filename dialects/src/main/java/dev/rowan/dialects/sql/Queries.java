@@ -114,8 +114,9 @@ public final class Queries {
   }
 
   /**
-   * Updates the history's state when rows up to a revision are removed from the log. If the state
-   * doesn't reflect all earlier pruning, the history restarts at the compact revision.
+   * Updates the history's state when rows up to a revision are removed from the log. If some
+   * earlier pruning wasn't recorded in that state, the history has a gap and restarts at the
+   * compact revision.
    *
    * @param pruned the log's pruned revision before this removal
    */

@@ -3,9 +3,9 @@ package dev.rowan.dialects.sql;
 import java.time.Duration;
 
 /**
- * The statements that are rendered at build time, so that running them doesn't load jOOQ. Rowan
- * needs them before its first request, or even without a history. {@link StatementRenderer} defines
- * them. Each comment mentions the statement's parameters in order.
+ * The statements that are rendered at build time, so that running them doesn't load jOOQ. These are
+ * the statements that Rowan needs at startup or for a store without a history. {@link
+ * StatementRenderer} defines them. Each comment mentions the statement's parameters in order.
  */
 public enum RenderedStatement {
   /** Selects the meta rows that haven't been deleted, ordered bytewise by bucket and ID. */
@@ -139,7 +139,7 @@ public enum RenderedStatement {
 
   /**
    * The maximum number of heads per query. An instance that lags by more batches can still read
-   * them, but cannot replay them.
+   * their changes, but can't replay them after a failover.
    */
   public static final int HEADS = 10_000;
 

@@ -87,8 +87,8 @@ final class Checkpointer implements AutoCloseable {
   }
 
   /**
-   * Starts a checkpointer. It must be closed last, because closing its file channel releases the
-   * POSIX locks of all other connections to the file.
+   * Starts a checkpointer. It must be closed after all other connections to the file, because
+   * closing its file channel releases their POSIX locks.
    */
   static Checkpointer start(DatabaseFile file) throws SQLException, LogException {
     Connection connection = file.config().createConnection("jdbc:sqlite:" + file.path());
@@ -141,7 +141,8 @@ final class Checkpointer implements AutoCloseable {
   private boolean copy(Wal before) throws SQLException, IOException {
     Wal copied = Wal.after(statement, "PASSIVE");
     if (file.syncs() && copied.copied() > before.copied()) {
-      data.force(false); // SQLite's own checkpoint skips the sync after concurrent writes.
+      // Sync explicitly, because SQLite skips the sync if there were writes during the checkpoint.
+      data.force(false);
     }
     if (copied.copied() < before.pages()) {
       return false; // A reader's snapshot is blocking the rest of the checkpoint.

@@ -38,8 +38,9 @@ final class DatabaseFile implements AutoCloseable {
   private static final int BUSY_TIMEOUT_MILLIS = 5_000;
 
   /**
-   * The page size in bytes. Loading a million rows of 512 B takes 2.8 s with both 4,096 and 8,192.
-   * The smaller size is better because even a single put writes whole pages to the WAL.
+   * The page size in bytes. Pages of 4,096 and 8,192 bytes load equally fast (2.8 s for a million
+   * rows of 512 B). The smaller size is better because even a single put writes whole pages to the
+   * WAL.
    */
   private static final int PAGE_BYTES = 4096;
 
@@ -58,9 +59,9 @@ final class DatabaseFile implements AutoCloseable {
   private static final long CHECK_BYTES_MAX = 256 << 20;
 
   /**
-   * The amount of free space (256 MiB) below which a disk is considered nearly full. A quorum
-   * member exits if it runs out of space, so this reserve must last from one call of {@link
-   * MemberFile#lacksSpace} to the next.
+   * The amount of free space (256 MiB) below which a disk is considered nearly full. It must be
+   * large enough to absorb all writes between two calls of {@link MemberFile#lacksSpace}, because a
+   * quorum member exits if it runs out of space.
    */
   static final long FREE_BYTES_MIN = 256 << 20;
 
@@ -113,7 +114,8 @@ final class DatabaseFile implements AutoCloseable {
       FileLock lock = FileLock.take(path);
       try {
         DatabaseFile file = new DatabaseFile(path, lock, sync);
-        // Check again, because another process may have created the file before releasing the lock.
+        // Check the file again, because another process may have created it before this process
+        // acquired the lock.
         if (SqliteFileCheck.check(path)) {
           file.create();
         }
@@ -138,7 +140,9 @@ final class DatabaseFile implements AutoCloseable {
       Files.deleteIfExists(path.resolveSibling(path.getFileName() + "-shm"));
       Files.move(copy, name, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       if (!realPath(name).equals(path)) {
-        close(); // The path was a symlink, so the lock is on its former target.
+        // The move replaced a symlink, so release the lock on the link's former target and lock the
+        // new file.
+        close();
         return claim(name, sync);
       }
       DatabaseFile file = new DatabaseFile(path, lock, sync);
@@ -250,8 +254,8 @@ final class DatabaseFile implements AutoCloseable {
   }
 
   /**
-   * Runs the pending migrations. Each one sets the version within its own transaction, and no other
-   * process can migrate the file while this one holds the lock.
+   * Runs the pending migrations. Each migration sets the schema version within its own transaction.
+   * The file lock keeps other processes from migrating concurrently.
    */
   private void migrate(int found, int wanted, long clusterId) throws LogException {
     try (Connection connection = config().createConnection("jdbc:sqlite:" + path);
@@ -329,7 +333,8 @@ final class DatabaseFile implements AutoCloseable {
     checkNotReplaced();
     SQLiteConfig config = config();
     config.setTransactionMode(SQLiteConfig.TransactionMode.DEFERRED);
-    config.setWalAutocheckpoint(0); // Checkpointer runs the checkpoints.
+    // Disable automatic checkpoints, because Checkpointer runs them.
+    config.setWalAutocheckpoint(0);
     // Keep the statement journal in memory. By default, SQLite copies each changed page to a
     // temporary file.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);

@@ -52,7 +52,10 @@ final class FileLock implements AutoCloseable {
     return take(database, true);
   }
 
-  /** Acquires the lock in order to replace the file, which may still belong to another program. */
+  /**
+   * Acquires the lock before the database file is replaced. The existing file is allowed to belong
+   * to another program.
+   */
   static FileLock takeToReplace(Path database) throws LogException, IOException {
     return take(database, false);
   }

@@ -72,8 +72,8 @@ public final class KineFile {
   private final Runnable afterStep;
 
   /**
-   * Confirms that a change should still go ahead. Runs once other Rowan processes are locked out of
-   * the files.
+   * A final check that the files should still be changed. It runs after other Rowan processes have
+   * been locked out.
    */
   public interface Check {
     boolean passes() throws LogException;
@@ -127,8 +127,8 @@ public final class KineFile {
   }
 
   /**
-   * Returns the highest number among the preserved files, or 0 if there are none. Files with lower
-   * numbers may have been deleted.
+   * Returns the highest numeric suffix among the preserved copies of kine's file, or 0 if there are
+   * none. Copies with lower numbers may have been deleted.
    */
   private int latestPreservedNumber() {
     Path first = preservedFile(1);
@@ -173,9 +173,10 @@ public final class KineFile {
   }
 
   /**
-   * Throws if a restore through the link may have left a stale WAL. A restore deletes the WAL and
-   * then overwrites the database. If it uses the staging file's name, it deletes only the link to
-   * the WAL, and SQLite would then apply the real WAL to the restored database.
+   * Throws if a backup was restored through the staging file's symlink, which may leave a stale
+   * WAL. A restore tool deletes the WAL and then overwrites the database. Given the symlink's name,
+   * it deletes only the link to the WAL, so SQLite would apply the real WAL to the restored
+   * database.
    */
   private void checkWal() throws LogException.Corrupt {
     Path wal = withSuffix(target(named), WAL);
@@ -243,8 +244,8 @@ public final class KineFile {
         exposeRunningKine(file);
       }
       try (Connection kine = exclusive(file)) {
-        // Locks don't reveal a process that has opened the file but not read it yet. Such a process
-        // would later mistake the store's WAL for its own.
+        // Also check for open file descriptors, because a process holds no lock until it first
+        // reads the file. Such a process would later mistake the store's WAL for its own.
         if (OpenFiles.isOpenElsewhere(file)) {
           throw inUse(file, new FileSystemException(file.toString()));
         }
@@ -358,8 +359,8 @@ public final class KineFile {
   }
 
   /**
-   * Locks a file exclusively and merges its WAL. This works because SQLite can leave WAL mode only
-   * if no other connection has the file open.
+   * Locks a file exclusively and merges its WAL, by switching the file out of WAL mode. SQLite
+   * allows that only if no other connection has the file open.
    */
   private static Connection exclusive(Path file) throws SQLException, LogException {
     Connection connection = connect(file);

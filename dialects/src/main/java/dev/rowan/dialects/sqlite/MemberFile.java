@@ -44,7 +44,7 @@ public final class MemberFile implements AutoCloseable {
   @GuardedBy("itself")
   private final List<Batch> unwritten = new ArrayList<>();
 
-  /** The progress note to store with the last unwritten batch. */
+  /** The record of this member's Raft progress, to be stored with the last unwritten batch. */
   @GuardedBy("unwritten")
   private ByteString unwrittenNote = ByteString.EMPTY;
 
@@ -130,12 +130,17 @@ public final class MemberFile implements AutoCloseable {
     return log;
   }
 
-  /** Returns this member's latest progress note, which is empty in a new file. */
+  /**
+   * Returns the latest note, which records this member's Raft progress. It is empty in a new file.
+   */
   public ByteString note() throws LogException {
     return log.note();
   }
 
-  /** Returns the progress note from a copy that {@link #copyTo} created. */
+  /**
+   * Returns the note that records the member's Raft progress, from a copy that {@link #copyTo}
+   * created.
+   */
   public static ByteString noteOf(Path copy) throws LogException {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + copy);
         Statement statement = connection.createStatement()) {
@@ -163,7 +168,8 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Appends a batch and its note, provided that the head is at the position that the batch expects.
+   * Appends a batch and a note of this member's Raft progress, provided that the head is at the
+   * position that the batch expects.
    *
    * @return false if the head is at a different position, in which case nothing is appended
    */
@@ -248,7 +254,7 @@ public final class MemberFile implements AutoCloseable {
    * History#expire}.
    */
   public synchronized int expire(long throughEnd, int rowsMax) throws LogException {
-    write(); // This also stores the timestamps of the buffered batches.
+    write(); // Write the buffered batches first, so that their timestamps are stored.
     return history().expire(throughEnd, rowsMax);
   }
 
@@ -281,8 +287,8 @@ public final class MemberFile implements AutoCloseable {
   }
 
   /**
-   * Copies everything appended so far, including the note, to a new file. Appends can continue
-   * concurrently.
+   * Copies everything appended so far, including the member's Raft progress, to a new file. Appends
+   * can continue concurrently.
    */
   public void copyTo(Path copy) throws LogException {
     write();

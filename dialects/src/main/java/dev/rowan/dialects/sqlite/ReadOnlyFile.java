@@ -172,8 +172,8 @@ public final class ReadOnlyFile {
   private static SQLiteDataSource source(Path file) {
     SQLiteConfig config = new SQLiteConfig();
     config.setReadOnly(true);
-    // The host may have no temporary directory. Memory is sufficient, because the queries sort only
-    // keys.
+    // Keep temporary data in memory, because the host may have no temporary directory. The data is
+    // small, since the queries sort only keys.
     config.setTempStore(SQLiteConfig.TempStore.MEMORY);
     config.setBusyTimeout(BUSY_TIMEOUT_MILLIS);
     SQLiteDataSource source = new SQLiteDataSource(config);

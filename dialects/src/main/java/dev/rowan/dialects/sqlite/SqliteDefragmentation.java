@@ -30,8 +30,8 @@ import java.util.List;
  */
 final class SqliteDefragmentation {
   /**
-   * These limits keep a step to about 10 ms. The row limit covers all rows, while the byte limit
-   * covers only small rows.
+   * The row and byte limits that keep a defragmentation step to about 10 ms. Rows with large values
+   * count only towards the row limit.
    */
   private static final int STEP_ROWS = 1_000;
 
@@ -63,7 +63,7 @@ final class SqliteDefragmentation {
       if (packed) {
         return releaseFreePages(statement);
       }
-      // The write lock is acquired before anything is read.
+      // Acquire the write lock before reading anything.
       statement.executeUpdate("BEGIN IMMEDIATE");
       pack(connection, writer);
       statement.executeUpdate("COMMIT");

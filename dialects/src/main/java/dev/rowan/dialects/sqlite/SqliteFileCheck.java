@@ -64,8 +64,8 @@ final class SqliteFileCheck {
     // the file again.
     boolean blank = journal && ByteBuffer.wrap(header).equals(ByteBuffer.allocate(HEADER_BYTES));
     if (header.length == 0 || blank) {
-      // Check the WAL and its index only if there is no store. If a store exists, they belong to
-      // it, even if a power failure has garbled them.
+      // Check the WAL and its index only if there is no store. Otherwise these files belong to the
+      // store, even if a power failure has garbled them.
       checkCompanion(database, "-wal", WAL);
       checkCompanion(database, "-shm", WAL_INDEX);
       return true;
@@ -79,8 +79,8 @@ final class SqliteFileCheck {
           null);
     }
     int application = ByteBuffer.wrap(header).getInt(APPLICATION_ID_OFFSET);
-    // Open the file only if it has no journal or WAL. They may belong to another program, and even
-    // a read-only connection would modify them.
+    // Open the database only if it has no journal or WAL. Those files may belong to another
+    // program, and even a read-only connection would modify them.
     if (application == 0 && !journal && Files.notExists(Path.of(database + "-wal"))) {
       ReadOnlyFile.rejectDump(database);
     }

@@ -20,7 +20,7 @@ import java.util.List;
  */
 final class SqliteHistoryWriter {
 
-  /** The statements are the same for all files. */
+  /** A single instance is shared, because the statements are the same for all database files. */
   static final LazyWrites WRITES = new LazyWrites(Sql.sqlite());
 
   /**
@@ -82,8 +82,8 @@ final class SqliteHistoryWriter {
   }
 
   /**
-   * Copies a prefix of the given log rows to the history, and returns the number of rows copied.
-   * The caller must then delete those rows from the log.
+   * Copies log rows to the history, starting with the first given row, and returns how many were
+   * copied. The caller must then delete those rows from the log.
    */
   int keep(long[] ids, long[] ends) throws SQLException {
     try (Statement statement = connection.createStatement()) {

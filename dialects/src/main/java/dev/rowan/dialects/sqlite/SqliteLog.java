@@ -268,8 +268,9 @@ public final class SqliteLog implements RewindableLog {
   }
 
   /**
-   * Appends consecutive batches and a note in one transaction. The first batch must follow the
-   * current head. The log must be reopened after an error.
+   * Appends consecutive batches in one transaction, together with a note of the quorum member's
+   * progress. The first batch must follow the current head. The log must be reopened after an
+   * error.
    */
   void append(List<Batch> batches, ByteString note) throws LogException {
     file.checkNotReplaced();
@@ -278,25 +279,30 @@ public final class SqliteLog implements RewindableLog {
     writes.recordHead(before.after(batches.getLast()));
   }
 
-  /** Stores a note, which is local to this file and isn't part of the log. */
+  /**
+   * Stores a note of the quorum member's progress. The note is local to this file and isn't part of
+   * the log.
+   */
   void note(ByteString note) throws LogException {
     writes.write("writing to ", open -> open.note(note));
   }
 
-  /** Returns the latest note, or an empty string if there is none. */
+  /**
+   * Returns the latest note of the quorum member's progress, or an empty string if there is none.
+   */
   ByteString note() throws LogException {
     return readers.read(SqliteReader::note);
   }
 
   /** Waits until every commit is on disk. */
   void sync() throws LogException {
-    writes.writer(); // The WAL exists only once a connection has been opened.
+    writes.writer(); // Open the write connection first, because the WAL doesn't exist until then.
     file.sync();
   }
 
   /**
-   * Returns an upper bound on the size of a copy in bytes: the size of all pages in use, including
-   * history pages.
+   * Returns an upper bound, in bytes, on the size of a copy of the file. The bound is the size of
+   * all pages in use, including history pages.
    */
   long copyBytes() throws LogException {
     checkOpen();
@@ -357,7 +363,7 @@ public final class SqliteLog implements RewindableLog {
   public History keepHistory(List<ByteString> excluded) throws LogException {
     checkOpen();
     if (file.addHistory()) {
-      writes.discard(); // The next connection will see the new tables.
+      writes.discard(); // Reopen the connection so that it sees the new tables.
     }
     writes.write("initializing the history of ", open -> open.beginHistory(excluded));
     return new SqliteHistory(historyReaders, writes);

@@ -39,8 +39,8 @@ final class SqliteReader implements AutoCloseable {
   private static final int[] WIDTHS = {1, 16, 128};
 
   /**
-   * The meta bucket that stores the note, which is local to the file and isn't part of the log. The
-   * note's position is lower than that of any other meta row.
+   * The meta bucket for the note that records a quorum member's progress. The note is local to the
+   * file and isn't part of the log. Its position is lower than that of any other meta row.
    */
   static final String NOTE_BUCKET = "note";
 

@@ -138,8 +138,8 @@ final class SqliteWriter implements AutoCloseable {
   }
 
   /**
-   * Continues the history across a range of missing revisions whose timestamps are unknown. Doesn't
-   * commit.
+   * Keeps the history valid when the log skips a range of revisions, and marks their timestamps as
+   * unknown. Doesn't commit.
    */
   void continueHistory(long firstRevision, long prunedRevision) throws SQLException {
     if (history != null) {
@@ -148,7 +148,7 @@ final class SqliteWriter implements AutoCloseable {
     }
   }
 
-  /** Appends batches and a note in one transaction. */
+  /** Appends batches in one transaction, together with a note of the quorum member's progress. */
   void append(List<Batch> batches, ByteString note) throws SQLException {
     upsertNote(note);
     for (Batch batch : batches) {
@@ -164,7 +164,7 @@ final class SqliteWriter implements AutoCloseable {
     connection.commit();
   }
 
-  /** Stores a note without committing. */
+  /** Stores a note of the quorum member's progress, without committing. */
   void upsertNote(ByteString note) throws SQLException {
     MetaRow row = new MetaRow(SqliteReader.NOTE_BUCKET, ByteString.EMPTY, note);
     upsertMeta(List.of(row), SqliteReader.NOTE_POSITION);
@@ -240,8 +240,8 @@ final class SqliteWriter implements AutoCloseable {
   }
 
   /**
-   * Prunes a prefix of the given rows like {@link #prune}, but retains them in the history. Returns
-   * the number of rows processed.
+   * Like {@link #prune}, but retains the rows in the history and may stop before the last one.
+   * Returns the number of rows processed.
    */
   int move(long[] ids, long[] ends) throws SQLException {
     int count = history().keep(ids, ends);
@@ -311,7 +311,8 @@ final class SqliteWriter implements AutoCloseable {
     connection.setAutoCommit(true);
     try (Statement statement = connection.createStatement()) {
       if (Checkpointer.Wal.after(statement, "NOOP").remaining() >= Checkpointer.FEW_PAGES) {
-        return true; // Checkpointing a large backlog here would stall requests.
+        // Retry later, because checkpointing a large backlog here would stall requests.
+        return true;
       }
       long surplus = pragma(statement, "freelist_count") - FREE_PAGES_KEPT;
       if (surplus > 0) {

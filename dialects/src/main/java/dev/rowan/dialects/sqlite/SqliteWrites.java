@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class SqliteWrites implements AutoCloseable {
   /**
-   * The delay between an append and truncating the WAL. Truncation takes several fsyncs. It also
-   * doubles the disk wait of subsequent commits, which have to grow the WAL again.
+   * How long after the last append the WAL is truncated. Truncation is delayed because it takes
+   * several fsyncs, and because later commits wait twice as long for the disk while the WAL grows
+   * again.
    */
   private static final Duration WAL_TRUNCATION_DELAY = Duration.ofSeconds(5);
 

@@ -14,8 +14,8 @@ class EndpointFuzzTest extends FuzzContract {
   private static final String SECRET = "hunter2";
 
   /**
-   * Matches a URL with the password in its usual position. The parser may mistake a password in any
-   * other position for a name.
+   * Matches a URL with the password in its usual position. Elsewhere, the parser may mistake the
+   * password for a name and quote it in an error.
    */
   private static final Pattern PASSWORD =
       Pattern.compile(

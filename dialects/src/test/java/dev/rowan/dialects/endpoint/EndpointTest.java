@@ -120,7 +120,7 @@ final class EndpointTest {
   }
 
   @Test
-  void mysqlCaFileUpgradesRequireToVerifyCa(@TempDir Path directory) throws Exception {
+  void mysqlCaFileEnablesCertificateVerification(@TempDir Path directory) throws Exception {
     Path ca = Files.createFile(directory.resolve("ca.pem"));
 
     Endpoint.Mysql parsed =
@@ -301,7 +301,7 @@ final class EndpointTest {
   }
 
   @Test
-  void postgresCaFileUpgradesRequireToVerifyCa(@TempDir Path directory) throws Exception {
+  void postgresCaFileEnablesCertificateVerification(@TempDir Path directory) throws Exception {
     Path ca = Files.createFile(directory.resolve("ca.pem"));
 
     Endpoint.Postgres parsed =
@@ -334,7 +334,7 @@ final class EndpointTest {
   }
 
   @Test
-  void systemRootCertificatesForceVerifyFull(@TempDir Path directory) throws Exception {
+  void systemRootCertificatesForceFullVerification(@TempDir Path directory) throws Exception {
     Endpoint.Postgres parsed =
         (Endpoint.Postgres) Endpoint.parse("postgres://h/db?sslrootcert=system", DATA);
 

@@ -124,7 +124,7 @@ final class LibpqTest {
   }
 
   @Test
-  void defaultCaFileUpgradesRequireToVerifyCa() throws IOException {
+  void defaultCaFileEnablesCertificateVerification() throws IOException {
     Path root = Files.createDirectory(home.resolve(".postgresql")).resolve("root.crt");
     Files.createFile(root);
 

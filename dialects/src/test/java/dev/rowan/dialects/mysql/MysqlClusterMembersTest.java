@@ -61,7 +61,7 @@ final class MysqlClusterMembersTest {
   }
 
   @Test
-  void isolatedLaggingMemberStaysBehindUntilItCatchesUp() throws SQLException {
+  void laggingMemberIsStillReportedWhenOthersAreUnreachable() throws SQLException {
     append(one, 2, 7);
     assertThat(behind()).containsExactly(other);
 

@@ -75,7 +75,7 @@ final class MysqlEndpointTest {
   }
 
   @Test
-  void sessionVariablesAreAppliedUnlessRowanDependsOnThem() throws SQLException {
+  void sessionVariablesAreAppliedExceptReservedOnes() throws SQLException {
     Endpoint.Mysql endpoint =
         overTcp(
             "time_zone=%27%2B09:00%27&sql_mode=ANSI,ALLOW_INVALID_DATES&autocommit=0"

@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 @Suite.Databases
 final class MysqlFailoverTest {
   /**
-   * The maximum recovery time. After an outage this long, Kubernetes controllers lose their
-   * leadership.
+   * The maximum recovery time. Kubernetes controllers lose their leader election leases after an
+   * outage this long.
    */
   private static final Duration RECOVERY_TIME_MAX = Duration.ofSeconds(10);
 

@@ -124,7 +124,7 @@ final class MysqlLogTest extends ServerLogContract {
 
   /** Another application has inserted the next head row in a transaction that it leaves open. */
   @Test
-  void appendBlockedByLockTimesOutAsUnavailable() throws Exception {
+  void appendBlockedByLockTimesOut() throws Exception {
     Batch batch = batches.next(batches.put("a", "1"));
     try (Connection holder = Server.connect(database)) {
       holder.setAutoCommit(false);
@@ -286,7 +286,8 @@ final class MysqlLogTest extends ServerLogContract {
   /** The server's own statistics depend on the number of rows, and lag by several seconds. */
   @Test
   void reportedSizeTracksAppendedBytes() throws Exception {
-    // An automatic statistics update between two of Rowan's updates would count some rows twice.
+    // Disable automatic statistics updates, because one that ran between Rowan's own updates would
+    // make Rowan count some rows twice.
     execute(database, "ALTER TABLE log STATS_AUTO_RECALC = 0");
     List<LogRow> small = new ArrayList<>();
     for (int i = 0; i < 5_000; i++) {

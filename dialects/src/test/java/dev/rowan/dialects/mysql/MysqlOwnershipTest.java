@@ -54,7 +54,7 @@ final class MysqlOwnershipTest extends SchemaCheckContract {
    * The server commits each statement of a migration separately, so a migration can stop halfway.
    */
   @Test
-  void interruptedMigrationResumesFromAnyTable() throws Exception {
+  void interruptedMigrationResumesWhereverItStopped() throws Exception {
     keepHistory();
     for (String missing :
         List.of("moment", "history_state, moment", "history_value, history_state, moment")) {

@@ -46,8 +46,8 @@ final class PostgresErrorsTest {
   }
 
   /**
-   * The server is shutting down, a proxy reports a lost connection, or the server itself doesn't
-   * know the outcome.
+   * These errors mean that the server is shutting down, that a proxy lost its connection, or that
+   * the server itself doesn't know the outcome.
    */
   @ParameterizedTest
   @ValueSource(strings = {"57P01", "57P02", "08006", "08P01", "40003"})

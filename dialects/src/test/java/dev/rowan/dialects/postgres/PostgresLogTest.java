@@ -151,11 +151,12 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   /**
-   * Each revision has five rows. The cases hit no limit, the row limit (twice), and the byte limit.
+   * Each revision has five rows. The first case fits into one page, the next two reach the row
+   * limit, and the last reaches the byte limit.
    */
   @ParameterizedTest
   @CsvSource({"300, 10, 1000, 300", "300, 10, 102, 105", "300, 10, 3, 5", "20, 1048576, 1000, 15"})
-  void acquiringWriteLockReturnsFirstPageOfWholeRevisions(
+  void acquiringWriteLockReturnsFirstPageOfChanges(
       int count, int valueBytes, int rowsMax, int first) throws Exception {
     try (SharedLog other = open()) {
       Head before = batches.head();
@@ -256,7 +257,7 @@ final class PostgresLogTest extends ServerLogContract {
   }
 
   @Test
-  void appendToReadOnlyDatabaseFailsAsUnavailable() throws Exception {
+  void appendToReadOnlyDatabaseThrowsUnavailable() throws Exception {
     log.close();
     Server.execute(
         "postgres", "ALTER DATABASE " + database + " SET default_transaction_read_only = on");

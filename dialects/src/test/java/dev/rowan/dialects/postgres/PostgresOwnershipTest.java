@@ -52,7 +52,7 @@ final class PostgresOwnershipTest extends SchemaCheckContract {
   }
 
   @Test
-  void storeIsFoundDespiteUnrelatedStoreTableEarlierInSearchPath() throws Exception {
+  void unrelatedTableInSearchPathDoesNotHideStore() throws Exception {
     open();
     execute("CREATE SCHEMA postgres; CREATE TABLE postgres.store (schema_version int)");
 

@@ -112,8 +112,8 @@ final class PostgresSchemaTest {
   }
 
   /**
-   * Credential rotation switches to a member of the original role. The new role's search path
-   * doesn't include the schema that contains the store.
+   * After a credential rotation, Rowan logs in as a new role that inherits from the original one.
+   * The new role's search path doesn't include the store's schema.
    */
   @Test
   void roleWithDifferentSearchPathDoesNotCreateEmptyStore() throws Exception {

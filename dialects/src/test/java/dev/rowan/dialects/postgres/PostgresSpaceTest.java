@@ -97,7 +97,7 @@ final class PostgresSpaceTest {
     assertThat(log.size().bytesInUse()).isGreaterThan(13_000_000);
   }
 
-  /** M-11: an alarm that is disarmed after defragmentation must not be raised again. */
+  /** M-11: a NOSPACE alarm that is disarmed after defragmentation must not be raised again. */
   @Test
   void prunedRowsCountAsFreeSpaceAfterDefragmentation() throws Exception {
     List<LogRow> rows = append(1500);

@@ -88,8 +88,8 @@ final class PostgresStandbyTest {
   }
 
   /**
-   * The first attempt's session keeps waiting for the standby even after its client has
-   * disconnected. The second attempt blocks on the row that the first inserted.
+   * The session of the first append attempt keeps waiting for the standby even after its client has
+   * disconnected. The retry blocks on the row that the first attempt inserted.
    */
   @Test
   void appendWaitsForStandbyWithoutPilingUpSessions() throws Exception {

@@ -134,10 +134,7 @@ final class PostgresTimeoutsTest {
         });
   }
 
-  /**
-   * The server needs four seconds for the batch, which is longer than the timeouts of the first
-   * attempts.
-   */
+  /** The server needs four seconds for the batch, so the first attempts to append it time out. */
   @Test
   void largeDeletionSucceedsDespiteServerAndSocketTimeouts() throws Exception {
     Server.execute(

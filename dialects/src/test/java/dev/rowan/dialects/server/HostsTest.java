@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests elections among fake hosts, which use in-memory SQLite databases as their connections. */
+/**
+ * Tests how a server is chosen among fake hosts, whose connections are in-memory SQLite databases.
+ */
 final class HostsTest {
   private static final String LOCKED = "locked";
 
@@ -103,7 +105,7 @@ final class HostsTest {
   }
 
   @Test
-  void electionFailsIfStandaloneServerIsUnreadable() {
+  void hostSelectionFailsIfStandaloneServerIsUnreadable() {
     assertThatThrownBy(() -> elect(1, false)).hasMessageContaining("Lock wait");
   }
 
@@ -172,7 +174,7 @@ final class HostsTest {
   }
 
   @Test
-  void standbyPromotedDuringElectionIsFoundDespiteUnresponsiveHost() throws SQLException {
+  void promotedStandbyIsFoundDespiteUnresponsiveHost() throws SQLException {
     var logins = new AtomicInteger();
     Hosts.Login login =
         address -> {

@@ -144,7 +144,7 @@ public abstract class SchemaCheckContract {
   }
 
   @Test
-  void unownedTableIsRejectedEvenIfItsColumnsMatch() throws Exception {
+  void foreignTableIsRejectedEvenIfItsColumnsMatch() throws Exception {
     keepHistory();
     execute(FORGET_HISTORY);
     execute("DROP TABLE history_value, history_state, moment");
@@ -181,8 +181,8 @@ public abstract class SchemaCheckContract {
   }
 
   /**
-   * Simulates an older release that adopted another application's table. The adoption happens
-   * either before an instance starts or while it is running.
+   * Simulates an older release that mistook another application's table for a history table. The
+   * test covers this happening both before an instance starts and while it is running.
    */
   @Test
   void historyTableWithWrongDefinitionIsNeverWritten() throws Exception {

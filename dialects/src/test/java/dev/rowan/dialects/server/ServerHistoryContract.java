@@ -86,7 +86,7 @@ public interface ServerHistoryContract extends LogFixture {
       assertThat(other.history()).isNull();
       assertThat(history.state().completeFrom()).isEqualTo(1);
 
-      // Every instance reads the head periodically.
+      // Read the head, as a running instance does periodically.
       assertThat(other.head()).isEqualTo(batches().head());
       other.prune(new long[] {first.id()});
 
@@ -116,8 +116,8 @@ public interface ServerHistoryContract extends LogFixture {
   }
 
   /**
-   * Rows aren't pruned in id order, because a rarely changed key can have an obsolete row that is
-   * older than the rows already moved.
+   * Rows aren't always pruned in id order. A rarely changed key's row can become obsolete after
+   * newer rows have already been moved to the history.
    */
   @Test
   default void historyDetectsRowPrunedOutOfOrderByOlderVersion() throws Exception {

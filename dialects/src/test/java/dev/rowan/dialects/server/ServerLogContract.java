@@ -395,7 +395,7 @@ public abstract class ServerLogContract extends RevisionLogContract<FailoverLog>
   }
 
   @Test
-  void logBoundToAnotherServerRejectsReadsAndAppends() throws LogException {
+  void readsAndAppendsFailOnUnexpectedServer() throws LogException {
     var bound = log;
     Primary primary = bound.inspect().primary();
     Head fresh = log.head();

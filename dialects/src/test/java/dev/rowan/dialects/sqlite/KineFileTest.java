@@ -177,7 +177,7 @@ final class KineFileTest {
   }
 
   @Test
-  void kineWriteAfterCheckPreventsReplacement() throws Exception {
+  void concurrentKineWritePreventsFileReplacement() throws Exception {
     writeKine(named);
     var _ = writeStore(staging);
     KineFile.Check racing =
@@ -193,7 +193,7 @@ final class KineFileTest {
   }
 
   @Test
-  void secondReplacementPreservesFirstRetainedKineFile() throws Exception {
+  void secondReplacementKeepsFirstBackupOfKineFile() throws Exception {
     var file = new KineFile(named);
     writeKine(named);
     var _ = writeStore(staging);
@@ -213,7 +213,7 @@ final class KineFileTest {
   }
 
   @Test
-  void retainedKineFileIsNumberedAfterHighestExistingOne() throws Exception {
+  void backupOfKineFileGetsNextHigherNumber() throws Exception {
     writeKine(dir.resolve("state.db.kine.2"));
     writeKine(named);
     var _ = writeStore(staging);

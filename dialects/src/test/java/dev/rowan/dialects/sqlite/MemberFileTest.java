@@ -120,9 +120,12 @@ final class MemberFileTest {
     }
   }
 
-  /** The lost batches are still in the Raft log, and the note records where to resume. */
+  /**
+   * The discarded batches are still in the Raft log, and the progress stored in the file shows
+   * where to resume.
+   */
   @Test
-  void closingDiscardsBufferedBatchesAndTheirNote() throws LogException {
+  void closingDiscardsBufferedBatchesAndProgress() throws LogException {
     Batches batches;
     try (MemberFile file = MemberFile.open(path, CLUSTER)) {
       batches = new Batches(file.head());

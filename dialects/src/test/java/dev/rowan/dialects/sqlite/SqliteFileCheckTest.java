@@ -45,7 +45,7 @@ final class SqliteFileCheckTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"rowan.db.lock", "rowan.db-journal", "rowan.db-wal", "rowan.db-shm"})
-  void foreignFileOrLinkNextToNewStoreIsRejectedAndPreserved(String name) throws Exception {
+  void foreignCompanionFileIsRejectedAndLeftUnchanged(String name) throws Exception {
     Path theirs = Files.writeString(directory.resolve(name), "theirs");
     assertRejected(name + " is not Rowan's");
     assertThat(theirs).hasContent("theirs");

@@ -155,7 +155,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Bu
 
   /** Another program may write to an empty file right after Rowan has checked it. */
   @Test
-  void openWaitsForAnotherProgramsFirstCommitAndThenFails() throws Exception {
+  void openFailsIfAnotherProgramInitializesFileConcurrently() throws Exception {
     Path foreign = directory.resolve("foreign.db");
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + foreign);
         Statement statement = connection.createStatement();
@@ -207,7 +207,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Bu
     }
   }
 
-  /** Litestream and the SQLite shell access the file in the same way. */
+  /** Simulates how Litestream and the SQLite shell access the file. */
   @Test
   void otherProgramsCanWriteAndCheckpointBetweenBatches() throws Exception {
     fill(10);
@@ -324,7 +324,7 @@ final class SqliteLogTest extends RevisionLogContract<DatabaseLog> implements Bu
   }
 
   @Test
-  void idleReturnsFreeSpaceToFileSystem() throws Exception {
+  void idleMaintenanceReturnsFreeSpaceToFileSystem() throws Exception {
     List<LogRow> rows = fill(4_000);
     long before = log.size().bytesInUse();
     for (int i = 0; i + 1000 <= 4_000; i += 1000) {

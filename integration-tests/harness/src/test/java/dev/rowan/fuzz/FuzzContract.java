@@ -94,8 +94,8 @@ public abstract class FuzzContract {
   }
 
   /**
-   * Returns the samples, plus the previously failing inputs from the resource directory {@code
-   * CLASSInputs}.
+   * Returns the samples, plus inputs that failed in the past. These are stored in a resource
+   * directory named after the test class, with the suffix {@code Inputs}.
    */
   final List<byte[]> inputs() throws Exception {
     List<byte[]> inputs = new ArrayList<>(samples());

@@ -18,9 +18,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Runs Jazzer on one target. It uses a separate JVM, because Jazzer can fuzz only one target per
- * process, and its agent would instrument the classes of other tests. All output goes to {@code
- * target/fuzz/CLASS}.
+ * Runs Jazzer on one fuzz target in a separate JVM. Jazzer can fuzz only one target per process,
+ * and in the test JVM its agent would instrument the classes of other tests. All output goes to
+ * {@code target/fuzz/CLASS}.
  */
 final class JazzerRun {
   /** Matches the start of an exception or timeout report in Jazzer's log. */
@@ -34,8 +34,8 @@ final class JazzerRun {
           "--instrumentation_excludes=dev.rowan.proto.**",
           "--custom_hook_includes=dev.rowan.**",
           "--custom_hook_excludes=dev.rowan.proto.**",
-          // The path traversal hook is disabled because options may legitimately name any file. The
-          // regex hooks are disabled because they exceed the memory limit.
+          // The path traversal hook is disabled because the fuzzed options may legitimately name
+          // any file. The regex hooks are disabled because they exceed the memory limit.
           "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.FilePathTraversal"
               + File.pathSeparator
               + "com.code_intelligence.jazzer.sanitizers.RegexRoadblocks");

@@ -57,7 +57,10 @@ class JazzerRunTest {
     return Path.of(advice.substring(advice.indexOf(option) + option.length()));
   }
 
-  /** A target that throws on a token that none of its samples contains. */
+  /**
+   * A fuzz target that throws if the input contains a certain token. None of its sample inputs
+   * contains that token.
+   */
   private static final class Throwing extends FuzzContract {
     @Override
     protected List<String> tokens() {
@@ -73,8 +76,8 @@ class JazzerRunTest {
   }
 
   /**
-   * A target that exceeds the memory limit on the file in the resource directory {@code
-   * GreedyInputs}.
+   * A fuzz target that exceeds the memory limit when given the saved input in the resource
+   * directory {@code GreedyInputs}.
    */
   private static final class Greedy extends FuzzContract {
     @Override

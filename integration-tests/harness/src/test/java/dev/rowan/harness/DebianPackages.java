@@ -15,13 +15,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs binaries from the distribution's packages without installing them. The packages are
- * downloaded once and unpacked into the user's cache.
+ * Runs binaries from Debian packages without installing the packages. They are downloaded once and
+ * unpacked into the user's cache.
  *
  * @param root the directory that contains the packages' files, laid out like {@code /}
  */
 public record DebianPackages(Path root) {
-  /** Matches a package that apt would install. */
+  /** Matches a line of apt's output that names a package to be installed. */
   private static final Pattern MISSING = Pattern.compile("(?m)^Inst (\\S+)");
 
   private static final Pattern LIBRARY = Pattern.compile("\\.so(\\.|$)");

@@ -40,8 +40,8 @@ public final class Directories {
   }
 
   /**
-   * Creates a directory that is deleted when the JVM exits. Its path is short enough for a Unix
-   * socket, whose path is limited to 104 bytes on macOS.
+   * Creates a directory that is deleted when the JVM exits. Its path is short enough to contain a
+   * Unix socket, because macOS limits socket paths to 104 bytes.
    */
   static Path temporary() {
     try {

@@ -115,7 +115,7 @@ public final class MariaDbServer implements DatabaseServer {
 
   @Override
   public String newDatabase() {
-    // Rowan creates the database.
+    // The database doesn't exist yet, because Rowan creates it at startup.
     return "mysql://root@127.0.0.1:" + port + "/rowan_" + databases.incrementAndGet();
   }
 

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Allocates free ports on the loopback address. The ports are below the system's ephemeral range,
- * so that no client is assigned a server's port while the server is down. Each JVM locks its own
- * range, so that no two tests get the same port. Thread-safe.
+ * so that an outgoing connection can't take a server's port while the server is down. Each JVM
+ * locks its own range, so that no two tests get the same port. Thread-safe.
  */
 public final class Ports {
   private static final int FIRST = 12_000;
@@ -40,8 +40,8 @@ public final class Ports {
   private record Claim(int range, FileLock lock) {}
 
   /**
-   * Returns a port that was free when it was checked. The same port isn't returned again until the
-   * range wraps around.
+   * Returns a port that was free when it was checked. The same port isn't returned again until all
+   * other ports in this JVM's range have been tried.
    */
   public static int free() {
     for (int attempt = 0; attempt < RANGE; attempt++) {
@@ -66,7 +66,7 @@ public final class Ports {
     }
   }
 
-  /** Locks an unused range until this process exits. */
+  /** Finds an unused port range, and locks it for the lifetime of this process. */
   private static Claim claim() {
     try {
       Files.createDirectories(LOCKS);

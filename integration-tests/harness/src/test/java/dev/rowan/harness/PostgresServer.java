@@ -54,7 +54,8 @@ public final class PostgresServer implements DatabaseServer {
             "synchronous_commit=off",
             "full_page_writes=off",
             "wal_init_zero=off",
-            // Otherwise autovacuum would visit the database of every finished test once a minute.
+            // Without the long naptime, autovacuum would visit the database of every finished test
+            // once a minute.
             "autovacuum_naptime=1d",
             "max_connections=300");
   }
@@ -112,7 +113,7 @@ public final class PostgresServer implements DatabaseServer {
       Path root, Path certificate, Path key, String addresses) {
     Path directory = Directories.temporary();
     try {
-      // The server's user must own the files.
+      // The files are copied because they must belong to the system user that runs the server.
       Path ownKey = Files.copy(key, directory.resolve("server.key"));
       Directories.setPermissions(ownKey, "rw-------");
       String users =

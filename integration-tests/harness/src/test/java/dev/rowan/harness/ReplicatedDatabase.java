@@ -9,7 +9,10 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 
-/** A database server and its asynchronous standby, with one database for a store. */
+/**
+ * A database server and its asynchronous standby. They contain one database, which holds a Rowan
+ * store.
+ */
 public final class ReplicatedDatabase implements AutoCloseable {
   private final String database;
   private DatabaseServer primary;
@@ -74,7 +77,10 @@ public final class ReplicatedDatabase implements AutoCloseable {
     return number(server, "SELECT max(position) FROM head");
   }
 
-  /** Returns the number of instances that a failover would wait for. */
+  /**
+   * Returns the number of Rowan instances that are registered in the database. Recovery after a
+   * failover waits for these instances.
+   */
   public long registeredInstances(DatabaseServer server) throws SQLException {
     return number(server, "SELECT count(*) FROM meta m WHERE m.blob = 'registered'");
   }

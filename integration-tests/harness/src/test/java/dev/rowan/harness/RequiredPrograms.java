@@ -7,8 +7,8 @@ public final class RequiredPrograms {
   private RequiredPrograms() {}
 
   /**
-   * Returns the exception to throw. It fails the test under {@code -Pfull}, which CI uses, and
-   * skips it otherwise.
+   * Returns the exception to throw when a binary is missing. The exception fails the test under
+   * {@code -Pfull}, which CI uses, and skips the test otherwise.
    */
   public static RuntimeException missing(String problem) {
     return Boolean.getBoolean("rowan.full")

@@ -76,8 +76,8 @@ public final class ServerProcess implements AutoCloseable {
       output.skipNBytes(logStart);
       String unread = "";
       while (true) {
-        // Check for liveness before reading, because the server may log the line and then exit
-        // immediately.
+        // Check whether the process is alive before reading its log, because the server may log the
+        // ready message and then exit immediately.
         boolean alive = process.isAlive();
         unread += new String(output.readAllBytes(), StandardCharsets.ISO_8859_1);
         if (unread.contains(ready)) {
@@ -143,8 +143,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   private static void awaitSuspended(ProcessHandle process) {
-    // On a busy machine, a thread may still serve a request after the signal was sent. The check is
-    // repeated because a thread listing can be incomplete when a thread exits concurrently.
+    // On a busy machine, a thread may still be serving a request after the signal was sent. The
+    // threads are checked repeatedly, because a listing can be incomplete if a thread exits
+    // concurrently.
     await()
         .pollInterval(Duration.ofMillis(5))
         .during(Duration.ofMillis(20))

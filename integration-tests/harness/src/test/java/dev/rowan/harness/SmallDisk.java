@@ -70,14 +70,13 @@ public record SmallDisk(Path directory) implements AutoCloseable {
     }
   }
 
-  /**
-   * Shrinks the disk to the space in use, which makes it full immediately regardless of its size.
-   */
+  /** Shrinks the disk to the space in use, so that even a large disk becomes full immediately. */
   public void shrinkToFit() {
     await()
         .until(() -> {
           FileStore store = Files.getFileStore(directory);
-          // The kernel refuses the remount if a file has grown in the meantime, so it is retried.
+          // The remount is retried, because the kernel refuses it if a file has grown since the
+          // disk usage was measured.
           return remount(Math.max(1, store.getTotalSpace() - store.getUnallocatedSpace()));
         });
   }

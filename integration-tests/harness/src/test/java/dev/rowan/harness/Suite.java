@@ -7,9 +7,9 @@ import java.lang.annotation.Retention;
 import org.junit.jupiter.api.Tag;
 
 /**
- * The JUnit tags that determine when a test runs. A unit test without a tag is {@link Quick},
- * whereas an integration test must have a tag. A method's tag may move it to a slower suite than
- * the rest of its class.
+ * The JUnit tags that determine when a test runs. An untagged unit test counts as {@link Quick}. An
+ * integration test must have a tag. A method may have its own tag, which moves it to a slower suite
+ * than the rest of its class.
  *
  * <p>{@code .ci/long} runs the tests tagged {@code long}. Each of these tests has a second tag for
  * the area that it covers.
@@ -89,8 +89,8 @@ public final class Suite {
   public @interface Fuzz {}
 
   /**
-   * Also runs in {@code .ci/long seeds}, with a new {@link Seed}. This tag is not a suite by
-   * itself, so the test needs a suite tag too.
+   * Marks a test that also runs in {@code .ci/long seeds}, with a new {@link Seed}. This tag is not
+   * a suite by itself, so the test needs a suite tag too.
    */
   @Inherited
   @Retention(RUNTIME)

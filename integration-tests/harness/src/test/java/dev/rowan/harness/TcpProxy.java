@@ -17,14 +17,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
 
 /**
- * A proxy in front of a member. It can partition that member from some or all of its peers, heal
- * the partition, and limit bandwidth. It drops call-back connections, because they would bypass a
- * partition.
+ * A proxy in front of a quorum member. It can partition that member from some or all of its peers,
+ * heal the partition, and limit bandwidth. It drops reverse connections, which a member opens for a
+ * peer that can't reach it, because they would bypass the partition.
  */
 public final class TcpProxy implements AutoCloseable {
   /**
-   * The offset of the caller's ID in a greeting, after the length, kind, call, magic and cluster
-   * fields. A caller that only sends a query has no such ID.
+   * The offset of the connecting member's ID in its first frame, after the length, kind, call,
+   * magic and cluster fields. The ID is absent if the connection is only used for a query.
    */
   private static final int CALLER_OFFSET = 4 + 1 + 3 * 8;
 
@@ -69,7 +69,8 @@ public final class TcpProxy implements AutoCloseable {
 
   /** Limits the bandwidth towards the member. All connections share the limit. */
   public void limitBandwidth(long bytesPerSecond) throws IOException {
-    // A larger buffer would absorb whole messages instantly.
+    // Keep the receive buffer small, because a large one would absorb whole messages instantly and
+    // hide the bandwidth limit.
     listening.setReceiveBufferSize(BUFFER_BYTES);
     rate = bytesPerSecond;
   }

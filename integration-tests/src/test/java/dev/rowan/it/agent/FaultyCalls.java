@@ -84,7 +84,10 @@ public final class FaultyCalls {
     }
   }
 
-  /** Replaces {@link FileChannel#force}. The data becomes durable only after the delay. */
+  /**
+   * Replaces {@link FileChannel#force}. The data becomes durable only after the simulated disk
+   * latency has elapsed.
+   */
   public static void force(FileChannel channel, boolean metadata) throws IOException {
     long millis = settings().forceMillis();
     if (millis > 0) {

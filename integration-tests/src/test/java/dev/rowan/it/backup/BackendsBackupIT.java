@@ -43,8 +43,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that each backend can write an archive, pass a restore drill, and be restored from the
- * archive.
+ * Tests that, on each backend, Rowan can write a backup archive, verify it with a trial restore,
+ * and restore the store from it.
  */
 @Suite.Backup
 final class BackendsBackupIT {
@@ -149,7 +149,7 @@ final class BackendsBackupIT {
   }
 
   @Test
-  void standbyDoesNotRestoreWhileBackupWriterIsAlive() {
+  void spareServerDoesNotRestoreBackupWhileOriginalServerIsRunning() {
     try (PostgresServer database = PostgresServer.start();
         Server writer = Rowan.over(database.newDatabase(), flags())) {
       fill(writer, "a");
@@ -258,8 +258,8 @@ final class BackendsBackupIT {
   }
 
   /**
-   * Returns the hash of all revisions, followed by the keys, the lease's TTL and keys, and the
-   * users.
+   * Returns a summary of the store for comparison: its hash, its keys, the test lease's TTL and
+   * keys, and its users.
    */
   private static List<Object> content(Server server) {
     try (Client client = server.client()) {

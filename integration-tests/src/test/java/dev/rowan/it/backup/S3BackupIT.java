@@ -327,7 +327,7 @@ final class S3BackupIT {
 
   @Test
   @Suite.Backup
-  void errorsIdentifyMissingPermissionsAndWrongSettings() {
+  void missingPermissionsAndWrongSettingsProduceSpecificErrors() {
     awaitLog(launch(S3Server.READER), "lack the permission s3:PutObject on " + url);
     awaitLog(launch(S3Server.WRITER), "lack the permission s3:ListBucket on " + url);
     servers.forEach(server -> assertThat(server.process().log()).doesNotContain(S3Server.SECRET));

@@ -35,8 +35,8 @@ import java.util.List;
  */
 public final class AlarmCases {
   /**
-   * A member ID other than the server's own, because an alarm takes effect regardless of which
-   * member raised it.
+   * The member ID for which alarms are raised. It need not be the server's own ID, because any
+   * member's alarm affects the whole cluster.
    */
   private static final long MEMBER = 5;
 

@@ -19,8 +19,8 @@ import java.util.Random;
  * Cases for the hash of the key space (M-5). The hash depends on everything that a store has ever
  * contained, so each case runs against its own servers.
  *
- * <p>Compaction at revision 0 is not compared. etcd caches the hash of that compaction, and then
- * returns it whenever a client asks for the hash of the latest revision.
+ * <p>The cases avoid compacting at revision 0. After such a compaction, etcd returns a cached hash
+ * whenever a client asks for the hash of the latest revision.
  */
 public final class HashCases {
   private static final int RANDOM_OPS = 400;

@@ -45,7 +45,7 @@ public final class JwtCases {
   }
 
   /**
-   * Rowan checks the token's auth revision on some requests where etcd doesn't. This case omits
+   * For some requests, Rowan checks the token's auth revision but etcd doesn't. This case omits
    * those requests.
    */
   private static void revisions(Side s) {

@@ -35,9 +35,9 @@ public final class LeaseCases {
   }
 
   /**
-   * Returns the cases that require a single-member cluster. In a quorum, a follower lists leases in
-   * no particular order. The quorum tests also set an election timeout, which changes the minimum
-   * TTL.
+   * Returns the cases that require a single-member cluster. They would fail in the quorum tests,
+   * where a follower lists leases in no particular order and a custom election timeout changes the
+   * minimum TTL.
    */
   public static List<Case> casesOfOneMember() {
     return List.of(

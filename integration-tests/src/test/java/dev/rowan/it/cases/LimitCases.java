@@ -25,9 +25,9 @@ public final class LimitCases {
   private static final int MESSAGE_BYTES_MAX = REQUEST_BYTES_MAX + 512 * 1024;
 
   /**
-   * The margin for an internal header that etcd includes in the size of a put. The header's length
-   * varies by a few bytes, so within this margin even two etcd servers can disagree on whether a
-   * request is too large.
+   * The safety margin around the request size limit. etcd counts an internal header of varying
+   * length towards a put's size, so even two etcd servers can disagree about a request this close
+   * to the limit.
    */
   private static final int HEADER_BYTES_MAX = 40;
 

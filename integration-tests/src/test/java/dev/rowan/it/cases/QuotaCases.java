@@ -149,8 +149,8 @@ public final class QuotaCases {
     outcome(s, "fits", () -> s.unary(KVGrpc.getTxnMethod(), then(twenty).build()));
     fill(s);
     disarm(s);
-    // Use a larger value than the one that filled the store, so that it still exceeds the quota if
-    // the measured size drops slightly.
+    // Use a larger value than the puts that filled the store, so that this request exceeds the
+    // quota even if the measured store size drops slightly.
     ByteString larger = noise(1).concat(noise(2).substring(0, PUT_BYTES * 2 / 5));
     PutRequest withoutKey = put("", "").setValue(larger).build();
     outcome(s, "put without key", () -> s.unary(KVGrpc.getPutMethod(), withoutKey));

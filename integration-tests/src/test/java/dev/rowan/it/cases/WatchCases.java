@@ -18,8 +18,8 @@ import dev.rowan.proto.etcdserverpb.WatchRequest;
 import java.util.List;
 
 /**
- * Cases for watchers of live events, including their creation, cancellation and progress
- * notifications (W-1 to W-15).
+ * Cases for watching live events: creating and cancelling watchers, and progress notifications (W-1
+ * to W-15).
  */
 public final class WatchCases {
   /**

@@ -1,6 +1,6 @@
 /**
- * The fixed conformance cases. They express each rule of etcd's contract as requests to which Rowan
- * and etcd must respond identically.
+ * The hand-written conformance cases. Each rule of etcd's contract is expressed as a series of
+ * requests, to which Rowan and etcd must respond identically.
  */
 @NullMarked
 package dev.rowan.it.cases;

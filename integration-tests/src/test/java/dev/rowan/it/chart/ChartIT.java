@@ -42,8 +42,8 @@ final class ChartIT {
   };
 
   /**
-   * Custom resource kinds that are defined by operators, and are therefore unknown to a bare
-   * kube-apiserver.
+   * The kinds of custom resources in the chart. A bare kube-apiserver doesn't know them, because
+   * Kubernetes operators define them.
    */
   private static final List<String> CUSTOM_RESOURCE_KINDS =
       List.of(
@@ -255,8 +255,8 @@ final class ChartIT {
   }
 
   /**
-   * Submits the objects rendered from every values file to one kube-apiserver, which uses Rowan as
-   * its only store.
+   * Renders the chart with each values file, and submits all objects to one kube-apiserver that is
+   * backed by Rowan.
    */
   @Test
   void kubeApiserverAcceptsRenderedObjects() throws Exception {

@@ -42,8 +42,8 @@ final class ChartRunbooksIT {
   private final Pods pods;
 
   /**
-   * The ordinals whose volume claims have been deleted. Kubernetes deletes such a volume only when
-   * its pod is deleted.
+   * The ordinals of the pods whose PersistentVolumeClaims have been deleted. Kubernetes keeps the
+   * volume until the pod is deleted too.
    */
   private final Set<Integer> deletedClaims = new HashSet<>();
 

@@ -24,10 +24,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Runs the pods of a Deployment or StatefulSet as local processes. Each process is the packaged
- * server with the rendered flags, variables and volumes; only addresses and directories are
- * replaced with local ones. For a Deployment, only the first pod is started, and it uses a SQLite
- * file.
+ * Runs the pods of a Deployment or StatefulSet as local processes. Each process runs the packaged
+ * server with the flags, variables and volumes that Helm rendered. Only addresses and directories
+ * are replaced with local ones. For a Deployment, only the first pod is started, and it uses a
+ * SQLite file.
  */
 final class Pods implements AutoCloseable {
   private static final Duration START_MAX = Duration.ofSeconds(90);
@@ -91,7 +91,7 @@ final class Pods implements AutoCloseable {
   }
 
   /**
-   * Waits until the readiness probes succeed. The log can't be used for this, because the rendered
+   * Waits until the readiness probes succeed. Watching the log wouldn't work, because the chart's
    * log level may hide the ready message.
    */
   void awaitReady() {

@@ -75,8 +75,8 @@ final class ControlPlaneNode implements AutoCloseable {
   }
 
   /**
-   * Writes etcd's static pod manifest, as kubeadm does. The members don't verify the peers that
-   * connect to them.
+   * Writes etcd's static pod manifest, as kubeadm does, except that verification of connecting
+   * peers is disabled.
    */
   void addEtcd(String peers) throws IOException {
     String pki = root + "/etc/kubernetes/pki/etcd/";

@@ -84,7 +84,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void leaseIsGrantedListedRenewedAndRevoked() {
+  void leaseCanBeGrantedListedRenewedAndRevoked() {
     String lease = etcdctl("lease", "grant", "100").split(" ", -1)[1];
     etcdctl("put", "leased", "v", "--lease=" + lease);
 
@@ -148,7 +148,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void storeIsDefragmentedAndHashed() {
+  void defragAndHashkvCommandsSucceed() {
     etcdctl("put", "hashed", "1");
 
     assertThat(etcdctl("defrag")).contains("Finished defragmenting etcd member");
@@ -157,7 +157,7 @@ final class EtcdctlIT {
   }
 
   @Test
-  void downgradeIsValidatedEnabledAndCancelled() {
+  void downgradeCanBeValidatedEnabledAndCancelled() {
     assertThat(etcdctl("downgrade", "validate", "3.6"))
         .isEqualTo("Downgrade validate success, cluster version 3.7\n");
     assertThat(etcdctl("downgrade", "enable", "3.6"))
@@ -169,11 +169,11 @@ final class EtcdctlIT {
   }
 
   /**
-   * etcdctl doesn't use the Lock service, but it uses the same key layout, so the two kinds of lock
-   * exclude each other.
+   * etcdctl implements locks itself instead of calling the Lock service. Both use the same key
+   * layout, so their locks exclude each other.
    */
   @Test
-  void lockIsHeldWhileItsCommandRuns() {
+  void lockIsHeldUntilSubprocessExits() {
     assertThat(etcdctl("lock", "guard", "--", "sh", "-c", "echo $ETCD_LOCK_KEY"))
         .matches("guard/[0-9a-f]+\n");
     await()

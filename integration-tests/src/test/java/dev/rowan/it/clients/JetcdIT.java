@@ -69,7 +69,7 @@ final class JetcdIT {
   }
 
   @Test
-  void keysArePutReadAndDeleted() throws Exception {
+  void keysCanBeWrittenReadAndDeleted() throws Exception {
     KV kv = client.getKVClient();
     long created = await(kv.put(bytes("kv/a"), bytes("1"))).getHeader().getRevision();
     var put = kv.put(bytes("kv/a"), bytes("2"), PutOption.builder().withPrevKV().build());

@@ -80,8 +80,8 @@ final class KineSwapIT {
   }
 
   /**
-   * Counts the compactions by reading the version of a key that kube-apiserver writes before each
-   * one.
+   * Returns the number of compactions. kube-apiserver updates a marker key before each compaction,
+   * so that key's version is the count.
    */
   private long compactions() {
     try (Client client = Client.connect(port)) {
@@ -126,8 +126,8 @@ final class KineSwapIT {
   }
 
   /**
-   * Creates a key, or returns false if it already exists. The transaction imitates
-   * kube-apiserver's, because kine supports only those transaction patterns.
+   * Creates a key, or returns false if it already exists. The transaction has the same form as
+   * kube-apiserver's, because kine supports no other forms.
    */
   private boolean createKey(String key) {
     Compare missing =

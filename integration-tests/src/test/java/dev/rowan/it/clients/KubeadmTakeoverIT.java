@@ -27,8 +27,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the commands in docs/takeover.md against three etcd members and two kube-apiservers under
- * load: mirror etcd, move the clients, switch, and roll back. {@code -Drowan.takeover.rate} sets
- * the number of writes per second.
+ * load. The commands start mirroring etcd, point the clients at Rowan, switch over, and roll back.
+ * {@code -Drowan.takeover.rate} sets the number of writes per second.
  */
 @Suite.Follow
 final class KubeadmTakeoverIT {

@@ -44,9 +44,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests a kube-apiserver that writes through two instances while a lagging database standby is
- * promoted. In every third failover, one instance is also killed. The test prints the number of
- * lost writes and the longest pause.
+ * Tests a kube-apiserver that writes through two Rowan instances while the database fails over to a
+ * lagging standby. In every third failover, one instance is also killed. The test prints the number
+ * of lost writes and the longest pause.
  *
  * <p>{@code -Drowan.failovers} sets the number of failovers on PostgreSQL.
  */
@@ -68,12 +68,12 @@ final class KubernetesFailoverIT {
   private final AtomicLong lastWriteNanos = new AtomicLong(System.nanoTime());
   private final LongAccumulator longestPauseNanos = new LongAccumulator(Math::max, 0);
 
-  /** Writers hold the read lock for the duration of each request. */
+  /** Used to pause the writers, which hold the read lock for the duration of each request. */
   private final ReadWriteLock writing = new ReentrantReadWriteLock(true);
 
   private final CountDownLatch stop = new CountDownLatch(1);
 
-  /** The writers that have had a write acknowledged since the set was cleared. */
+  /** The writers that have completed a write since this set was last cleared. */
   private final Set<Integer> succeeded = ConcurrentHashMap.newKeySet();
 
   @Test
@@ -234,8 +234,8 @@ final class KubernetesFailoverIT {
 
   /**
    * Repeatedly increments a counter in a ConfigMap, using the resource version of the previous
-   * write. After a failure, the ConfigMap is read again; a stored count below the acknowledged
-   * count indicates lost writes.
+   * write. After a failure, it reads the ConfigMap again. If the counter is below its last
+   * acknowledged value, writes were lost.
    */
   private void write(KubernetesApi api, int writer) {
     long periodNanos = Duration.ofSeconds(WRITERS).toNanos() / WRITES_PER_SECOND;

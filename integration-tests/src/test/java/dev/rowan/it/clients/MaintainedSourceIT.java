@@ -58,8 +58,8 @@ import org.junit.jupiter.api.Timeout;
 
 /**
  * Tests a mirror while a maintenance job runs against its source, a three-member etcd cluster
- * behind a slow link. The mirror serves kube-apiserver and a client that holds many leases. The
- * mirror is configured with only the first etcd member, which the job replaces.
+ * behind a slow link. The mirror serves kube-apiserver and a client that holds many leases. It is
+ * given the address of only one etcd member, and the job replaces that member.
  *
  * <p>{@code -Drowan.maintenance.minutes} repeats the job for the given number of minutes.
  */
@@ -166,8 +166,8 @@ final class MaintainedSourceIT {
           Scrape.of(rowan.port()).value("rowan_follow_recopies_total"),
           Set.copyOf(failures));
       assertThat(expired).isZero();
-      // Writes may fail only during a member's removal, and only if they are in flight to that
-      // member or to the leader.
+      // A write may fail only if it is in flight while a member is being removed, and was sent to
+      // that member or to the leader.
       assertThat(failures).hasSizeLessThanOrEqualTo(jobs * WRITERS);
       assertThat(
               Embedded.output(

@@ -74,8 +74,8 @@ final class ManifestsIT {
   }
 
   /**
-   * Follows docs/history.md to restore a namespace after a compaction, first to its last state and
-   * then to an earlier one.
+   * Follows docs/history.md to restore a deleted namespace after a compaction: first as it was just
+   * before the deletion, then as it was at an earlier time.
    */
   @Test
   void deletedNamespaceIsRestoredFromHistory() throws Exception {
@@ -113,8 +113,8 @@ final class ManifestsIT {
   }
 
   /**
-   * Returns whether a new write gets a history timestamp later than the given time. The history
-   * stores only one timestamp per second.
+   * Writes a key, and returns whether the history dates that write after the given time. The
+   * history stores only one timestamp per second.
    */
   private static boolean isAfter(Instant pointInTime, Server server, Client client) {
     String value = "written at " + System.nanoTime();
@@ -146,8 +146,8 @@ final class ManifestsIT {
   }
 
   /**
-   * Renames a manifest to create a second object alongside the original. This works only if the
-   * manifest contains no values that must be unique.
+   * Changes the object name in a manifest, so that a second object can be created alongside the
+   * original. This works only if no other value in the manifest must be unique.
    */
   private static String twin(String manifest) {
     return manifest.replace("shop", "twin").replace("Shop", "Twin");
@@ -203,8 +203,8 @@ final class ManifestsIT {
       Kubectl kubectl, KubernetesObject object, SoftAssertions all)
       throws IOException, InterruptedException {
     String path = kubectl.path(object);
-    // These objects can't be compared, because kube-apiserver keeps renewing its lease and doesn't
-    // serve its internal objects.
+    // Skip objects that can't be compared: kube-apiserver's lease changes constantly, and its
+    // internal objects aren't served.
     if (path.isEmpty() || object.name().isEmpty() || object.kind().equals("Lease")) {
       return;
     }

@@ -109,11 +109,11 @@ final class OldTokensIT {
   }
 
   /**
-   * The waiter's key must be removed even though the caller can't authenticate any more (LK-1,
-   * EL-1).
+   * The key of a waiting Lock or Campaign call must be removed even if the caller's token is no
+   * longer valid (LK-1, EL-1).
    */
   @Test
-  void waiterWhoseTokenIsInvalidatedLeavesNoKeyBehind() throws Exception {
+  void lockWaiterKeyIsRemovedEvenIfTokenWasInvalidated() throws Exception {
     int metrics = Ports.free();
     try (Server server =
             Embedded.overSqlite(
@@ -135,8 +135,8 @@ final class OldTokensIT {
       var campaigning =
           ElectionGrpc.newFutureStub(alice)
               .campaign(CampaignRequest.newBuilder().setName(bytes("l")).setLease(3).build());
-      // Wait for the earlier callers, so that the next caller is last in the queue and no contender
-      // waits for its key.
+      // Wait until the earlier calls have created their keys. The next call is then last in the
+      // lock's queue, so no other call waits on its key.
       awaitKeys(root, 3);
       var leaving = LockGrpc.newFutureStub(alice).lock(lock(4));
       awaitKeys(root, 4);

@@ -41,7 +41,7 @@ final class RunawayControllerIT {
   @TempDir Path directory;
 
   @Test
-  void clusterKeepsWorkingAndFloodedNamespaceCanBeDeleted() throws IOException {
+  void clusterSurvivesFloodOfObjectsAndCanDeleteTheirNamespace() throws IOException {
     Path definition = Files.writeString(directory.resolve("definition.yaml"), DEFINITION);
     Path report = Files.writeString(directory.resolve("report.json"), REPORT);
     Path flood = Files.writeString(directory.resolve("flood.json"), REPORT.repeat(100));

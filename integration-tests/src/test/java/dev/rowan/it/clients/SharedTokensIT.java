@@ -116,8 +116,8 @@ final class SharedTokensIT {
   }
 
   /**
-   * The token's index is far in the future. The server must reject it like any other invalid token,
-   * instead of waiting to reach that index.
+   * The forged token contains a log index far in the future. The server must reject the token
+   * immediately, instead of waiting to reach that index.
    */
   @Test
   void forgedTokenIsRejected() {

@@ -16,9 +16,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * A shell in which etcdctl is configured to use one server. The server's IDs are random, so they
- * differ from the IDs in a document. This class matches them up by their position in the output.
- * Not thread-safe.
+ * A shell for running a document's etcdctl examples against one server. The server's IDs are
+ * random, so they differ from the IDs in the document. This class pairs up the IDs by their
+ * position in the output. Not thread-safe.
  */
 final class Terminal {
   /** The timeout for a command, which is long enough even for a busy machine. */
@@ -37,7 +37,10 @@ final class Terminal {
     this.server = server;
   }
 
-  /** Runs a command to completion, after replacing the document's IDs with the server's. */
+  /**
+   * Runs a command to completion, after replacing the example IDs in it with the server's actual
+   * IDs.
+   */
   String run(String command) throws IOException {
     Process shell = start(command);
     CompletableFuture<Process> _ = killAfterTimeout(shell);

@@ -99,7 +99,7 @@ final class UndeleteIT {
   }
 
   @Test
-  void printedCommandsRestorePausedRolloutsAndEncryptedSecrets() throws Exception {
+  void suggestedCommandsRestorePausedRolloutsAndEncryptedSecrets() throws Exception {
     try (Server store = Rowan.overSqlite("--history-retention=24h");
         Cluster cluster =
             new Cluster(
@@ -226,7 +226,7 @@ final class UndeleteIT {
               .contains("kind: Plane");
         });
     // The LimitRange rejects every update of the PersistentVolumeClaim, as it did before the
-    // deletion.
+    // namespace was deleted.
     String replace = commands(first.err()).getLast();
     await()
         .atMost(SETTLED_MAX)
@@ -281,8 +281,8 @@ final class UndeleteIT {
             Map.entry(
                 "Deployment shop/front", "metadata.annotations.deployment.kubernetes.io/revision"),
             Map.entry("Secret shop/ci-token-admin", "data.token"),
-            // The controller has recreated this pod, so it gets defaults from a LimitRange that was
-            // added after the original pod.
+            // This pod was recreated by its controller, so it gets the defaults of a LimitRange
+            // that didn't exist when the original pod was created.
             Map.entry(
                 "Pod shop/db-0",
                 "metadata.annotations.kubernetes.io/limit-ranger spec.containers[0].resources.limits.cpu spec.containers[0].resources.requests.cpu"));

@@ -72,8 +72,8 @@ public abstract class ConformanceContract {
       List.of(FreshCases.cases(), HashCases.cases(), MaintenanceCases.freshCases());
 
   /**
-   * A shared store is first advanced to this revision, so that no other number in a request can be
-   * mistaken for a revision.
+   * The minimum revision of a store that several cases share. It is high, so that transcripts can't
+   * mistake other numbers in a request for revisions.
    */
   private static final int FIRST_REVISION = Renderer.RELATIVE_MIN;
 
@@ -103,7 +103,7 @@ public abstract class ConformanceContract {
         .toList();
   }
 
-  /** Returns the shared cases that apply to a cluster of any size. */
+  /** Returns the cases that share one store and apply to a cluster of any size. */
   protected static List<List<Case>> casesForAnyClusterSize() {
     return Stream.concat(SHARED.stream(), USERS.stream()).toList();
   }

@@ -50,8 +50,8 @@ public final class Pair implements AutoCloseable {
   }
 
   /**
-   * Returns whether etcd crashed because of one of its own bugs: a race between a range read and an
-   * earlier compaction that is still deleting rows.
+   * Returns whether etcd crashed because of a known etcd bug, in which a range read races with a
+   * compaction that is still deleting rows.
    */
   public boolean etcdFailed() {
     return etcd.server().process().log().contains(ETCD_BUG_MESSAGE);

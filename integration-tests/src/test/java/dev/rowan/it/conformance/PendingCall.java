@@ -7,7 +7,7 @@ import java.time.Duration;
 
 /**
  * An in-flight call with a single request. The call may block, or stream many responses. A response
- * is recorded only when the script reads it. Not thread-safe.
+ * is added to the transcript only when the test case reads it. Not thread-safe.
  */
 public final class PendingCall<Q extends Message, R extends Message> {
   /** A call that gets no response within this time is considered blocked. */

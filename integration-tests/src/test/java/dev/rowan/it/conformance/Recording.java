@@ -41,8 +41,8 @@ public final class Recording {
   }
 
   /**
-   * Like {@link #difference}, but for the responses of a real etcd server. If renewal is enabled,
-   * the file is updated first.
+   * Like {@link #difference}, but for the responses of a real etcd server. With {@code
+   * -Drowan.transcripts.renew=true}, the recorded responses are updated first.
    */
   public static Optional<String> differenceOfEtcd(String name, Transcript answers) {
     if (answers.failed()) {

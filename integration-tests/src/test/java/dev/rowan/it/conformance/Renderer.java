@@ -50,7 +50,7 @@ final class Renderer {
 
   /**
    * A lease is considered newly granted if its remaining TTL is within this many seconds of the
-   * granted TTL. A remaining TTL of 0 still qualifies, because a live lease reports 0 during its
+   * granted TTL. This applies even to a remaining TTL of 0, which a live lease reports during its
    * last second.
    */
   private static final int FRESH_LEASE_SECONDS = 20;
@@ -148,7 +148,7 @@ final class Renderer {
     return text.append('"').toString();
   }
 
-  /** Normalizes the details that the contract leaves unspecified. */
+  /** Normalizes the details of a message that the compatibility contract leaves unspecified. */
   private Message normalized(Message message) {
     if (message instanceof LeaseTimeToLiveResponse ttl) {
       List<ByteString> keys =

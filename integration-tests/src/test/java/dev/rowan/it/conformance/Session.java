@@ -64,7 +64,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.stub.MetadataUtils;
 
 /**
- * Calls a server as a specific user, or anonymously. The transcript records the caller of each
+ * Calls a server as a specific user, or anonymously. The transcript shows which user made each
  * call.
  */
 public final class Session {

@@ -48,10 +48,10 @@ public final class Side implements AutoCloseable {
   private final List<Runnable> closers = new ArrayList<>();
 
   /**
-   * Creates a side at the start of a case.
+   * Creates the connection to one server at the start of a test case.
    *
    * @param base the store's current revision
-   * @param renderer a renderer that no other side uses
+   * @param renderer a renderer that is used for this server only
    */
   Side(String name, Client client, long base, Renderer renderer) {
     this.renderer = renderer;

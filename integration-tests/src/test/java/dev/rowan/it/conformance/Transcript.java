@@ -71,12 +71,12 @@ public final class Transcript {
     steps.add(new Step(oneLine, answer.replace("\r", "\\r")));
   }
 
-  /** Records the script's failure as the last step. */
+  /** Records, as the last step, the exception that made the test case fail. */
   void fail(Exception why) {
     add(FAILED, why.toString());
   }
 
-  /** Returns whether the script failed. */
+  /** Returns whether the test case failed with an exception. */
   boolean failed() {
     return !steps.isEmpty() && steps.getLast().request().equals(FAILED);
   }

@@ -80,7 +80,7 @@ public final class Watches implements AutoCloseable {
     return takeResponse();
   }
 
-  /** Records the end of the stream, which is expected to arrive next. */
+  /** Waits for the stream to end, and records how it ended. No further response is expected. */
   public void end() {
     next("end");
   }
@@ -105,10 +105,9 @@ public final class Watches implements AutoCloseable {
   }
 
   /**
-   * Requests progress until the stream has delivered all events up to a revision, and buffers the
-   * events for {@link #report}. If any watcher starts at a later revision, this method returns
-   * immediately instead, because that watcher would receive neither events nor progress
-   * notifications.
+   * Sends progress requests until the stream has delivered all events up to a revision, and buffers
+   * the events for {@link #report}. Returns immediately if a watcher starts at a later revision,
+   * because that watcher would receive neither events nor progress notifications.
    *
    * @param revision the store's current revision
    */

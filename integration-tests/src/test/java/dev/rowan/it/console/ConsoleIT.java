@@ -23,14 +23,14 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the web console as an operator uses it: lists, past points in time, manifests and live
- * changes.
+ * Tests the web console as an operator uses it: browsing keys, viewing past states, downloading
+ * manifests and following live changes.
  */
 @Suite.Clients
 class ConsoleIT extends OpenConsole {
   private static final int KEYS = 250;
 
-  /** More keys than the server searches in one call. */
+  /** A number of keys too large for the server to search in a single call. */
   private static final int MANY_KEYS = 60_000;
 
   @Test
@@ -52,7 +52,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void storePageIdentifiesPrefixThatExhaustedQuota() {
+  void prefixThatExhaustedQuotaIsShownOnStorePage() {
     try (Server own =
             Embedded.overSqlite(
                 "--enable-console",
@@ -109,11 +109,11 @@ class ConsoleIT extends OpenConsole {
   void mirrorShowsItsLagEvenWhileSourceIsDown() {
     Server source = Embedded.overSqlite();
     String url = Members.url(source.port());
-    try (Server follower = Embedded.overSqlite("--enable-console", "--follow=" + url)) {
+    try (Server mirror = Embedded.overSqlite("--enable-console", "--follow=" + url)) {
       source.close();
-      await().until(() -> Scrape.of(follower.port()).value("rowan_follow_lag_seconds") > 5);
+      await().until(() -> Scrape.of(mirror.port()).value("rowan_follow_lag_seconds") > 5);
 
-      open(follower, "");
+      open(mirror, "");
 
       awaitText("#follow", url, "Behind by", "has not caught up");
     }
@@ -140,7 +140,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void searchContinuesAcrossCallsUntilMatchIsFound() {
+  void searchFindsMatchBeyondFirstBatchOfKeys() {
     try (Server own =
             Embedded.overSqlite(
                 "--enable-console", "--history-retention=1h", "--max-txn-ops=" + MANY_KEYS);
@@ -322,7 +322,7 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
-  void changesPageSummarizesChangesAndHidesLeasesByDefault() {
+  void recentChangesAreSummarizedWithLeasesHiddenByDefault() {
     shop.put("/registry/leases/shop/leader", "");
     open("changes?namespace=shop");
     awaitText("tbody", "Deployment", "replicas: 2 → 3");
@@ -394,8 +394,8 @@ class ConsoleIT extends OpenConsole {
   }
 
   /**
-   * Keys are arbitrary bytes, but input fields show them as editable text, so the conversion must
-   * be reversible.
+   * Keys are arbitrary bytes, but the console displays them as editable text, so the conversion to
+   * text must be reversible.
    */
   @Test
   void displayedKeyParsesBackToTheSameBytes() {

@@ -25,7 +25,7 @@ class ConsoleLoginIT {
 
   /**
    * Adds root and alice, and enables authentication. Alice may read the keys under /config/public/,
-   * but not a whole resource.
+   * but not all keys of any one resource type.
    */
   private static void addUsers(Client client) {
     var auth = AuthGrpc.newBlockingStub(client.channel());

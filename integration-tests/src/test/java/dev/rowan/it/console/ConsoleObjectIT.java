@@ -115,8 +115,8 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   /**
-   * Each diff must allow both inputs to be reconstructed. Its unchanged lines must form a longest
-   * common subsequence.
+   * A diff is complete if both inputs can be reconstructed from it. It is minimal if its unchanged
+   * lines form a longest common subsequence.
    */
   @Test
   void diffsAreCompleteAndMinimal() {
@@ -233,7 +233,8 @@ class ConsoleObjectIT extends OpenConsole {
   }
 
   /**
-   * A JavaScript number can't represent this value exactly, so the console must keep it as text.
+   * The test's number is too large for JavaScript to represent exactly, so the console must keep it
+   * as text.
    */
   @Test
   void largeNumbersInJsonKeepTheirPrecision() {

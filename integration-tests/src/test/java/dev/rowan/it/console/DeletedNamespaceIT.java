@@ -71,8 +71,8 @@ class DeletedNamespaceIT {
   }
 
   /**
-   * Asserts that a deleted namespace can be recovered after a restart. Also asserts that a copy of
-   * the store from before the deletion contains the namespace's Deployment.
+   * Asserts that a deleted namespace can be recovered after a restart. Also copies the store as it
+   * was before the deletion, and asserts that the copy contains the namespace's Deployment.
    */
   private static void assertRecoverable(String endpoint, String... flags) {
     String[] all =

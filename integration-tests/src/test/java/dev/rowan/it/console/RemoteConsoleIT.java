@@ -96,7 +96,7 @@ class RemoteConsoleIT {
   }
 
   @Test
-  void printedUrlWorksOnlyOnceAndAllowsOnlyReads() throws Exception {
+  void consoleLoginUrlIsSingleUseAndReadOnly() throws Exception {
     try (HttpClient invited =
             HttpClient.newBuilder()
                 .cookieHandler(new CookieManager())
@@ -133,8 +133,8 @@ class RemoteConsoleIT {
   }
 
   /**
-   * Sends a POST request as a browser would. {@code site} is the Sec-Fetch-Site header, which says
-   * how the calling page is related to the console.
+   * Sends a POST request as a browser would. {@code site} is the value of the Sec-Fetch-Site
+   * header, such as {@code same-origin}.
    */
   private static HttpResponse<String> post(HttpClient http, URI uri, String site)
       throws IOException, InterruptedException {

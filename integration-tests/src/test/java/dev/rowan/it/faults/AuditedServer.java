@@ -13,13 +13,14 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Audits one server through several rounds of faults. One watcher observes the server for the whole
- * test. After each round, a new watcher reads the log for the {@link Audit}. Not thread-safe.
+ * Checks one server's data through several rounds of faults. One watcher observes the server for
+ * the whole test. After each round, a second watcher reads the new events for the {@link Audit}.
+ * Not thread-safe.
  */
 final class AuditedServer implements AutoCloseable {
   /**
-   * The number of writes to sample in each round. The acknowledged ones are read back at their
-   * revisions.
+   * The number of writes to sample in each round. If a sampled write was acknowledged, it is read
+   * back at its revision.
    */
   private static final int SAMPLES = 100;
 

@@ -26,16 +26,19 @@ import org.junit.jupiter.api.Test;
 abstract class BackwardsContract {
   private static final Duration RECONNECT_MAX = Duration.ofSeconds(30);
 
-  /** More writes than the restore loses. */
+  /**
+   * The number of writes after the volume is restored. It exceeds the number of writes that the
+   * restore loses.
+   */
   private static final int NEW_WRITES = 20;
 
   /** Starts a durable database server. */
   abstract DatabaseServer startDatabase();
 
   /**
-   * After the first restore, a new instance writes while the old instances are suspended. The
-   * revision is then higher than ever before, so the revision alone does not reveal the restore.
-   * The second restore happens while that new instance is running.
+   * Restores the volume twice. After the first restore, a new instance writes past the lost
+   * revisions while the original instances are suspended, so they can't detect the restore from the
+   * revision alone. The second restore happens while all instances are running.
    */
   @Test
   void runningInstancesDetectVolumeRestoreAndBumpRevision() throws Exception {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 abstract class CrashContract {
   private static final int ROUNDS = Integer.getInteger("rowan.crash.rounds", 3);
 
-  /** The maximum number of acknowledged writes that a round waits for before the kill. */
+  /** The maximum number of acknowledged writes to wait for before each kill of the server. */
   private static final int WRITES_MAX = 1_000;
 
   /** Starts a server with an empty store. */

@@ -38,8 +38,8 @@ abstract class DatabaseFaultsContract {
   private static final LeaseGrantRequest TTL = LeaseGrantRequest.newBuilder().setTTL(9).build();
 
   /**
-   * A lease that serves as a timer for the outage. It outlasts {@link #TTL} and is granted by a
-   * separate, healthy store. The test ends the outage when this lease expires.
+   * The request for a lease that times the database outage: the test ends the outage when this
+   * lease expires. It outlasts {@link #TTL} and is granted by a separate, healthy store.
    */
   private static final LeaseGrantRequest WITNESS_TTL =
       LeaseGrantRequest.newBuilder().setTTL(11).build();
@@ -99,8 +99,8 @@ abstract class DatabaseFaultsContract {
 
   /**
    * A request that can't get a database connection fails within the timeout, and requests succeed
-   * again after the outage. Leases must survive the outage even if the leader was idle, because
-   * clients couldn't renew them (L-8).
+   * again after the outage. Clients can't renew leases during the outage, so the leases must
+   * survive it, even if the leader was idle (L-8).
    */
   @Test
   void writesAndLeasesSurviveRefusedDatabaseConnections() {

@@ -45,9 +45,9 @@ abstract class FailoverContract {
   }
 
   /**
-   * Puts a key with its own name as the value, retrying until the server accepts the write. It
-   * first waits for a read to succeed, because a put that times out during recovery may still be
-   * applied.
+   * Puts a key with its own name as the value, retrying until the server accepts the write. Waits
+   * for a successful read first, because a put that times out during recovery from a failover may
+   * still be applied.
    */
   static long put(Server server, String key) {
     var _ = keys(server);
@@ -109,7 +109,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void survivorReplaysWritesItHasSeenAndBumpsRevision() throws Exception {
+  void survivingInstanceReplaysKnownWritesAndBumpsRevision() throws Exception {
     try (Server a = Rowan.over(database.endpoint());
         Server b = Rowan.over(database.endpoint())) {
       put(a, "kept");
@@ -138,7 +138,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void promotionWhileAllInstancesAreDownBumpsRevisionAndKeepsHistory() throws Exception {
+  void failoverWhileAllInstancesAreDownBumpsRevisionAndKeepsHistory() throws Exception {
     long first;
     long lost;
     try (Server before = Rowan.over(database.endpoint(), "--history-retention=1h")) {
@@ -162,7 +162,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void stopPolicyPreventsRestartAfterLostWritesUntilRevisionBump() throws Exception {
+  void serverConfiguredToStopOnLostWritesRestartsOnlyAfterRevisionBump() throws Exception {
     String[] flags = {"--on-lost-writes=stop", "--failover-replay=false"};
     long lost;
     try (Server server = Rowan.over(database.endpoint(), flags)) {
@@ -188,7 +188,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void forcedSwitchBumpsRevisionIfEarlierSwitchWasLostInFailover() throws Exception {
+  void forcedTakeoverBumpsRevisionIfFailoverLostEarlierTakeover() throws Exception {
     String follow;
     long lost;
     try (Server source = Rowan.overSqlite()) {
@@ -243,7 +243,7 @@ abstract class FailoverContract {
   }
 
   @Test
-  void revisionBumpOnFormerPrimarySupersedesPromotedStandby() throws Exception {
+  void formerPrimaryIsPreferredToPromotedStandbyAfterRevisionBump() throws Exception {
     try (Server first = Rowan.over(database.endpoint())) {
       put(first, "before");
       database.awaitReplication();

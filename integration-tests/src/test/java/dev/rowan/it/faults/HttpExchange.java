@@ -26,9 +26,9 @@ record HttpExchange(Socket socket) implements AutoCloseable {
   }
 
   /**
-   * Sends a POST request except for its last {@code kept} characters, and returns the unsent
-   * characters. A GET request is pipelined before the POST in the same write. Once the GET's
-   * response arrives, the server is known to have started reading the POST.
+   * Sends a POST request except for its last {@code kept} characters, which it returns. To ensure
+   * that the server has started reading the POST, it pipelines a GET before the POST in the same
+   * write and waits for the GET's response.
    */
   String beginPost(int kept, String path, String json) throws IOException {
     String request = request(path, json);

@@ -126,8 +126,8 @@ final class Load implements AutoCloseable {
   }
 
   /**
-   * Waits until every writer has had at least one more failed write, either with an unknown outcome
-   * or for lack of space.
+   * Waits until every writer has had at least one more failed write. A write counts as failed if
+   * its outcome is unknown or it was rejected for lack of space.
    */
   void awaitEachFailedOrFull() {
     awaitEach(id -> failed.get(id) + full.get(id));

@@ -27,8 +27,8 @@ abstract class LongPauseContract {
       Duration.ofSeconds(Integer.getInteger("rowan.pause.seconds", 12));
 
   /**
-   * The other instances must serve requests again within this time, regardless of which locks the
-   * paused instance holds.
+   * The time within which the other instances must resume serving requests, regardless of which
+   * locks the paused instance holds.
    */
   private static final Duration OTHERS_WAIT_MAX = Duration.ofSeconds(5);
 

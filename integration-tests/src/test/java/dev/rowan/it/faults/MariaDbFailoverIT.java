@@ -84,8 +84,8 @@ final class MariaDbFailoverIT extends FailoverContract {
   }
 
   /**
-   * The revision must be bumped because another host may have served the store in the meantime, and
-   * that host's writes may have been rolled back.
+   * After a table is recreated, Rowan can't rule out that another database host served the store in
+   * the meantime, and that its writes were rolled back. The revision must therefore be bumped.
    */
   @Test
   void revisionIsBumpedAfterTableIsRecreatedWithSameData() throws Exception {

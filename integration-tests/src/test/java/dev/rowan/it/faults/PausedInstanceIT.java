@@ -104,8 +104,8 @@ final class PausedInstanceIT {
   }
 
   /**
-   * Writes and compacts through the busy instance while the other instance is suspended. Returns
-   * the compact revision.
+   * Writes and compacts through one instance while the other is suspended. Returns the compact
+   * revision.
    */
   private long writeAndCompactDuringPause() {
     for (int i = 0; i < 50; i++) {

@@ -37,7 +37,10 @@ final class PgBouncerIT {
    */
   private static final String NO_SYNC_WARNING = "may lose acknowledged writes if it crashes";
 
-  /** The longest polling interval of one second, plus some slack for a busy machine. */
+  /**
+   * The maximum delay of a watch event: the longest polling interval (one second), plus some slack
+   * for a busy machine.
+   */
   private static final Duration EVENT_MAX = Duration.ofSeconds(3);
 
   private String direct;

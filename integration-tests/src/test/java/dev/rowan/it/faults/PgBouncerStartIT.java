@@ -55,7 +55,7 @@ final class PgBouncerStartIT {
    * parameter.
    */
   @Test
-  void storeIsCreatedInSchemaNamedByEndpoint() throws SQLException {
+  void storeIsCreatedInSchemaSpecifiedInEndpointUrl() throws SQLException {
     try (Server first = Rowan.over(endpoint + "?currentSchema=two");
         Server second = Rowan.over(endpoint + "?currentSchema=missing,two");
         Client client = first.client();
@@ -80,7 +80,8 @@ final class PgBouncerStartIT {
       statement.execute("CREATE TABLE kine (id BIGSERIAL PRIMARY KEY, name TEXT, deleted INTEGER)");
       statement.execute("INSERT INTO kine (name, deleted) VALUES ('/a', 0)");
     }
-    // The first startup also creates Rowan's tables, which changes the search paths.
+    // The first startup attempt creates Rowan's tables, which changes the search paths of the
+    // pooled connections.
     assertStartIsRejected();
     emptySearchPaths();
 
@@ -117,11 +118,11 @@ final class PgBouncerStartIT {
   }
 
   /**
-   * An endpoint parameter can override pooler detection. This is needed because some proxies report
-   * fake backend process ids and would be mistaken for poolers.
+   * A connection parameter can override pooler detection. The override is needed because some
+   * proxies report fake backend process ids and would be mistaken for poolers.
    */
   @Test
-  void endpointParameterOverridesPoolerDetection() {
+  void connectionParameterOverridesPoolerDetection() {
     // Prepared statements are turned off, because they would fail behind this pooler.
     try (Server server = Rowan.over(endpoint + "?pooler=false&prepareThreshold=0")) {
       assertThat(server.process().log()).doesNotContain("connected through a pooler");

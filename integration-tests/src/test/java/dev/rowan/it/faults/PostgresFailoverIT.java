@@ -54,8 +54,8 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   /**
-   * When the remote standby is promoted, it reuses timeline 2. The former primary then restarts on
-   * the higher timeline 3.
+   * The standby missed the failovers to timelines 2 and 3, so its promotion creates a second
+   * timeline 2. The former primary then restarts on the higher timeline 3.
    */
   @Test
   void promotedStandbyThatMissedTwoFailoversRemainsPrimary() throws Exception {
@@ -155,7 +155,7 @@ final class PostgresFailoverIT extends FailoverContract {
   }
 
   @Test
-  void rolesWithDefaultReadPrivilegesAreLogged() throws Exception {
+  void otherRolesThatCanReadTheTablesAreLogged() throws Exception {
     execute("CREATE ROLE anon", "ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO anon");
 
     try (Server server = Rowan.over(database.endpoint())) {

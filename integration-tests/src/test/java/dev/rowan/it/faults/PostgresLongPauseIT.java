@@ -13,9 +13,9 @@ import java.sql.Statement;
 @Suite.Databases
 final class PostgresLongPauseIT extends LongPauseContract {
   /**
-   * Selects the write lock's holder and the start time of its transaction. The lock is normally
-   * held for only a few milliseconds, so an unchanged result after a wait means that the holder is
-   * suspended.
+   * A query for the session that holds the write lock, and for its transaction's start time. The
+   * lock is normally held for only a few milliseconds, so getting the same result twice means that
+   * the holder is suspended.
    */
   private static final String TURN =
       "SELECT pid || ' ' || xact_start FROM pg_stat_activity JOIN pg_locks USING (pid)"

@@ -66,7 +66,10 @@ final class QuorumFullDiskIT {
     }
   }
 
-  /** The values written to the key add up to more than the size of the disk. */
+  /**
+   * The test overwrites one key repeatedly, so that its old values together exceed the size of the
+   * disk.
+   */
   @Test
   void historyIsTrimmedBeforeItFillsTheDisk() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(2 * DISK_MEGABYTES);

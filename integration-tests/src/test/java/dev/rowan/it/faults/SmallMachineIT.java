@@ -83,7 +83,7 @@ final class SmallMachineIT {
   }
 
   @Test
-  void serverWith128MiBHandlesKubeApiserverAndLargeLists() throws Exception {
+  void serverWith128MiBOfMemoryHandlesKubeApiserverAndLargeLists() throws Exception {
     try (Server server = start();
         KubeApiserver apiserver = KubeApiserver.start(server);
         Client client = server.client()) {
@@ -99,7 +99,7 @@ final class SmallMachineIT {
   }
 
   @Test
-  void concurrentListsExceedingHeapAreRejectedAndServerKeepsRunning() {
+  void concurrentListRequestsThatExceedHeapAreRejectedWithoutCrash() {
     try (Server server = start();
         Client client = server.client()) {
       var put = PutRequest.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]));

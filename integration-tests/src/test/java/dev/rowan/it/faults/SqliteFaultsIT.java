@@ -120,7 +120,7 @@ final class SqliteFaultsIT {
   }
 
   @Test
-  void corruptPagesFailStartupWithSingleErrorLine() throws IOException {
+  void startupWithCorruptPagesFailsWithOneLineError() throws IOException {
     Path directory = writtenDirectory();
     Path file = directory.resolve("rowan.db");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -133,7 +133,7 @@ final class SqliteFaultsIT {
   }
 
   @Test
-  void corruptHeaderFailsStartupWithSingleErrorLine() throws IOException {
+  void startupWithCorruptHeaderFailsWithOneLineError() throws IOException {
     Path directory = writtenDirectory();
     Path file = directory.resolve("rowan.db");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -144,7 +144,7 @@ final class SqliteFaultsIT {
   }
 
   @Test
-  void secondProcessOnSameFileExitsWithSingleErrorLine() {
+  void secondProcessOnSameFileExitsWithOneLineError() {
     try (Server first = Rowan.overSqlite();
         Client client = first.client()) {
       assertStartupFailsWith(endpoint(first.directory()), "in use", "" + first.process().pid());

@@ -54,7 +54,7 @@ final class StartIT {
   }
 
   @Test
-  void classCacheTrainingRunsInBackgroundAndIsRetriedIfKilled(@TempDir Path directory)
+  void classCacheIsBuiltInBackgroundAndRebuiltIfInterrupted(@TempDir Path directory)
       throws IOException {
     Path script = Launcher.untrained(directory);
     Path lock = directory.resolve(".mvn/building");
@@ -103,8 +103,8 @@ final class StartIT {
   }
 
   /**
-   * Stops the class cache training by signalling only the process that the launcher reported. The
-   * training JVM must exit too.
+   * Stops the background job that builds the AOT class cache. Only the process that the launcher
+   * reported is signalled, but the job's JVM must exit too.
    */
   private static void endTraining(Path lock) throws IOException {
     ProcessHandle trainer = trainer(lock);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests starting Rowan before its database or the other quorum members are available. The process
- * is live but not ready, reports the reason, and later begins serving without a restart.
+ * must pass liveness checks, report why it isn't ready, and later begin serving without a restart.
  */
 @Suite.Databases
 final class WaitingStartIT {

@@ -36,8 +36,8 @@ class LargeAnswersIT {
   private static final int HEAP_MIB = 96;
 
   /**
-   * Raises the request timeout to 25 s, because the test is about memory, and a server with a small
-   * heap is slow on a busy machine.
+   * A long election timeout, which raises the request timeout to 25 s. A server with a small heap
+   * is slow on a busy machine, and this test is only about memory.
    */
   private static final String LONG_TIMEOUT_FLAG = "--election-timeout=10000";
 
@@ -95,8 +95,8 @@ class LargeAnswersIT {
       HttpResponse<String> tooMany = range(http, server, 35);
       assertThat(tooMany.statusCode()).isEqualTo(429);
       assertThat(tooMany.body()).contains("too large for JSON");
-      // Together these responses exceed the limit, so they succeed only if the server frees each
-      // one's memory.
+      // Together these responses exceed the memory limit, so the requests succeed only if the
+      // server frees the memory after each response.
       for (int i = 0; i < 4; i++) {
         assertThat(range(http, server, 5).body().length()).isGreaterThan(5 * VALUE.size());
       }

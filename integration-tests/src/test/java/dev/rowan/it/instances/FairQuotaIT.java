@@ -40,7 +40,10 @@ final class FairQuotaIT {
 
   private final Random random = new Random(1);
 
-  /** The number of random bytes in each report. PostgreSQL can't compress these bytes. */
+  /**
+   * The number of random bytes in each object that the test writes. PostgreSQL can't compress these
+   * bytes.
+   */
   private int randomBytes = 75_000;
 
   @Test
@@ -75,8 +78,8 @@ final class FairQuotaIT {
 
       compact(client);
 
-      // A non-leader normally waits a minute for the leader to prune. This one doesn't wait,
-      // because it is close to a quota limit.
+      // A non-leader normally waits a minute for the leader to prune compacted revisions. This
+      // instance doesn't wait, because it is close to a quota limit.
       put(other, LEASE, "renewed");
       await().atMost(Duration.ofSeconds(45)).until(() -> oldBytes(other) == 0);
       put(other, REPORTS + 0, report(false));
@@ -114,10 +117,11 @@ final class FairQuotaIT {
         await()
             .ignoreExceptions()
             .untilAsserted(() -> assertThat(sizes(other)).isEqualTo(sizes(client)));
-        // The measured size may drop slightly, in which case a few more objects are accepted.
+        // The store's measured size may drop slightly, in which case a few more objects are
+        // accepted.
         int more = floodUntilRefused(other, objects);
         assertThat(more).isLessThan(objects + objects / 10);
-        // These updates alone are larger than the quota's reserve.
+        // Together, these updates exceed the part of the quota that is held in reserve.
         for (int i = 0; i < more / 4; i++) {
           put(client, REPORTS + i, report(true));
           put(other, LEASE, "renewed");

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests three equivalent instances that share a database. Covers the member list, leadership, and
- * clients that switch between instances.
+ * Tests three identically configured instances that share a database. Covers the member list,
+ * leadership, and clients that switch between instances.
  */
 abstract class InstancesContract {
   private static final int COUNT = 3;
@@ -74,8 +74,8 @@ abstract class InstancesContract {
   }
 
   /**
-   * CL-2: every instance returns the complete list, no matter how recently the other instances
-   * started.
+   * CL-2: every instance returns the complete member list, no matter how recently the other
+   * instances started.
    */
   @Test
   void linearizableMemberListContainsAllLiveInstances() {

@@ -97,9 +97,9 @@ final class Caller implements AutoCloseable {
   }
 
   /**
-   * Records a failed call, except for unsent requests, requests rejected by a learner, and reads
-   * without a response. Such failures carry no information. If an unrecorded write appears in the
-   * log anyway, the checker reports that no client requested it.
+   * Records a failed call, unless the failure carries no information: the request was never sent, a
+   * learner rejected it, or it was a read that got no response. If such a write appears in the log
+   * anyway, the checker reports that no client requested it.
    */
   private void recordFailure(String incarnation, Message request, long invoked, Status status) {
     long returned = System.nanoTime();

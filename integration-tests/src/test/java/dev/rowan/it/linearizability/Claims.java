@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * preceding state, and must have started before any client saw the revision.
  *
  * <p>Several writes may fit the same revision, such as two deletions of the same key. The class
- * therefore computes a maximum matching with augmenting paths, so that an unlucky guess never
- * causes a false finding.
+ * therefore computes a maximum matching with augmenting paths, so that an unlucky guess is never
+ * reported as a violation.
  */
 final class Claims {
   private final Log log;
@@ -86,7 +86,7 @@ final class Claims {
   }
 
   /**
-   * Matches writes with an unknown outcome to the remaining revisions. Adds a finding for each
+   * Matches writes with an unknown outcome to the remaining revisions. Reports a violation for each
    * revision that no write explains.
    */
   void assignUnknownWrites(RealTime time) {
@@ -118,8 +118,8 @@ final class Claims {
   }
 
   /**
-   * Returns whether the operation may have written keys. This is false for reads and lease grants.
-   * It is also false for a revocation if another revocation of the same lease was acknowledged.
+   * Returns whether the operation may have written keys. Reads and lease grants never do. A lease
+   * revocation is also ruled out if another revocation of the same lease was acknowledged.
    */
   private boolean canWrite(Operation operation) {
     return switch (operation.request()) {
@@ -142,8 +142,8 @@ final class Claims {
   }
 
   /**
-   * Assigns a writer to a revision. If that writer is already assigned to another revision, tries
-   * to find a different writer for the other revision.
+   * Matches a revision to one of its candidate writes. If that write is already matched to another
+   * revision, tries to find a different write for the other revision.
    */
   private boolean assign(
       long revision, Map<Long, List<Operation>> candidates, RealTime time, Set<Integer> tried) {

@@ -22,7 +22,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
     return new Fault(name, moment, () -> {});
   }
 
-  /** Creates a fault that chooses another fault to delegate to each time it is injected. */
+  /** Creates a fault that delegates to another fault. The delegate is chosen at each injection. */
   static Fault deferred(String name, Supplier<Fault> choice) {
     Chosen chosen = new Chosen(choice);
     return new Fault(
@@ -45,7 +45,7 @@ record Fault(String name, Runnable begin, Runnable end, Supplier<List<Instance>>
     }
   }
 
-  /** Returns a copy of this fault that requires the given instances to keep serving. */
+  /** Returns a copy of this fault, during which the given instances must keep serving. */
   Fault withUnaffected(List<Instance> others) {
     return new Fault(name, begin, end, () -> others);
   }

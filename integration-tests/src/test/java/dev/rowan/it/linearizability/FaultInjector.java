@@ -38,8 +38,8 @@ final class FaultInjector {
   private final CountDownLatch firstRoundDone = new CountDownLatch(1);
 
   /**
-   * The total time spent injecting and removing faults, excluding any such change that is still in
-   * progress.
+   * The total time spent injecting and removing faults, excluding an injection or removal that is
+   * still in progress.
    */
   private long transitionTotalNanos;
 
@@ -114,9 +114,9 @@ final class FaultInjector {
   }
 
   /**
-   * Returns the time on a clock that pauses while a fault is being injected or removed. The clock
-   * pauses because restarting all members twice can take minutes on a busy machine, and no requests
-   * are served in that time. May be called from any thread.
+   * Returns the elapsed time, excluding the time spent injecting and removing faults. Restarting
+   * all members twice can take minutes on a busy machine, and no requests are served in that time.
+   * May be called from any thread.
    */
   synchronized long nanoTime() {
     return transitionStartNanos.orElseGet(System::nanoTime) - transitionTotalNanos;

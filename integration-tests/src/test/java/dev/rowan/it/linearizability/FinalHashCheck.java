@@ -21,8 +21,8 @@ final class FinalHashCheck {
   private FinalHashCheck() {}
 
   /**
-   * Compares the hashes of all instances, and returns the findings. No client may write during the
-   * check.
+   * Compares the hashes of all instances, and returns any violations. No client may write during
+   * the check.
    *
    * @param revision a revision that all instances have reached
    */

@@ -22,7 +22,10 @@ final class FinalLeaseCheck {
 
   private FinalLeaseCheck() {}
 
-  /** Queries every instance, and returns the findings. No client may write during the check. */
+  /**
+   * Asks every instance for the keys of each lease, and returns any violations. No client may write
+   * during the check.
+   */
   static List<String> check(Subject subject, Leases leases) {
     List<String> findings = new ArrayList<>();
     List<Long> all = leases.all();

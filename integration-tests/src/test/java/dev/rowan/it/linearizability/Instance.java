@@ -57,8 +57,8 @@ final class Instance {
   }
 
   /**
-   * Counts a response as evidence that the store is working. Responses to serializable reads are
-   * not such evidence.
+   * Counts a response as evidence that the store is working. Don't call it for serializable reads,
+   * which prove nothing about the store's health.
    */
   void countResponse() {
     responses.incrementAndGet();

@@ -21,8 +21,9 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /**
- * A client that holds one lease after another, each with one key. It renews the lease on random
- * instances for a while and then lets it expire, polling the key throughout. Not thread-safe.
+ * A client that holds one lease at a time, with one key attached. It renews the lease on random
+ * instances for a while, lets it expire, and then acquires the next lease. It polls the key
+ * throughout. Not thread-safe.
  */
 final class LeaseHolder implements AutoCloseable {
   private static final Duration CALL_MAX = Duration.ofSeconds(2);
@@ -74,8 +75,8 @@ final class LeaseHolder implements AutoCloseable {
     }
 
     /**
-     * Returns the lease's earliest allowed expiry time, given a grant or renewal after {@code
-     * fromNanos}.
+     * Returns the earliest time at which the lease may expire, if it was granted or renewed after
+     * {@code fromNanos}.
      */
     long endNanos(long fromNanos) {
       return fromNanos + TimeUnit.SECONDS.toNanos(ttlSeconds);
@@ -102,7 +103,9 @@ final class LeaseHolder implements AutoCloseable {
     return granted;
   }
 
-  /** Returns the findings. Call only after {@link #run} has returned. */
+  /**
+   * Returns the violations that this client observed. Call only after {@link #run} has returned.
+   */
   List<String> findings() {
     return findings;
   }

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks lease operations against the order of the writes. Single use, not thread-safe.
  *
- * <p>Leases have no revisions. However, each id is granted only once, so a lease exists during a
- * single interval of that order. A key may be attached to the lease only inside that interval, and
- * "not found" may be returned only outside it.
+ * <p>Leases have no revisions. However, each id is granted only once, so a lease's lifetime is a
+ * single interval in the order of the writes. A key may be attached to the lease only inside that
+ * interval, and "not found" may be returned only outside it.
  */
 final class LeaseRules {
   private final List<String> findings;
@@ -70,7 +70,7 @@ final class LeaseRules {
     }
   }
 
-  /** Adds a finding for each key that was attached to a lease outside its lifetime. */
+  /** Reports a violation for each key that was attached to a lease outside the lease's lifetime. */
   void checkAttachments(Log log) {
     for (long revision = Log.FIRST_REVISION + 1; revision <= log.last(); revision++) {
       for (Event event : log.events(revision)) {
@@ -94,7 +94,10 @@ final class LeaseRules {
     }
   }
 
-  /** Adds a finding for each "not found" error about a lease that must have existed at the time. */
+  /**
+   * Reports a violation for each "not found" error about a lease that must have existed at the
+   * time.
+   */
   void checkRejections(List<Operation> operations) {
     for (Operation operation : operations) {
       if (operation.outcome() instanceof Rejected(Status.Code code, String ignored)
@@ -106,8 +109,9 @@ final class LeaseRules {
   }
 
   /**
-   * Returns the revocations that clients observed through "not found" errors. Such an error counts
-   * only if the lease had already been granted and has exactly one revoke request.
+   * Returns the lease revocations that clients observed indirectly, through "not found" errors. An
+   * error proves a revocation only if the lease had already been granted and exactly one request
+   * tried to revoke it.
    */
   List<Observation> observations(List<Operation> operations) {
     List<Observation> all = new ArrayList<>();

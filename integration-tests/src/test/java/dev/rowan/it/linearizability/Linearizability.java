@@ -69,7 +69,7 @@ final class Linearizability {
   }
 
   /**
-   * Returns the findings for a run. The list is empty if the run is linearizable.
+   * Checks a run and returns the violations. The list is empty if the run is linearizable.
    *
    * @param watched the revisions that watchers received, and when they received them
    * @param compacted the highest revision in any compaction request, or 0 if there was none

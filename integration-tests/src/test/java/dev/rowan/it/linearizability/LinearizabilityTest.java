@@ -53,7 +53,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void correctHistoryHasNoFindings() {
+  void correctHistoryHasNoViolations() {
     run.applyAndRecord(grant(7), 1, 3);
     run.applyAndRecord(put("a", "1").setLease(7).setPrevKv(true).build(), 2, 4);
     run.applyAndRecord(put("b", "2").build(), 5, 9);
@@ -109,7 +109,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void readOlderThanEarlierWatchEventIsDetected() {
+  void readThatMissesAlreadyDeliveredWatchEventIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 9);
     run.observations.add(Observation.of(5, 3, "a watcher"));
@@ -119,7 +119,7 @@ final class LinearizabilityTest {
   }
 
   @Test
-  void readOlderThanEarlierReadIsDetected() {
+  void readThatReturnsOlderDataThanPreviousReadIsDetected() {
     run.applyAndRecord(put("a", "1").build(), 1, 2);
     run.applyAndRecord(put("a", "2").build(), 3, 20);
     run.applyAndRecord(get("a").build(), 5, 6);

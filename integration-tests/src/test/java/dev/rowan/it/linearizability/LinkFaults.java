@@ -73,8 +73,8 @@ final class LinkFaults {
   }
 
   /**
-   * Creates a fault that blocks one or both directions between the leader and a follower. Both can
-   * still reach the third member.
+   * Creates a fault that blocks traffic between the leader and a follower, in one or both
+   * directions. Each of them can still reach the third member.
    */
   private Fault betweenPair(String name, boolean fromLeader, boolean toLeader) {
     return Fault.deferred(

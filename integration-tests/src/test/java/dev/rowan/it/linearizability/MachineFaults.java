@@ -22,8 +22,8 @@ final class MachineFaults {
   private static final Duration JUMP = Duration.ofDays(30);
 
   /**
-   * The tolerance when verifying a member's clock. It is much smaller than a jump, but larger than
-   * the response time.
+   * The tolerance when verifying a member's clock. It is much smaller than an injected clock jump,
+   * but larger than the member's response time.
    */
   private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(2);
 

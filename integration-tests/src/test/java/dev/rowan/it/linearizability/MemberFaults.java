@@ -38,7 +38,7 @@ final class MemberFaults {
   }
 
   /**
-   * Removes the member in a slot, and then adds a new member in the same slot. The quorum has two
+   * Removes a member, and then adds a new member with the same addresses. The quorum has only two
    * members in between.
    */
   static void replace(Quorum quorum, int slot) {

@@ -13,8 +13,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Runs the linearizability test with clients on a real etcd server and on two instances that mirror
- * it. One of the instances reaches etcd through a faulty network.
+ * Runs the linearizability test against a real etcd server and two Rowan instances that mirror it.
+ * Clients use all three. One of the instances reaches etcd through a faulty network.
  */
 @Suite.Follow
 final class MirrorLinearizabilityIT extends LinearizabilityContract {
@@ -31,7 +31,7 @@ final class MirrorLinearizabilityIT extends LinearizabilityContract {
     PostgresServer database = PostgresServer.start();
     String endpoint = database.newDatabase();
     List<Server> servers =
-        List.of(etcd, follower(endpoint, proxy.port()), follower(endpoint, etcd.port()));
+        List.of(etcd, mirror(endpoint, proxy.port()), mirror(endpoint, etcd.port()));
     List<Instance> instances =
         IntStream.range(0, servers.size()).mapToObj(i -> new Instance(i, servers.get(i))).toList();
     List<Fault> faults = new ArrayList<>(proxy.faults(route));
@@ -44,7 +44,7 @@ final class MirrorLinearizabilityIT extends LinearizabilityContract {
     return new Subject(instances, faults, () -> Instances.stop(servers, route, proxy, database));
   }
 
-  private static Server follower(String endpoint, int sourcePort) {
+  private static Server mirror(String endpoint, int sourcePort) {
     return Rowan.optimised(
         endpoint,
         Stream.concat(Stream.of(FLAGS), Stream.of("--follow=" + Members.url(sourcePort)))

@@ -6,9 +6,9 @@ package dev.rowan.it.linearizability;
  */
 record OrderedOperation(Operation operation, long revision, boolean wrote) {
   /**
-   * Returns the position as a number: {@code 2 * revision} for a write, and one more than that for
-   * any other operation. Operations between the same two writes share a position, because they
-   * change nothing.
+   * Returns the position in the total order: {@code 2 * revision} for a write, and {@code 2 *
+   * revision + 1} for any other operation. Operations between the same two writes share a position,
+   * because they change nothing.
    */
   long position() {
     return wrote ? at(revision) : after(revision);

@@ -80,7 +80,10 @@ final class Proxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** Returns the faults that act on the shared flows, plus a fault that cuts all connections. */
+  /**
+   * Returns the faults that disrupt traffic on the given route, plus a fault that cuts all
+   * connections.
+   */
   List<Fault> faults(Route route) {
     return List.of(
         cutFault(),
@@ -149,8 +152,8 @@ final class Proxy implements AutoCloseable {
   }
 
   /**
-   * Copies bytes in one direction. If the flow is holding bytes back, closing the connection is
-   * delayed too.
+   * Copies bytes in one direction. While a fault holds bytes back, it also delays closing the
+   * connection.
    */
   private void pump(Link link, Socket source, Socket sink, Flow flow) {
     byte[] buffer = new byte[BUFFER_BYTES];

@@ -27,7 +27,10 @@ import java.util.stream.Stream;
 final class Quorum implements AutoCloseable {
   private static final int MEMBERS = 3;
 
-  /** The number of the spare slot, which is initially empty. Clients never connect to it. */
+  /**
+   * The number of the slot that is reserved for a fourth member. The slot is initially empty, and
+   * clients never connect to it.
+   */
   static final int SPARE = 3;
 
   private static final Duration ELECTION_MAX = Duration.ofSeconds(60);

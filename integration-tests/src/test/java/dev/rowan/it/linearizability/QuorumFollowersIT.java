@@ -38,8 +38,8 @@ final class QuorumFollowersIT {
   };
 
   /**
-   * The number of missed writes. They must span several log files, because truncation only removes
-   * whole files of 8 MiB.
+   * The number of writes that the lagging member misses. They must span several log files, because
+   * truncation only removes whole files of 8 MiB.
    */
   private static final int MISSED = 500;
 

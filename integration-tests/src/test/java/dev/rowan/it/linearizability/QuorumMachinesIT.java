@@ -16,8 +16,8 @@ final class QuorumMachinesIT extends LinearizabilityContract {
   private static final Duration SLOW = Duration.ofSeconds(1);
 
   /**
-   * A delay long enough for the leader to resend an entry, which happens after two election
-   * timeouts.
+   * A disk delay that is long enough to make the leader resend an entry, which it does after two
+   * election timeouts.
    */
   private static final Duration VERY_SLOW = Duration.ofSeconds(4);
 

@@ -36,7 +36,7 @@ final class RandomRun {
   private static final int RESPONSES_MAX = 3000;
   private static final Duration RECOVERY_MAX = Duration.ofSeconds(60);
 
-  /** The maximum time by which a run is extended if it has too few responses. */
+  /** The maximum time by which a run is extended if the clients have received too few responses. */
   private static final Duration OVERTIME_MAX = Duration.ofMinutes(5);
 
   /**
@@ -63,7 +63,7 @@ final class RandomRun {
   private final List<Watch> watches = new ArrayList<>();
   private final List<Future<?>> watching = new ArrayList<>();
 
-  /** Findings about insufficient coverage: too few responses or too few faults. */
+  /** The failure messages about insufficient coverage: too few responses or too few faults. */
   private final List<String> coverageFindings = new ArrayList<>();
 
   /**
@@ -78,7 +78,7 @@ final class RandomRun {
   }
 
   /**
-   * Executes the run, and returns the findings.
+   * Runs the test, and returns any violations.
    *
    * @param time the minimum duration
    * @param eachFault whether each fault must occur at least once

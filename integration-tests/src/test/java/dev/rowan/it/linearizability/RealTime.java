@@ -38,8 +38,8 @@ final class RealTime {
   }
 
   /**
-   * Adds a finding for each operation that started after a client had already observed a later
-   * position in the order.
+   * Reports a violation for each operation that is ordered too early: before the operation started,
+   * a client had already observed a later position.
    */
   void check(List<OrderedOperation> operations, List<String> findings) {
     List<OrderedOperation> byStart =

@@ -20,7 +20,7 @@ final class RunCheck {
   private RunCheck() {}
 
   /**
-   * Runs both checks, and returns the findings.
+   * Checks the responses and the watch events of a run, and returns any violations.
    *
    * @param records one record per watcher. The first is from the watcher that read the final log.
    *     Together, the watchers on the whole keyspace must cover every revision.

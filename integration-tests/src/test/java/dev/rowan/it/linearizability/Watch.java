@@ -87,8 +87,8 @@ final class Watch implements Runnable {
   }
 
   /**
-   * Returns the findings that can't be derived from the records. Call only after {@link #run} has
-   * returned.
+   * Returns the violations that the watcher detected itself and that don't show in its recorded
+   * responses. Call only after {@link #run} has returned.
    */
   List<String> findings() {
     return findings;
@@ -174,7 +174,7 @@ final class Watch implements Runnable {
     }
   }
 
-  /** Adds a finding if the stream ended with a non-retryable status. */
+  /** Reports a violation if the stream ended with a non-retryable status. */
   private void checkEndStatus(Status status) {
     String text = String.valueOf(status.getDescription());
     boolean broken =

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * The request and all responses of one watcher, which has its own stream.
  *
- * @param name identifies the watcher in findings
+ * @param name identifies the watcher in failure messages
  */
 record WatchRecord(String name, WatchCreateRequest request, List<Arrival> arrivals) {
   /**

@@ -47,7 +47,8 @@ final class WatchRules {
   }
 
   /**
-   * Returns the findings for one watcher. The list is empty if the watcher's responses are correct.
+   * Checks one watcher's responses and returns the violations. The list is empty if the responses
+   * are correct.
    *
    * @param compacted the highest revision in any compaction request, or 0 if there was none
    */
@@ -166,8 +167,8 @@ final class WatchRules {
   }
 
   /**
-   * Describes a revision that arrived later than expected. Its events are either duplicates or the
-   * remainder of a torn transaction.
+   * Describes the violation when a watcher receives an old revision again. The events are either
+   * duplicates or the rest of a transaction that was split across responses.
    */
   private String describeOldRevision(long revision, List<Event> events) {
     if (revision < record.request().getStartRevision()) {

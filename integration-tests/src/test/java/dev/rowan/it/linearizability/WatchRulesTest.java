@@ -76,7 +76,7 @@ final class WatchRulesTest {
   }
 
   @Test
-  void correctResponsesHaveNoFindings() {
+  void correctResponsesHaveNoViolations() {
     receiveCreatedAt(1);
     receive(2);
     receive(3);

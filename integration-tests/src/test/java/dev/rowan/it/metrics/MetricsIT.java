@@ -70,7 +70,7 @@ class MetricsIT {
           "etcd_network_(active_peers|known_peers|peer_|snapshot_)|etcd_snap_|rowan_early_elections"
               + "|etcd_server_(slow_)?read_indexes");
 
-  /** A method that is missing from the health service of Rowan's gRPC library. */
+  /** The labels of a gRPC health method that Rowan's gRPC library doesn't implement. */
   private static final String HEALTH_LIST = "grpc_method=List, grpc_service=grpc.health.v1.Health";
 
   private final int metricsPort = Ports.free();
@@ -282,8 +282,8 @@ class MetricsIT {
   }
 
   /**
-   * The series that only quorum members export are excluded here; {@link QuorumMetricsIT} checks
-   * those.
+   * Series that only quorum members export are excluded, because {@link QuorumMetricsIT} checks
+   * them.
    */
   @Test
   void seriesUsedByRowanDashboardAndAlertsAreExported() throws IOException {
@@ -295,12 +295,12 @@ class MetricsIT {
   @Test
   void mirrorMetricsAreExportedInFollowMode() throws IOException {
     try (Server source = Embedded.overSqlite();
-        Server follower = Embedded.overSqlite("--follow=" + Members.url(source.port()))) {
-      Scrape scrape = Scrape.of(follower.port());
+        Server mirror = Embedded.overSqlite("--follow=" + Members.url(source.port()))) {
+      Scrape scrape = Scrape.of(mirror.port());
 
-      assertThat(Queries.missing(scrape)).noneMatch(Queries::isOfFollower);
+      assertThat(Queries.missing(scrape)).noneMatch(Queries::isMirrorMetric);
       assertThat(Queries.named())
-          .filteredOn(Queries::isOfFollower)
+          .filteredOn(Queries::isMirrorMetric)
           .isNotEmpty()
           .isSubsetOf(scrape.names());
       assertThat(scrape.value("rowan_follow_phase")).isOne();
@@ -309,7 +309,7 @@ class MetricsIT {
   }
 
   @Test
-  void perOwnerMetricsAreExportedWhenQuotaLimitIsReached() throws IOException {
+  void perPrefixMetricsAreExportedWhenPrefixQuotaIsReached() throws IOException {
     try (Server flooded = Embedded.overSqlite("--quota-policy=fair", "--quota-limits=/a/=100KiB");
         Client client = flooded.client()) {
       var put = Requests.put("/a/report", "x".repeat(60_000)).build();
@@ -326,7 +326,7 @@ class MetricsIT {
     }
   }
 
-  /** Returns the series that etcd's own dashboard and alert rules select. */
+  /** Returns the series selectors that etcd's own dashboard and alert rules use. */
   static Stream<String> selectors() {
     return Stream.of(
         "etcd_server_has_leader",
@@ -389,7 +389,10 @@ class MetricsIT {
         .collect(Collectors.toMap(label -> label.group(1), label -> label.group(2)));
   }
 
-  /** The service names in the metrics must be the ones used on the wire. */
+  /**
+   * The service labels in the metrics must contain the full gRPC service names, as sent on the
+   * wire.
+   */
   @Test
   void serviceLabelUsesFullGrpcServiceName() {
     assertThat(series(actual, name -> name.startsWith("grpc_server_started_total")))

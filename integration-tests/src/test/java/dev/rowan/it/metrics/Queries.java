@@ -88,8 +88,8 @@ final class Queries {
   }
 
   /**
-   * Finds series and labels that are queried but not exported. Returns each one with the expression
-   * that uses it.
+   * Finds the series and labels that the dashboard or alerts query but the server doesn't export.
+   * Returns each with the expression that uses it.
    */
   static Set<String> missing(Scrape scrape) throws IOException {
     Set<String> missing = new TreeSet<>();
@@ -100,13 +100,13 @@ final class Queries {
   }
 
   /** Returns whether the string starts with the name of a mirror-only metric (see --follow). */
-  static boolean isOfFollower(String text) {
+  static boolean isMirrorMetric(String text) {
     return text.startsWith("rowan_follow_");
   }
 
   /**
-   * Returns whether the string starts with the name of a per-owner quota metric. Such metrics exist
-   * only while an owner's usage is growing or has a limit.
+   * Returns whether the string starts with the name of a quota metric for a key owner, such as a
+   * prefix. These metrics exist only while the owner has a limit or its usage is growing.
    */
   static boolean isQuotaOwnerMetric(String text) {
     return text.matches("rowan_quota_(growth|seconds|refused|limit)_.*");
@@ -117,7 +117,7 @@ final class Queries {
    * such metrics on a separate server.
    */
   static boolean isConditional(String text) {
-    return isOfFollower(text) || isQuotaOwnerMetric(text);
+    return isMirrorMetric(text) || isQuotaOwnerMetric(text);
   }
 
   /**

@@ -169,7 +169,7 @@ final class QuorumMetricsIT {
 
   /**
    * A quorum member exports every metric that the dashboard, the alerts and the documentation refer
-   * to, except those specific to mirrors or quota owners.
+   * to, except the mirror metrics and the per-prefix quota metrics.
    */
   @Test
   void metricsUsedByDashboardAlertsAndDocsAreExported() throws IOException {
@@ -195,8 +195,8 @@ final class QuorumMetricsIT {
         assertThat(member.value("etcd_disk_backend_commit_duration_seconds_count")).isPositive();
       }
     }
-    // Each put was synced to two disks before the next put was sent. The third member may sync
-    // several puts at a time.
+    // Each put was synced on two members before the next put was sent. The third member may have
+    // synced several puts at a time.
     double syncs = 0;
     for (Scrape member : actual) {
       syncs += member.value("etcd_disk_wal_fsync_duration_seconds_count");

@@ -165,8 +165,8 @@ final class DistributionIT {
   }
 
   /**
-   * Runs Rowan on existing etcd data, using the systemd unit of Debian's etcd package with the
-   * changes from the manual.
+   * Runs Rowan on existing etcd data, using the systemd unit from Debian's etcd package, modified
+   * as the manual describes.
    */
   @Test
   void rowanReplacesEtcdInDebianSystemdUnit() throws Exception {

@@ -245,8 +245,8 @@ final class ImageIT {
   }
 
   /**
-   * Both executables store their data in the same volume as kine's image. /bin/rowan does so
-   * without any arguments.
+   * Both /bin/kine and /bin/rowan store their data in the same volume as kine's image does.
+   * /bin/rowan needs no arguments for that.
    */
   @Test
   void dataIsStoredInKinesDefaultVolume() throws IOException {
@@ -270,7 +270,7 @@ final class ImageIT {
   /** The two paths are the default data directories of etcd's image and of Bitnami's image. */
   @ParameterizedTest
   @ValueSource(strings = {"var/lib/etcd/default.etcd", "bitnami/etcd/data"})
-  void startupFailsIfEtcdDataFromAnotherImageExists(String name) throws IOException {
+  void startupFailsIfVolumeContainsEtcdData(String name) throws IOException {
     Path data = root.resolve(name);
     Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
 
@@ -295,7 +295,9 @@ final class ImageIT {
     }
   }
 
-  /** Starts the image as Kamaji does, except for the file names. */
+  /**
+   * Starts the image with the same arguments that Kamaji passes to kine, except for the file names.
+   */
   @ParameterizedTest
   @EnumSource
   void imageReplacesKineOnDatabaseWithTls(TlsDatabase.Product product) throws IOException {

@@ -56,8 +56,8 @@ final class Packages {
   }
 
   /**
-   * Deletes a directory tree, unless the path is relative. A test that found no package passes an
-   * empty path, which would otherwise delete the working directory.
+   * Deletes a directory tree. Relative paths are ignored, because a test that found no package
+   * passes an empty path, which means the working directory.
    */
   static void delete(Path directory) throws IOException {
     if (!directory.isAbsolute() || !Files.exists(directory)) {

@@ -90,7 +90,7 @@ final class EmbeddingPageIT {
   }
 
   @Test
-  void examplePassesWithoutChangingHostProjectsDependencies() throws Exception {
+  void embeddingExamplePassesWithoutAffectingOtherDependencies() throws Exception {
     Path project = project("plain", "", block("xml"));
     Files.writeString(project.resolve("src/test/java/HostTest.java"), hostTest(Ports.free()));
     String without = block("xml").replaceFirst("(?s)<dependency>.*?</dependency>", "");
@@ -103,7 +103,7 @@ final class EmbeddingPageIT {
   }
 
   @Test
-  void examplePassesUnderSpringBoot() throws Exception {
+  void embeddingExamplePassesUnderSpringBoot() throws Exception {
     String xml =
         block("xml")
             .replaceFirst("(junit-jupiter</artifactId>)\\s*<version>.*", "$1")

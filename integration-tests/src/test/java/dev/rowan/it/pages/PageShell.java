@@ -72,8 +72,8 @@ final class PageShell implements AutoCloseable {
         .hasParent(GoBinaries.path(GoProgram.ETCDCTL).getParent());
     Map<String, String> environment = Etcdctl.prepare(builder).environment();
     environment.put("ETCDCTL_ENDPOINTS", clients);
-    // These variables make ./rowan listen on the substituted client port when it is run without
-    // flags.
+    // When ./rowan is run without flags, these variables make it listen on the test's client port
+    // instead of the default one.
     environment.put("ETCD_LISTEN_CLIENT_URLS", "http://" + clients);
     environment.put("ETCD_ADVERTISE_CLIENT_URLS", "http://" + clients);
     shell = builder.start();

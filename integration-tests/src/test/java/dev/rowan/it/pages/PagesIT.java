@@ -78,7 +78,7 @@ class PagesIT {
   }
 
   @Test
-  void everyPageWithShellCommandsIsTested() throws IOException {
+  void everyDocumentationPageWithShellCommandsIsTested() throws IOException {
     Set<String> withCommands = new TreeSet<>();
     List<Path> pages = new ArrayList<>(List.of(ROOT.resolve("README.md")));
     try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
@@ -123,7 +123,7 @@ class PagesIT {
   }
 
   @Test
-  void historyPageCommandsSucceed() throws Exception {
+  void documentedHistoryCommandsSucceed() throws Exception {
     try (PageShell shell = new PageShell("history")) {
       String printed =
           shell.run(
@@ -142,7 +142,7 @@ class PagesIT {
   }
 
   @Test
-  void quorumPageCommandsSucceed() throws Exception {
+  void documentedQuorumCommandsSucceed() throws Exception {
     try (PageShell shell = new PageShell("quorum")) {
       String printed = shell.run(blocks("docs/quorum.md"));
 
@@ -151,7 +151,7 @@ class PagesIT {
   }
 
   @Test
-  void migrationPageCommandsSucceed() throws Exception {
+  void documentedMigrationCommandsSucceed() throws Exception {
     try (Server etcd = Etcd.start();
         PageShell shell = new PageShell("migrate", etcd)) {
       put(etcd, "/registry/a", "/registry/b");
@@ -163,7 +163,7 @@ class PagesIT {
   }
 
   @Test
-  void operationsPageCommandsSucceed() throws Exception {
+  void documentedOperationsCommandsSucceed() throws Exception {
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("operations", server)) {
       put(server, "a", "b");
@@ -202,7 +202,7 @@ class PagesIT {
   }
 
   @Test
-  void securityPageCommandsSucceed() throws Exception {
+  void documentedSecurityCommandsSucceed() throws Exception {
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("security", server)) {
       put(server, "/config/a");
@@ -225,8 +225,8 @@ class PagesIT {
       String commands = blocks("docs/systems/kamaji.md");
       String printed = shell.run(commands + TENANTS);
 
-      // The page must set these flags, because nothing else compacts the store and all tenants
-      // share the quota.
+      // The documented command must set these flags, because nothing else compacts the store and
+      // all tenants share the quota.
       assertThat(commands).contains("--auto-compaction-retention 5m", "--quota-backend-bytes");
       assertThat(printed)
           .contains("Authentication Enabled", "blue reads: hidden\n")
@@ -241,7 +241,7 @@ class PagesIT {
   }
 
   @Test
-  void troubleshootingPageCommandsSucceed() throws Exception {
+  void documentedTroubleshootingCommandsSucceed() throws Exception {
     try (Server server = Rowan.overSqlite();
         PageShell shell = new PageShell("troubleshooting", server)) {
       put(server, "a", "b");

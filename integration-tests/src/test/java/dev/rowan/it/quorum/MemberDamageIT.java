@@ -68,8 +68,8 @@ final class MemberDamageIT {
   }
 
   /**
-   * Restores the undamaged copy. This is safe because the member refused to start, and so has
-   * acknowledged nothing since the copy was taken.
+   * Restores the member's data from the undamaged copy. This is safe because the damaged member
+   * refused to start, and so has acknowledged nothing since the copy was taken.
    */
   @AfterEach
   void repair() throws IOException {
@@ -153,8 +153,8 @@ final class MemberDamageIT {
   }
 
   /**
-   * A power failure can't cause the loss of an applied entry, because entries are synced to disk
-   * before they are applied.
+   * A missing applied entry indicates damage rather than a power failure, because entries are
+   * synced to disk before they are applied.
    */
   @Test
   void startupFailsIfAppliedEntryIsLost() throws Exception {
@@ -195,7 +195,7 @@ final class MemberDamageIT {
     assertThat(startupError()).contains(database.toString(), REMEDY);
   }
 
-  /** The database can be rebuilt only as long as the Raft log still contains all of its entries. */
+  /** The database can be rebuilt only if the Raft log has never been truncated. */
   @Test
   void missingDatabaseIsRebuiltFromRaftLog() throws Exception {
     deleteDatabase();

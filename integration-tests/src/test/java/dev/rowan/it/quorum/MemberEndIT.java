@@ -93,11 +93,11 @@ final class MemberEndIT {
   }
 
   /**
-   * The test uses long election timeouts to allow for a busy machine, because a stopping leader
-   * waits only three of them for its successor.
+   * A leader that is shutting down waits only three election timeouts for a successor. The test
+   * uses a long election timeout, so that this is enough on a busy machine.
    */
   @Test
-  void stoppingLeaderTransfersLeadershipWithoutFailingWrites() throws Exception {
+  void leaderTransfersLeadershipOnShutdownWithoutFailedWrites() throws Exception {
     try (QuorumGroup group = QuorumGroup.started(3, SteadyLeader.flags());
         ExecutorService threads = Executors.newSingleThreadExecutor()) {
       int leader = group.leader();

@@ -285,7 +285,7 @@ public final class QuorumGroup implements AutoCloseable {
         .until(() -> running().stream().map(i -> hash(i, revision)).distinct().count() == 1);
   }
 
-  /** Returns a member's hash up to a revision, together with its compact revision. */
+  /** Returns a member's hash at the given revision, together with the member's compact revision. */
   private String hash(int i, long revision) {
     try (Client client = servers.get(i).client()) {
       HashKVResponse hash =

@@ -73,8 +73,8 @@ final class Operator {
     if (hosts.isEmpty()) {
       hosts = machines.subList(0, 1);
     }
-    // Run the steps before "Wait for" on all hosts first, because the condition can't be met until
-    // every host has run them.
+    // Run the steps that precede "Wait for" on all hosts first, because the awaited condition can't
+    // be met until every host has run them.
     String[] parts = row.run().split("(?=Wait for `)", 2);
     for (String part : parts) {
       for (Machine machine : hosts) {

@@ -117,7 +117,10 @@ final class RunbooksIT {
     assertQuorumHealthy();
   }
 
-  /** The backup was taken from the last surviving member, so it doesn't contain the last write. */
+  /**
+   * Simulates the loss of all members. The last write is expected to be lost too, because it isn't
+   * in the backup, which was taken from the last surviving member.
+   */
   private void allMembersAreLost() throws IOException {
     machines.forEach(machine -> machine.server().process().kill());
     written.removeLast();

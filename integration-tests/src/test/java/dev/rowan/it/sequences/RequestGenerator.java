@@ -124,8 +124,8 @@ final class RequestGenerator {
   }
 
   /**
-   * Returns a request for RangeStream. A sort target always comes with a sort order, because
-   * otherwise etcd's stream is neither ascending nor descending.
+   * Returns a request for RangeStream. If it has a sort target, it also has a sort order, because
+   * etcd would otherwise stream the keys in neither ascending nor descending order.
    */
   RangeRequest.Builder rangeForStream() {
     RangeRequest.Builder range = range();
@@ -133,9 +133,9 @@ final class RequestGenerator {
   }
 
   /**
-   * Returns a random transaction. It never combines a delete with a put that keeps the existing
-   * value or lease, because etcd 3.7.3 crashes if such a put keeps the value of a key deleted in
-   * the same transaction.
+   * Returns a random transaction. It never combines a delete with a put that sets {@code
+   * ignore_value} or {@code ignore_lease}. etcd 3.7.3 crashes if such a put keeps the value of a
+   * key that the same transaction has deleted.
    */
   TxnRequest.Builder txn() {
     withDeletes = choice.percent(60);
@@ -215,8 +215,8 @@ final class RequestGenerator {
   }
 
   /**
-   * Returns a range end with the given probability in percent, and an empty string otherwise. The
-   * range end may be open, or may sort before the key.
+   * Returns a random range end, or an empty string for a single key. {@code chance} is the
+   * probability of a range end, in percent. The range may be open-ended, or may end before the key.
    */
   private String rangeEnd(int chance) {
     if (!choice.percent(chance)) {

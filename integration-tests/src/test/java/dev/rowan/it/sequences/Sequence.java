@@ -24,8 +24,8 @@ final class Sequence implements AutoCloseable {
   private static final int WATCHERS_MAX = 8;
 
   /**
-   * The number of puts at the end of a sequence, which is enough to pass any future revision used
-   * in a request.
+   * The number of extra puts at the end of a sequence. They advance the store past every future
+   * revision that a request has used.
    */
   private static final int LAST_PUTS = 5;
 
@@ -39,7 +39,9 @@ final class Sequence implements AutoCloseable {
   private long compactRevision;
   private long ttlSeconds = TTL_SECONDS;
 
-  /** A watcher that is open on both servers. It stays in the list after it is closed. */
+  /**
+   * A watcher that was opened on both servers. It stays in the list of watchers after it is closed.
+   */
   private record Watcher(Watches etcd, Watches subject) {}
 
   Sequence(long seed, Pair pair) {

@@ -119,7 +119,7 @@ final class EtcdRestoreIT {
   }
 
   @Test
-  void directoryAlreadyUsedByEtcdIsNotImported() {
+  void restoredDirectoryIsRejectedIfEtcdHasAlreadyRunOnIt() {
     try (Server etcd = Tools.etcdOver(snapshot)) {
       Etcd.stop(etcd);
       assertThatThrownBy(() -> start(etcd.directory().resolve("data"), List.of()).close())
@@ -128,8 +128,8 @@ final class EtcdRestoreIT {
   }
 
   /**
-   * Installers restore into another directory, and then move its "member" subdirectory into the
-   * data directory.
+   * Some Kubernetes installers restore a snapshot into another directory, and then move its
+   * "member" subdirectory into the data directory.
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})

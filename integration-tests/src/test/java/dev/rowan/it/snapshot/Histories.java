@@ -26,9 +26,8 @@ final class Histories {
 
   /**
    * Writes more than 10,000 keys, including one for every byte value, and values of up to 1 MiB.
-   * Leases are kept, revoked and swapped, and keys are deleted and recreated. The store is then
-   * compacted at the revision of a deletion, and the same kinds of changes are repeated. The last
-   * change is a deletion.
+   * Also moves keys between leases, revokes a lease, and deletes and recreates keys. Midway, the
+   * store is compacted at the revision of a deletion. The last change is also a deletion.
    *
    * @return the compact revision
    */

@@ -49,8 +49,8 @@ final class PredecessorIT {
 
   private static String rejection(ServerProcess started) {
     try (ServerProcess process = started) {
-      // If the server starts despite the problem, the test fails here instead of waiting for an
-      // exit.
+      // Check that the server never becomes ready. If it started unexpectedly, waiting for it to
+      // exit would hang the test.
       assertThatThrownBy(process::awaitReady).isNotNull();
       assertThat(process.awaitExit()).as(process.log()).isEqualTo(1);
       return process.log();
@@ -175,7 +175,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void beginEmptyFlagStartsEmptyStoreDespiteEtcdData() throws Exception {
+  void existingEtcdDataIsIgnoredIfEmptyStoreIsRequested() throws Exception {
     Path data = Server.newDirectory("abandoned");
     Files.createFile(Files.createDirectories(data.resolve("member/snap")).resolve("db"));
     int port = Ports.free();
@@ -287,7 +287,7 @@ final class PredecessorIT {
   }
 
   @Test
-  void waitingForKineDoesNotHitIdleTransactionTimeout() throws Exception {
+  void kineImportSucceedsDespiteShortIdleTransactionTimeout() throws Exception {
     String database = newKine(Product.POSTGRES);
     execute(database.toLowerCase(Locale.ROOT), "UPDATE kine SET lease = 3600");
 
@@ -339,7 +339,10 @@ final class PredecessorIT {
     }
   }
 
-  /** kine doesn't notice Rowan's tables, so it serves an empty cluster from the same database. */
+  /**
+   * If kine is started on Rowan's database, it ignores Rowan's tables and serves an empty store
+   * from its own table.
+   */
   @ParameterizedTest
   @EnumSource
   void startupFailsIfKineTableAndStoreBothHaveData(Product product) throws Exception {
@@ -358,8 +361,8 @@ final class PredecessorIT {
         .contains("two locations could contain the store")
         .contains("(1 key at revision 2), and kine's table in ", "(1 key at revision 1)");
 
-    // The flag is needed only once. The operator's choice is remembered until a client writes to
-    // kine again.
+    // The override is needed only once, because Rowan remembers it until a client writes to kine
+    // again.
     serveAsKine(database, "ETCD_IGNORE_NEWER_SOURCE=true").close();
     serveAsKine(database).close();
     try (Connection connection = connect(database);
@@ -449,7 +452,7 @@ final class PredecessorIT {
 
   /** When kine is started without arguments, it stores its data in the working directory. */
   @Test
-  void emptyStoreIsNotCreatedIfKineDefaultFileExists() throws Exception {
+  void emptyStoreIsNotCreatedIfKineDatabaseIsInWorkingDirectory() throws Exception {
     Path directory = Server.newDirectory("kine");
     Path file = Files.createDirectory(directory.resolve("db")).resolve("state.db");
     createKineTable(

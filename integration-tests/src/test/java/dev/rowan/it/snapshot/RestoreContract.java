@@ -34,7 +34,8 @@ abstract class RestoreContract {
   private static final int VALUE_BYTES = 1 << 20;
 
   /**
-   * Once the target has grown by this many bytes, the restore is in progress but far from complete.
+   * The growth of the target database, in bytes, at which a restore is in progress but far from
+   * complete.
    */
   private static final long IN_PROGRESS_BYTES = 8L << 20;
 

@@ -6,7 +6,7 @@ import dev.rowan.it.Etcd;
 import dev.rowan.it.Server;
 import org.junit.jupiter.api.Test;
 
-/** Tests a takeover from a real etcd server. No other such test runs in CI. */
+/** Tests a takeover from a real etcd server. This is the only takeover test in the CI suite. */
 @Suite.Ci
 final class ShortTakeoverIT {
   @Test

@@ -131,8 +131,8 @@ abstract class SnapshotContract {
   }
 
   /**
-   * Asserts that the store continues with the next revision, and that the next compaction removes
-   * only obsolete rows.
+   * Asserts that a restored store assigns the next revision to a new write, and that the next
+   * compaction removes only obsolete rows.
    */
   private void assertWritableAfterRestore(Server server) {
     long newest = expected.history().keySet().stream().max(Long::compare).orElseThrow();
@@ -153,7 +153,10 @@ abstract class SnapshotContract {
     }
   }
 
-  /** T-4: the revision is preserved even though no readable row has that revision. */
+  /**
+   * T-4: a restored store keeps its revision even if all keys have been deleted, so that no
+   * readable row has that revision.
+   */
   @Test
   void storeWithoutLiveKeysKeepsItsRevision() {
     try (Server oracle = Etcd.start();

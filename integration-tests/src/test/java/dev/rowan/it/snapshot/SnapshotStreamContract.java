@@ -142,11 +142,12 @@ abstract class SnapshotStreamContract {
   }
 
   /**
-   * A client that stops reading occupies only a snapshot slot. When two such clients occupy both
-   * slots, a third is rejected instead of waiting.
+   * The server sends at most two snapshots at a time. A client that stops reading keeps its slot
+   * but blocks nothing else. When both slots are taken, a third client is rejected instead of
+   * waiting.
    */
   @Test
-  void snapshotSlotsAreLimitedAndReleasedOnCancel() throws Exception {
+  void excessConcurrentSnapshotIsRejectedUntilAnotherIsCancelled() throws Exception {
     String store = newStore();
     try (Server server = Rowan.over(store);
         Client client = server.client()) {
@@ -160,7 +161,8 @@ abstract class SnapshotStreamContract {
 
       assertThat(spooled(store)).isEmpty();
       stalled.forEach(call -> call.cancel("enough", null));
-      // The server may receive the next call before it has released a slot.
+      // Retry, because the next call may arrive before the server has released the cancelled
+      // snapshot's slot.
       await()
           .atMost(Duration.ofSeconds(20))
           .ignoreExceptionsMatching(e -> FULL.equals(e.getMessage()))

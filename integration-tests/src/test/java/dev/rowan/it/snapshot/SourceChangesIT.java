@@ -110,8 +110,8 @@ final class SourceChangesIT {
       long lease =
           client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
 
-      // Each renewal gets its own stream until Rowan has established that the member is not a
-      // proxy.
+      // Rowan forwards each renewal on a new stream until it has established that the source is an
+      // etcd member rather than a proxy.
       await()
           .until(() -> {
             double before = streams(etcd);
@@ -219,9 +219,12 @@ final class SourceChangesIT {
     return Scrape.of(etcd.port()).value("etcd_mvcc_range_total");
   }
 
-  /** Rowan's log has one entry for each batch, so it can have fewer entries than revisions. */
+  /**
+   * The source is a Rowan server, whose log has one entry per batch of writes. It can therefore
+   * have fewer log entries than revisions.
+   */
   @Test
-  void mirrorRecopiesCompactedRowanSourceThroughGrpcProxy() {
+  void mirrorBehindGrpcProxyResyncsAfterRowanSourceIsCompacted() {
     int proxyPort = Ports.free();
     String follow = "--follow=" + Members.url(proxyPort);
     String file = Rowan.newFile();

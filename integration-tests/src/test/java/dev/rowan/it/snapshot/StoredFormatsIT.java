@@ -104,8 +104,8 @@ final class StoredFormatsIT {
     try (Server server =
         Embedded.over(
             "sqlite://" + directory.resolve("rowan.db"), "--follow=" + Members.url(Ports.free()))) {
-      // The old file doesn't list the source's members. A refused connection to one URL therefore
-      // doesn't prove that the whole source is stopped.
+      // The old format doesn't record the source's members, so Rowan can't verify that all of them
+      // are stopped. A refused connection to one URL isn't enough.
       assertThat(Embedded.output("switch", "--force", "--assume-stopped", endpoints(server)))
           .contains("Rowan owns the store, since revision 3");
       assertThat(Tools.etcdctl(server, "get", "/registry/a")).isEqualTo("/registry/a\nfirst\n");
@@ -125,7 +125,7 @@ final class StoredFormatsIT {
     String[] keeping = Stream.concat(Stream.of(flags), Stream.of(RETENTION)).toArray(String[]::new);
     try (Server server = Embedded.over(endpoint, keeping)) {
       if (format == 1) {
-        // The upgrade has only just added the tables of format 2 to this store.
+        // Compaction must work with the format 2 tables that the upgrade has just added.
         assertThat(Tools.etcdctl(server, ROOT, "compact", "12", "--physical")).contains("12");
       } else {
         assertIntact(server, 12, SECOND_HASH, "fifth");

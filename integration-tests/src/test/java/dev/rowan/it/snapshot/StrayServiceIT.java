@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests how {@code rowan kine} finds its store. It searches two databases, each with and without
- * libpq's settings.
+ * Tests how {@code rowan kine} finds its store. The command searches two databases, each with and
+ * without libpq's connection settings, such as a service file.
  */
 @Suite.Backup
 final class StrayServiceIT {

@@ -46,8 +46,8 @@ final class TakeoverIT {
   }
 
   /**
-   * Sends puts through a mirror during a switch. Every put must succeed, and a single watch must
-   * see all of them.
+   * Sends puts through a mirror while it takes over from its source. Every put must succeed, and a
+   * single watch must see all of them.
    */
   static void assertTakesOver(Server source, Server written, Server switched) {
     try (Client client = written.client();
@@ -97,8 +97,8 @@ final class TakeoverIT {
   }
 
   /**
-   * One instance commits the large deletion and further writes, while the other is still verifying
-   * the deletion.
+   * Two instances mirror the same source. One commits a large deletion and later writes while the
+   * other is still verifying that deletion.
    */
   @Test
   void mirrorInstancesKeepServingAfterLargeDeleteUnderLoad() {
@@ -137,11 +137,11 @@ final class TakeoverIT {
   }
 
   /**
-   * Freezing turns the store back into a mirror, so an instance without --follow would serve stale
-   * reads.
+   * {@code rowan switch --freeze} turns the store back into a mirror, so an instance without
+   * --follow would serve stale reads.
    */
   @Test
-  void instanceWithoutFollowFlagExitsWhenStoreIsFrozen() {
+  void instanceWithoutSourceExitsWhenStoreBecomesMirrorAgain() {
     String database = PostgresServer.shared().newDatabase();
     try (Server etcd = Etcd.start();
         Server rowan = Embedded.over(database, follow(etcd))) {
@@ -187,7 +187,7 @@ final class TakeoverIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"sqlite", "postgres", "mariadb"})
-  void mirrorRecopiesSourceThatWasCompactedWhileMirrorWasDown(String kind) {
+  void mirrorResyncsIfSourceWasCompactedWhileMirrorWasDown(String kind) {
     String database =
         switch (kind) {
           case "postgres" -> PostgresServer.shared().newDatabase();
@@ -234,11 +234,11 @@ final class TakeoverIT {
   }
 
   /**
-   * The hashes can't be compared, because etcd's hash includes the keyless row that bumped the
-   * revision.
+   * The takeover can't verify the mirror by comparing hashes, because etcd's hash includes the
+   * keyless row that a revision bump writes.
    */
   @Test
-  void switchComparesKeysIfSourceRevisionWasBumped() {
+  void takeoverComparesKeysInsteadOfHashesIfSourceRevisionWasBumped() {
     Path snapshot;
     try (Server etcd = Etcd.start()) {
       Tools.etcdctl(etcd, "put", "a", "1");

@@ -188,7 +188,7 @@ final class CertificateDraft {
   }
 
   /**
-   * Issues the certificate, and attaches a chain that consists of the issuer and the issuer's
+   * Issues the certificate. Its chain is the issuer's certificate, followed by the issuer's own
    * chain.
    */
   IssuedCertificate chainedTo(IssuedCertificate issuer) {
@@ -205,7 +205,7 @@ final class CertificateDraft {
     try {
       var builder = new JcaContentSignerBuilder(signature == null ? usual : signature);
       if (signature != null && signature.endsWith("MGF1")) {
-        // The JDK uses a different name for RSA-PSS.
+        // Use Bouncy Castle for RSA-PSS, because the JDK knows that algorithm by a different name.
         builder.setProvider(new BouncyCastleProvider());
       }
       ContentSigner signer = builder.build(issuerKeys.getPrivate());

@@ -32,8 +32,8 @@ import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 
 /**
  * Test cases for certificates and certificate chains. All cases share one file of trusted
- * certificates. If an expected result has three words, they apply in order to a client connection,
- * an incoming peer connection, and an outgoing connection to a member or server.
+ * certificates. A case may list three expected results: for a client connection, an incoming peer
+ * connection, and an outgoing connection to a member or server.
  */
 final class Chains {
   private static final String ONLY_AS_CLIENT = "in in out";

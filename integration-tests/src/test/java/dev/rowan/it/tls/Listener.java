@@ -21,8 +21,8 @@ final class Listener implements AutoCloseable {
   /** The certificate to present to the next client, and whether that client accepted it. */
   record Offer(SSLContext context, CompletableFuture<String> verdict) {
     /**
-     * Waits for the verdict. The timeout starts with this call, because a server may be slow to
-     * start.
+     * Waits until the client has accepted or rejected the certificate. The timeout starts only with
+     * this call, because the connecting process may be slow to start.
      */
     String awaitVerdict() throws Exception {
       return verdict.get(CALL_SECONDS_MAX, TimeUnit.SECONDS);
@@ -42,7 +42,7 @@ final class Listener implements AutoCloseable {
   }
 
   /**
-   * Presents a certificate to the next client. The verdict is "in" (accepted) if the client
+   * Presents a certificate to the next client. The result is "in" (accepted) if the client
    * completes the handshake.
    */
   Offer offer(SSLContext context) {

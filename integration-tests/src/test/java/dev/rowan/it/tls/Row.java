@@ -1,10 +1,10 @@
 package dev.rowan.it.tls;
 
 /**
- * A test case in the TLS table.
+ * A TLS test case and its expected results.
  *
  * @param etcd the result expected from etcd: "in" (accepted), "out" (rejected), or a
- *     space-separated list with one result for each side
+ *     space-separated list with one result for each kind of connection
  * @param rowan the result expected from Rowan, which equals etcd's unless docs/compatibility.md
  *     lists the case
  */

@@ -38,21 +38,21 @@ abstract class TlsTableContract {
   private static final Chains CHAINS = new Chains();
   static final byte[] REQUEST = "GET /version HTTP/1.0\r\n\r\n".getBytes(US_ASCII);
 
-  /** The positions of the expected results within a row. */
+  /** The indexes into a test case's expected results, one for each kind of connection. */
   private static final int CLIENT = 0;
 
   private static final int CALLER = 1;
   private static final int DIALLED = 2;
 
   /**
-   * The number of rows from {@link Names#dialled} that are also run with the command-line client.
-   * Each needs its own process.
+   * The number of test cases from {@link Names#dialled} that are also run with the command-line
+   * client. Each needs its own process.
    */
   private static final int COMMANDS = 3;
 
   /**
-   * The command-line client is tested with only every n-th row, because it verifies chains in the
-   * same way as a member. A stride of 1 runs all rows.
+   * The command-line client runs only every n-th test case, because it verifies certificate chains
+   * in the same way as a member does. A stride of 1 runs all cases.
    */
   private static final int STRIDE = Integer.getInteger("rowan.tls.stride", 8);
 
@@ -173,8 +173,8 @@ abstract class TlsTableContract {
       listeners.add(listen());
       others.append(",c" + listeners.size() + "=" + listeners.getLast().url("127.0.0.1"));
     }
-    // The election timeout is long because a member that abandons a slow handshake would appear to
-    // have rejected the certificate.
+    // Use a long election timeout. Otherwise the member might abandon a slow handshake, which would
+    // look like a rejected certificate.
     ServerProcess server = start(others.toString(), "--election-timeout=10000");
     for (int i = 0; i < named.size(); i++) {
       recordResult("host", named.get(i), "member dials", DIALLED, offers.get(i).awaitVerdict());

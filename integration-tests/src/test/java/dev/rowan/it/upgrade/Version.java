@@ -9,8 +9,8 @@ import java.util.List;
 /** The version that a member runs. */
 enum Version {
   /**
-   * Commit 5028e516. To skip building it, set {@code -Drowan.released} to a checkout that is
-   * already built.
+   * The released version, built from commit 5028e516. To skip building it, set {@code
+   * -Drowan.released} to a checkout that is already built.
    */
   RELEASED,
   TODAY;

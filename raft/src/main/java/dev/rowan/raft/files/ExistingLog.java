@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
  * The state of a member's directory at startup.
  *
  * @param applied the state machine's position
- * @param members the configuration entry in effect at that position, or null if the log had none up
- *     to there
+ * @param members the configuration entry in effect at that position, or null if there is none
  * @param entryBytesMax the size of the largest entry in the log
  */
 public record ExistingLog(

@@ -64,8 +64,8 @@ public final class KnownFiles {
    * missing.
    */
   static void deleteSnapshots(Path directory) throws IOException {
-    // A symbolic link is not followed, because outside the member's directory a matching name
-    // doesn't prove that the file is ours.
+    // Don't follow a symbolic link. Its target may contain another program's files whose names look
+    // like snapshots.
     if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
       for (Path file : list(directory)) {
         if (SNAPSHOT.matcher(String.valueOf(file.getFileName())).matches()

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of the Ratis log. Ratis reads and writes them while it is running. This class checks
- * and repairs them beforehand, because on damaged files Ratis would hang, fail without naming the
- * file, or silently drop entries.
+ * The files of the Ratis log, which this class checks and repairs before Ratis starts. If a file
+ * were damaged, Ratis would hang, fail without naming the file, or silently drop entries. Once
+ * Ratis is running, it reads and writes the files itself.
  *
  * @param directory Ratis' {@code current} directory
  */
@@ -139,9 +139,9 @@ public record LogFiles(Path directory) {
   }
 
   /**
-   * Checks that the damage can be explained by a torn write. A sector lost to a disk fault looks
-   * the same as a sector left unwritten by a power failure. However, only the last write can be
-   * torn, and this member can't have applied any entry of that write.
+   * Checks that a file's damage is a torn write rather than a disk fault. The two look the same, so
+   * the location of the damage decides: only the last write can be torn, and none of that write's
+   * entries can have been applied.
    *
    * @return the number of torn entries
    */
@@ -165,9 +165,9 @@ public record LogFiles(Path directory) {
   }
 
   /**
-   * Deletes the files that a snapshot covers, because there may be a gap after them. If their last
-   * entry conflicts with the snapshot, also deletes all later files, because those build on the
-   * conflicting entry.
+   * Deletes the log files that a snapshot covers, because there may be a gap after them. If the
+   * last covered entry conflicts with the snapshot, the later files are invalid and are deleted
+   * too.
    */
   void deleteThrough(LogPosition position) throws IOException {
     List<SegmentFile> deleted = new ArrayList<>();
@@ -187,8 +187,8 @@ public record LogFiles(Path directory) {
   }
 
   /**
-   * Deletes the given files, newest first. The order matters after a crash, because a superseded
-   * file can be recognized only from the file before it.
+   * Deletes the given files, newest first. The order matters if the process crashes midway, because
+   * a superseded file is detected by reading its predecessor.
    */
   void delete(List<SegmentFile> files) throws IOException {
     for (SegmentFile file : files.reversed()) {
@@ -212,8 +212,8 @@ public record LogFiles(Path directory) {
   }
 
   /**
-   * Counts back from the newest file until the files total at least {@code bytes}. Returns the
-   * index of the last entry before those files, or -1 if there is none.
+   * Finds the newest files whose total size is at least {@code bytes}, and returns the index of the
+   * entry just before them. Returns -1 if there is no such entry.
    */
   public long beforeNewest(long bytes) throws IOException {
     long left = bytes;

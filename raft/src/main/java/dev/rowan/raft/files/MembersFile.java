@@ -9,8 +9,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferExce
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file in which Ratis stores the latest committed configuration, whose entry may already have
- * been deleted from the log.
+ * The file in which Ratis stores the latest committed configuration. The log may no longer contain
+ * that configuration's entry.
  */
 final class MembersFile {
   static final String NAME = "raft-meta.conf";

@@ -169,8 +169,8 @@ public final class RaftDirectory {
     if (received == null) {
       return applied;
     }
-    // If the snapshot isn't ahead of the state machine, the process exited after installing it. The
-    // log may still have a gap before the snapshot.
+    // If the snapshot isn't ahead of the state machine, it was installed before the process exited.
+    // Even then, the log may have a gap before the snapshot's position.
     if (received.position().index() > applied.index()) {
       try {
         machine.install(received.file(), received.position());
@@ -249,7 +249,7 @@ public final class RaftDirectory {
     if (last >= applied.index() && !isReplaced(segments, applied)) {
       return last;
     }
-    // The applied entries were committed by a majority that didn't include this member.
+    // The log is outdated, because a majority committed the applied entries without this member.
     files.delete(segments.stream().map(Segment::file).toList());
     return applied.index();
   }
@@ -257,12 +257,13 @@ public final class RaftDirectory {
   /**
    * Returns the log's membership entries that are still valid. Normally all of them are.
    *
-   * <p>If a snapshot has replaced the log, none are valid, because the snapshot's membership
-   * applies instead. That membership is newer than the log's first entry, because each leader
-   * starts its term with a membership entry.
+   * <p>If a snapshot has replaced the log, the snapshot's membership supersedes all of them. That
+   * membership is newer than the log's first entry, because each leader starts its term with a
+   * membership entry.
    *
-   * <p>The exception is a process that exited before saving the snapshot's membership. The entries
-   * before the state machine's position are then the latest known, so they are returned.
+   * <p>However, the process may have exited before saving the snapshot's membership. In that case,
+   * this method returns the latest known entries, which are those before the state machine's
+   * position.
    *
    * @param before the membership from before the log's first entry, or from the snapshot
    */

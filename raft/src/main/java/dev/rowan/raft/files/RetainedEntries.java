@@ -24,8 +24,8 @@ import java.util.function.LongSupplier;
  */
 final class RetainedEntries {
   /**
-   * How long to retain entries for a receiver that shows no progress. A receiver shows none while
-   * it installs a snapshot, for example.
+   * How long to retain log entries for a snapshot's receiver that reports no progress, as happens
+   * while it installs the snapshot.
    */
   static final Duration IDLE_MAX = Duration.ofMinutes(10);
 

@@ -229,7 +229,7 @@ record SegmentFile(Path path, long first, long last) {
     while (bytes.get(end - 1) == 0) {
       end--;
     }
-    // The last bytes of the checksum may be zeros.
+    // The entry may extend into the zero padding, because its checksum may end with zero bytes.
     int last = Math.min(bytes.limit(), end + Integer.BYTES - 1);
     return IntStream.rangeClosed(end, last).anyMatch(at -> endsAt(bytes, start, at));
   }
@@ -258,9 +258,8 @@ record SegmentFile(Path path, long first, long last) {
    * Returns whether an entry is broken because a crash interrupted its write. That is the case if a
    * whole sector of the entry was never written, or if the entry reaches the end of the file.
    *
-   * <p>Later corruption shows neither sign, but can imitate them by changing the entry's length
-   * field. The entry is therefore assumed to end where the next intact entry starts, if there is
-   * one:
+   * <p>A corrupted length field can make a fully written entry look torn. The entry is therefore
+   * assumed to end where the next intact entry starts, if there is one:
    *
    * <pre>
    * torn      | entry 7, sector without data, ... | entry 8 |   both were part of one write

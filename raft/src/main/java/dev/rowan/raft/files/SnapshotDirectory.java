@@ -16,16 +16,16 @@ import java.nio.file.Path;
  */
 public record SnapshotDirectory(long memberId, Path path, long logBytes) {
   /**
-   * The free space required to retain old entries, as a multiple of {@code logBytes}. The product
-   * is 1 GiB.
+   * Old log entries are retained only if the free space is at least this multiple of {@code
+   * logBytes}, which comes to 1 GiB.
    */
   private static final int RETENTION_SPACE_FACTOR = 16;
 
   /**
-   * Checks that there is enough space to write a snapshot. During the copy, the state machine can't
-   * truncate its own log, which therefore grows with each new write. The check reserves a quarter
-   * of the snapshot's size for this growth. That is enough if the copy is at least four times as
-   * fast as the incoming writes.
+   * Checks that there is enough space to write a snapshot, plus a margin of a quarter of its size.
+   * The margin is for the state machine's own log, which can't be truncated while the snapshot is
+   * being written. It suffices if the snapshot is written at least four times as fast as new data
+   * arrives.
    *
    * @param bytes the size of the snapshot
    */

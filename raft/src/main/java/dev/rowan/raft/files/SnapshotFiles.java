@@ -148,8 +148,8 @@ public final class SnapshotFiles implements AutoCloseable {
   public record Fetched(ReceivedSnapshot state, @Nullable LogEntryProto members) {}
 
   /**
-   * Writes a snapshot for a member. If the member repeats its request, for example after a restart,
-   * it receives the snapshot that is still being written for it. Called by the Raft thread.
+   * Writes a snapshot for a member. A repeated request, for example after that member restarts,
+   * reuses any snapshot that is still being written for it. Called by the Raft thread.
    */
   public CompletableFuture<Opened> open(long from) {
     CompletableFuture<Opened> opened = opening.get(from);

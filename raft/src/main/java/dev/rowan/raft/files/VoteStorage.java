@@ -51,7 +51,9 @@ public final class VoteStorage implements RaftStorage, RaftStorageMetadataFile {
           .replace(getStorageDir().getCurrentDir().toPath());
       stored = vote;
     } catch (ClosedByInterruptException e) {
-      throw e; // Ratis has abandoned an election, or is shutting down.
+      // The write may merely have been interrupted, because Ratis abandoned an election or is
+      // shutting down.
+      throw e;
     } catch (IOException e) {
       onFailure.accept(e);
       throw e;

@@ -95,7 +95,8 @@ final class EarlyElection {
       pollVoters(leader, leadership.term());
     }
     if (leader != 0) {
-      // Keep a connection to the leader open, so that its loss is detected.
+      // Keep a connection to the leader open, so that a broken connection reveals the leader's
+      // exit.
       var _ = links.link(leader);
     }
   }
@@ -108,8 +109,8 @@ final class EarlyElection {
    * Responds to another voter's poll. Returns the number of log entries if this voter has lost the
    * leader too, and {@link #HAS_LEADER} otherwise.
    *
-   * @param leader the leader that the other voter has lost, or 0 if it knows of none. If 0, the
-   *     term isn't compared, because terms can differ after startup
+   * @param leader the leader that the other voter has lost, or 0 if it knows of none. For 0, the
+   *     term is ignored, because members may start up with different terms
    */
   long withoutLeader(long leader, long term) {
     boolean agreed =

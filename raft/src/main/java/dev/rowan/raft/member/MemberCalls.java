@@ -68,8 +68,8 @@ final class MemberCalls implements AutoCloseable {
                 atMost,
                 MemberCalls::bytes)
             .whenComplete((body, thrown) -> {
-              // Release the capacity before the caller receives the reply, because its next call
-              // may need it.
+              // Release the request's share of the limit before delivering the reply, so that the
+              // caller's next call isn't rejected.
               release(request);
               if (thrown == null) {
                 reply.complete(body);

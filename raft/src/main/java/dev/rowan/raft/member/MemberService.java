@@ -78,7 +78,7 @@ final class MemberService implements PeerService {
       case Frame.READ_INDEX -> reads.indexAsLeader(reader(from, body)).thenApply(Payload::ofLongs);
       case Frame.CONFIRM -> completedWith(reads.confirm(body.readLong(), from));
       case Frame.PING -> CompletableFuture.completedFuture(Payload.EMPTY);
-      // Confirm leadership first, because a deposed leader may not know that the member was added.
+      // Confirm leadership first, because a deposed leader's member list may be outdated.
       case Frame.MEMBER ->
           reads
               .indexAsLeader(ReadRound.Reader.UNKNOWN)
@@ -111,8 +111,8 @@ final class MemberService implements PeerService {
   }
 
   /**
-   * Returns whether a member has been removed. This is true if the latest membership is committed
-   * and excludes the member, unless the member is currently being added.
+   * Returns whether a member has been removed, meaning that the latest membership is committed and
+   * excludes it. A member that is currently being added doesn't count as removed.
    */
   private boolean isRemoved(long peerId) {
     Members members = leadership.members();

@@ -76,8 +76,8 @@ public final class RaftMembers {
   }
 
   /**
-   * Returns the snapshot, if any, that was received from another member before the last shutdown.
-   * The state machine will install it when the member is opened.
+   * Returns the snapshot, if any, that was received but not yet installed before the last shutdown.
+   * The state machine will install it when this member is opened.
    */
   public static Optional<Path> pendingSnapshot(Path directory) throws RaftException {
     try {

@@ -45,8 +45,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running Raft member, which opens its components, runs their periodic tasks, and closes them.
- * Thread-safe.
+ * A running Raft member. This class opens the member's components, runs their periodic tasks, and
+ * closes them. Thread-safe.
  */
 final class RaftNode implements RaftMember, Ratis.Events {
   private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);

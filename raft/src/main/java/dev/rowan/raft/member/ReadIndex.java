@@ -116,8 +116,8 @@ final class ReadIndex implements AutoCloseable {
   }
 
   private CompletableFuture<Long> askLeader() {
-    // Sending the current term is enough to confirm the leader, because a member must advance its
-    // term before it can vote for a new one.
+    // This member's term proves that it hasn't voted for a new leader, because voting would have
+    // advanced the term.
     long term = leadership.term();
     long leader = leadership.leaderId();
     if (leader == 0) {
@@ -164,8 +164,8 @@ final class ReadIndex implements AutoCloseable {
   }
 
   /**
-   * Responds to a leader's request for confirmation. Returns the term if this member follows that
-   * leader in that term, and 0 otherwise.
+   * Confirms a leader's leadership for a linearizable read. Returns the given term if the caller is
+   * this member's leader in that term, and 0 otherwise.
    */
   long confirm(long term, long from) {
     return leadership.leaderId() == from && leadership.term() == term ? term : 0;

@@ -24,13 +24,16 @@ import java.util.function.LongFunction;
  */
 final class ReadRound {
   /**
-   * The member that requests the index.
+   * The member that requests the read index.
    *
-   * @param term the member's term as a follower of this leader, sampled after its reads started, or
-   *     0 if unknown
+   * @param term the term in which the member follows this leader, or 0 if unknown. It is sampled
+   *     after the member's reads have started
    */
   record Reader(long id, long term) {
-    /** A reader whose request doesn't serve as a confirmation. */
+    /**
+     * A requester whose term is unknown, so that its request doesn't count towards the majority
+     * that confirms the leader.
+     */
     static final Reader UNKNOWN = new Reader(0, 0);
   }
 

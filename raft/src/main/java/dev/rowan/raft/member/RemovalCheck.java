@@ -42,8 +42,8 @@ final class RemovalCheck {
   }
 
   /**
-   * Queries the other members once per election timeout, if no leader has sent a message for two
-   * timeouts.
+   * Asks the other members whether this member has been removed. It asks once per election timeout,
+   * but only after two timeouts without a message from a leader.
    *
    * @param leaderContactNanos the {@link System#nanoTime} at which the last message from a leader
    *     arrived
@@ -77,7 +77,8 @@ final class RemovalCheck {
   private boolean isCommittedMember() {
     LogEntryProto applied = ratis.membersAt(ratis.appliedIndex());
     if (applied == null) {
-      // This member may be one of the initial members of a new quorum.
+      // No membership has been applied yet, so only the initial members of a new quorum count as
+      // committed.
       return leadership.members().index() < 0 && leadership.member();
     }
     return Peers.ofOldAndNew(applied.getConfigurationEntry()).stream()

@@ -125,8 +125,8 @@ public final class AdminClient {
   }
 
   /**
-   * Starts an election immediately, by sending Ratis the same request that a leader sends for a
-   * transfer. Does nothing if this member has voted since its last entry.
+   * Starts an election immediately, by sending Ratis the request that a leader sends to transfer
+   * leadership. Does nothing if the last log entry isn't from the current term.
    *
    * @param leader the leader that was lost, or 0 if none is known
    * @return whether the election was started

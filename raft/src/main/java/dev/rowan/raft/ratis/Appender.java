@@ -50,8 +50,8 @@ final class Appender extends LogAppenderBase {
   private static final Logger WARNINGS = LoggerFactory.getLogger(Appender.class);
 
   /**
-   * The maximum lag, in entries, at which a member is still considered to be keeping up. Ratis has
-   * this many recent entries in memory.
+   * A member that lags by at most this many entries is considered to be keeping up. Ratis has these
+   * recent entries in memory.
    */
   private static final long LAG_ENTRIES_MAX = 64;
 
@@ -200,7 +200,8 @@ final class Appender extends LogAppenderBase {
   }
 
   /**
-   * Stops this member, because Ratis would otherwise start another appender that would fail too.
+   * Stops this member after a replication failure. Otherwise Ratis would start another appender,
+   * which would fail too.
    */
   private void failed(Throwable cause) {
     if (isRunning()) {
@@ -232,8 +233,9 @@ final class Appender extends LogAppenderBase {
     long bytesMax = rpc.appendBytesMax(peerId);
     List<LogEntryProto> entries = follows ? readEntries(getRaftLog(), first, bytesMax) : List.of();
     if (entries.isEmpty()) {
-      // The entry just before this log is known only if it is at the state machine's position. If
-      // it is unknown, a member whose log ends there can't be checked, and needs the snapshot too.
+      // An append must identify its previous entry. The entry before the start of the log is known
+      // only if it is at the state machine's position. Otherwise the first entry can't be appended,
+      // so the snapshot must cover it too.
       long start = getRaftLog().getStartIndex();
       offerSnapshot(getPrevious(start) == null ? start + 1 : start);
       return;
@@ -296,8 +298,9 @@ final class Appender extends LogAppenderBase {
       List<LogEntryProto> entries, @Nullable TermIndex previous, long through) {
     commitSent = Math.max(commitSent, Math.min(getRaftLog().getLastCommittedIndex(), through));
     AppendEntriesRequestProto request = request(entries, previous);
-    // Check after building the request. Ratis stops its appenders before another leader's entries
-    // can enter the log, so a running appender can't have read any.
+    // Check that this appender is still running only after the request has been built. Ratis stops
+    // its appenders before it accepts another leader's entries, so the request then can't contain
+    // any such entries.
     return isRunning() ? rpc.append(peerId, request) : new CompletableFuture<>();
   }
 
@@ -341,9 +344,9 @@ final class Appender extends LogAppenderBase {
   }
 
   /**
-   * Returns the other member's highest durable index according to a heartbeat response, capped at
-   * {@code index}. The member has the entry at {@code index}, but possibly only in memory. The
-   * member's commit index is always safe to use, and is the only index that version 0.1 sends.
+   * Returns the highest index that a heartbeat response shows to be on the other member's disk. The
+   * result is capped at {@code index}, which that member has at least in memory. Version 0.1
+   * reports only its commit index, which is a safe lower bound.
    */
   private static long durableIndex(long index, AppendEntriesReplyProto reply) {
     return Math.min(index, Math.max(reply.getMatchIndex(), reply.getFollowerCommit()));

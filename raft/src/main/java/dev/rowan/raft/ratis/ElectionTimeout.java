@@ -11,7 +11,8 @@ import java.util.function.Consumer;
  */
 final class ElectionTimeout {
   /**
-   * The candidate syncs its directory, and the voter syncs both its vote file and its directory.
+   * The number of fsyncs per vote: the candidate syncs its directory, and the voter syncs its vote
+   * file and its directory.
    */
   static final int FSYNCS_PER_VOTE = 3;
 

@@ -78,8 +78,8 @@ final class EntryApplier implements AutoCloseable {
   }
 
   /**
-   * Returns the position up to which the state is durable, and so doesn't need the log after a
-   * crash.
+   * Returns the position up to which the state is durable. Recovery from a crash doesn't need the
+   * log entries up to that position.
    */
   LogPosition persisted() {
     return persisted;
@@ -174,8 +174,8 @@ final class EntryApplier implements AutoCloseable {
    */
   void install(ReceivedSnapshot snapshot, LogEntryProto members) {
     run(() -> {
-      // Ratis may have applied another membership entry in the meantime, and overwritten the saved
-      // membership.
+      // Save the snapshot's membership, because Ratis may have overwritten the membership file by
+      // applying another entry in the meantime.
       files.saveMembers(members);
       machine.install(snapshot.file(), snapshot.position());
       applied = snapshot.position();

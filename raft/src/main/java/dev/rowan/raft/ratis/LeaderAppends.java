@@ -112,11 +112,11 @@ final class LeaderAppends {
   }
 
   /**
-   * Fills in the request's previous entry. A leader omits that entry if it has been acknowledged by
-   * this member and deleted from the leader's log.
+   * Fills in the request's previous entry. A leader omits that entry if this member has
+   * acknowledged it and the leader has deleted it.
    *
-   * <p>Ratis accepts a previous entry that is missing or represents a restored state only if this
-   * member's state ends at that index. Otherwise it throws.
+   * <p>Without this step, Ratis would throw if the previous entry is omitted or stands for a
+   * restored state, unless this member's state ends at exactly that index.
    */
   private AppendEntriesRequestProto withPrevious(AppendEntriesRequestProto request) {
     long previous = request.getEntries(0).getIndex() - 1;
@@ -138,8 +138,9 @@ final class LeaderAppends {
   }
 
   /**
-   * Detects a leader that belongs to a different store. A restored state is treated as the first
-   * entry, in term 0, whereas an empty store starts with an entry of a later term.
+   * Detects that this member was restored from a snapshot, whereas the leader started with an empty
+   * store. The term of the first entry distinguishes the two cases: it is 0 only for a restored
+   * state.
    */
   private void checkOrigin(AppendEntriesRequestProto request) throws IOException {
     TermIndexProto previous = request.getPreviousLog();

@@ -44,8 +44,8 @@ final class LeaderWatchdog {
   private volatile BooleanSupplier proposerStalls = () -> false;
 
   /**
-   * The last time at which the proposer wasn't stuck. It is stuck if it stalls although the other
-   * members keep up.
+   * The last time at which this member wasn't stuck. Being stuck means that it can't propose
+   * requests even though the other members are up to date.
    */
   private long proposingNanos = System.nanoTime();
 
@@ -114,9 +114,10 @@ final class LeaderWatchdog {
   }
 
   /**
-   * Returns whether the proposer has been stalled for longer than an election timeout. A stall
-   * counts only while the other members can elect a leader and aren't its cause. The delay gives a
-   * proposer time to notice a newly elected leader.
+   * Returns whether this member has been unable to propose requests for longer than an election
+   * timeout. That grace period gives the application time to notice a new leader. Time counts only
+   * while a majority of the other members is up to date, because they then aren't the cause and can
+   * elect a leader.
    */
   private boolean isProposerStuck(boolean stalls, Members members, Map<Long, Long> responsive) {
     long now = System.nanoTime();

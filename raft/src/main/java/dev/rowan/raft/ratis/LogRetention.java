@@ -11,8 +11,9 @@ import java.util.function.LongUnaryOperator;
  */
 final class LogRetention {
   /**
-   * The state is persisted after this many full log files. The same number of files is retained for
-   * lagging members. This limits the log to about 1 GiB, regardless of the size of its entries.
+   * The state is persisted each time this many log files have been filled. The same number of files
+   * is retained for lagging members. This limits the log to about 1 GiB, regardless of the size of
+   * its entries.
    */
   private static final long FILES_MAX = 128;
 

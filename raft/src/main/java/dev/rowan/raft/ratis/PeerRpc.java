@@ -58,14 +58,14 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   private final Consumer<Throwable> failed;
 
   /**
-   * The latest appender for each other member. An appender may be left over from an earlier term as
-   * leader.
+   * The latest appender for each other member. An appender may date from an earlier term in which
+   * this member was the leader.
    */
   private final Map<RaftPeerId, Appender> appenders = new ConcurrentHashMap<>();
 
   /**
-   * The membership whose addresses were last passed to the links, or null while Ratis is replaying
-   * old memberships.
+   * The membership whose addresses were last passed to {@link PeerLinks}, or null while Ratis is
+   * replaying its log at startup.
    */
   private @Nullable Members lastAddressedMembers;
 
@@ -125,8 +125,8 @@ final class PeerRpc implements RaftServerRpc, ServerFactory {
   }
 
   /**
-   * Passes the addresses of the latest membership to the links. This is also called periodically,
-   * because Ratis doesn't report every change.
+   * Passes the addresses of the latest membership to {@link PeerLinks}. This method is also called
+   * periodically, because Ratis doesn't report every change.
    */
   synchronized void updateAddresses() {
     if (lastAddressedMembers != null && !lastAddressedMembers.equals(leadership.members())) {

@@ -186,7 +186,8 @@ public final class Ratis implements AutoCloseable {
       internals.setStorage(member, new VoteStorage(member.getRaftStorage(), events::failed));
     }
     roles.start();
-    // Delete old entries now, because the log may have grown over several short runs.
+    // Delete old entries at startup, because a process that restarts often may never run long
+    // enough to delete them.
     retention.deleteThrough(applier.persisted().index());
   }
 
@@ -250,7 +251,8 @@ public final class Ratis implements AutoCloseable {
   }
 
   /**
-   * Handles a vote request, and then corrects the election timer, which Ratis starts on every vote.
+   * Handles a vote request. Ratis starts its election timer on every vote, so this method stops it
+   * again if this member isn't a voter.
    */
   private RequestVoteReplyProto vote(long candidate, RequestVoteRequestProto request)
       throws IOException {

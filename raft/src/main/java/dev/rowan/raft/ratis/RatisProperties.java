@@ -44,8 +44,8 @@ final class RatisProperties {
         properties, time(ElectionTimeout.usualMax(timing.election())));
     RaftServerConfigKeys.Rpc.setSleepTime(properties, time(timing.heartbeat()));
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
-    // With the default, a leader that lost its majority would not run for election again for 10 s.
-    // A leader also steps down if its process is paused for as long as this setting.
+    // This setting is how long a leader that lost its majority waits before it campaigns again (10
+    // s by default). Ratis also makes a leader step down after a process pause of this length.
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, election.multiply(2));
     // By default, Ratis shuts the member down if the process was suspended for 60 s.
     RaftServerConfigKeys.setCloseThreshold(
@@ -72,9 +72,9 @@ final class RatisProperties {
     // journal.
     RaftServerConfigKeys.Log.setPreallocatedSize(
         properties, SizeInBytes.valueOf(Math.min(PREALLOCATED_BYTES, limits.segmentBytes())));
-    // Older files stay cached while a member needs them. A few small files stay cached too, because
-    // each election closes a file and could otherwise trigger an eviction. Ratis hangs if it evicts
-    // a file while the log is being closed.
+    // Keep a few small files cached, in addition to those that a member still needs. Each election
+    // closes a file, which could otherwise trigger an eviction, and Ratis hangs if an eviction
+    // coincides with closing the log.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, SMALL_SEGMENTS_CACHED);
     RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
         properties, SizeInBytes.valueOf(limits.segmentBytes()));
@@ -107,8 +107,8 @@ final class RatisProperties {
   private static void disableUnusedFeatures(RaftProperties properties) {
     // Log metadata would add an entry and an fsync to each commit.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
-    // Composing is disabled because it costs two thread switches and only helps concurrent appends.
-    // The Appender sends one append at a time.
+    // Ratis' merging of appends is disabled, because it costs two thread switches and only helps
+    // concurrent appends. The Appender sends one append at a time.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
     // Requests are never submitted twice, so Ratis doesn't need to remember them.
     RaftServerConfigKeys.RetryCache.setExpiryTime(properties, TimeDuration.ONE_SECOND);

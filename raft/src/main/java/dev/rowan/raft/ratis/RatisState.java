@@ -30,8 +30,8 @@ public final class RatisState {
   }
 
   /**
-   * Sets the division. It can't be passed to the constructor, because Ratis is built from callbacks
-   * that already need this object.
+   * Sets the division, which is Ratis' object for this member. It can't be passed to the
+   * constructor, because Ratis is built from callbacks that already need this object.
    */
   void attach(RaftServer.Division made) {
     division = made;

@@ -42,8 +42,8 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Ratis.Events events;
 
   /**
-   * The membership entries by index. The first entry is the membership of the oldest possible
-   * snapshot.
+   * The membership entries by index, back to the one in effect at the oldest position that a
+   * snapshot can have.
    */
   private final NavigableMap<Long, LogEntryProto> members = new ConcurrentSkipListMap<>();
 
@@ -143,7 +143,7 @@ final class RatisStateMachine extends BaseStateMachine {
     events.failed(cause);
   }
 
-  /** Makes a call to Ratis, and allows Ratis to accept the snapshot during that call. */
+  /** Runs a call into Ratis. Ratis may accept the given snapshot only during that call. */
   <T> T offer(
       ReceivedSnapshot snapshot, LogEntryProto membership, CheckedSupplier<T, IOException> call)
       throws IOException {

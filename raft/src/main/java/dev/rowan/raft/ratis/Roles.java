@@ -39,15 +39,15 @@ final class Roles {
   }
 
   /**
-   * Called before each vote request. During a promotion, Ratis counts the promoted member both as a
-   * voter and as a learner. The duplicate would break a newly elected leader, which would keep its
-   * leadership but send nothing.
+   * Removes promoted members from Ratis' list of learners. Called before each vote request. During
+   * a promotion, Ratis lists the member as both a voter and a learner, and a newly elected leader
+   * would then never send anything.
    */
   void prepareToLead() {
     internals.forgetPromotedLearners(leadership.division().getRaftConf());
   }
 
-  /** Returns whether {@link #update} needs to start or stop the timer. */
+  /** Returns whether {@link #update} needs to start or stop the election timer. */
   boolean outdated() {
     RaftServer.Division member = leadership.division();
     return leadership.alive()

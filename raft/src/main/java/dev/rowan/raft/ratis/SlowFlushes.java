@@ -8,8 +8,8 @@ import java.time.Duration;
  */
 final class SlowFlushes {
   /**
-   * The number of consecutive slow flushes required, because a single one may have coincided with a
-   * checkpoint or a snapshot.
+   * The number of consecutive slow flushes after which the disk is considered slow. A single slow
+   * flush may have been caused by a checkpoint or a snapshot.
    */
   private static final int SLOW_MAX = 3;
 

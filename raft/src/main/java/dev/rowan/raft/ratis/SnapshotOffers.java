@@ -117,7 +117,7 @@ final class SnapshotOffers {
       return;
     }
     fetching = true;
-    // A joining member doesn't know the leader's address yet.
+    // Take the leader's address from the offer, because a joining member doesn't know it yet.
     Peers.ofOldAndNew(members.getConfigurationEntry()).stream()
         .filter(peer -> peer.id() == leader)
         .forEach(peer -> links.address(leader, peer.address()));
@@ -150,8 +150,9 @@ final class SnapshotOffers {
   }
 
   /**
-   * Deletes the fetched snapshot if the log has caught up with it in the meantime. The snapshot
-   * proves that the entries up to its position are committed.
+   * Deletes the fetched snapshot if the log has caught up with it in the meantime. If the log
+   * contains the snapshot's last entry, that entry is marked as committed, because snapshots
+   * contain only committed entries.
    */
   void discardIfObsolete() {
     SnapshotFiles.Fetched copy = fetched;
@@ -189,8 +190,8 @@ final class SnapshotOffers {
     InstallSnapshotReplyProto reply = machine.offer(copy.state(), members, () -> toRatis(offer));
     if (reply.getResult() == InstallSnapshotResult.SNAPSHOT_INSTALLED) {
       fetched = null;
-      // The membership is sent in a second offer, because Ratis rejects a membership that doesn't
-      // include the leader.
+      // Pass the membership to Ratis separately, after the snapshot, because Ratis rejects a
+      // membership that doesn't include the leader.
       InstallSnapshotRequestProto.Builder second = offer.toBuilder();
       second.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setIndex(index);
       var _ = toRatis(second.setLastRaftConfigurationLogEntryProto(members).build());

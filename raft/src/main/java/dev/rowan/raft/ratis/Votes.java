@@ -50,8 +50,8 @@ public final class Votes {
   private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * The placeholder that a member without data reports as its last entry. With Ratis' own value,
-   * the member would appear to have been restored from a snapshot.
+   * The placeholder that a member without data reports as its last entry. Ratis' own placeholder
+   * would make the member appear to have been restored from a snapshot.
    */
   private static final TermIndexProto NO_ENTRY = TermIndexProto.newBuilder().setIndex(-1).build();
 
@@ -129,7 +129,7 @@ public final class Votes {
     roles.prepareToLead();
     long voter = Peers.id(request.getServerRequest().getReplyId().asReadOnlyByteBuffer());
     if (diskLags.getAsBoolean()) {
-      // Don't send the request at all, because it would also postpone the voter's own election.
+      // Don't request the vote, because the request would postpone the voter's own election.
       throw new IOException("this member's disk is too slow");
     }
     long began = System.nanoTime();

@@ -35,8 +35,8 @@ public final class Frame {
   /** Asks whether the called member is still in the given term, with the caller as its leader. */
   public static final byte CONFIRM = 9;
 
-  // Kind 10 is reserved, because older versions use it to request a membership change. If such a
-  // request is refused, a leader running an older version retries it.
+  // Kind 10 is reserved, because older versions use it to request a membership change. They retry
+  // the request if it is refused.
   public static final byte PING = 11;
   public static final byte SNAPSHOT_OPEN = 12;
   public static final byte SNAPSHOT_READ = 13;
@@ -54,8 +54,9 @@ public final class Frame {
   public static final byte LEADERLESS = 17;
 
   /**
-   * Reverses the connection: the called member will make its calls over it, starting with HELLO.
-   * Sent instead of HELLO, with a lane appended to the body, and only in response to UNREACHED.
+   * Opens a reverse connection, over which the accepting member makes its calls, starting with
+   * HELLO. This frame is sent only in response to UNREACHED. Its body is that of HELLO, followed by
+   * the lane (small or large messages).
    */
   static final byte CALL_BACK = 19;
 
@@ -77,8 +78,9 @@ public final class Frame {
   static final byte PART = 23;
 
   /**
-   * Tells the caller that it can't be dialled and must call back. A one-way frame whose body is a
-   * lane. Older versions ignore it, because no call has the number 0.
+   * Asks the caller to open a reverse connection, because it can't be dialled. A one-way frame
+   * whose body is the lane (small or large messages). Older versions ignore it, because no call has
+   * the number 0.
    */
   static final byte UNREACHED = 24;
 

@@ -64,7 +64,9 @@ final class IncomingCalls extends SimpleChannelInboundHandler<ByteBuf> {
     this.expected = expected;
   }
 
-  /** Sends a call-back request if the caller is {@code peerId}. */
+  /**
+   * Asks the caller to open a reverse connection. Does nothing unless the caller is {@code peerId}.
+   */
   void askToCallBack(ChannelHandlerContext context, long peerId, Lane lane) {
     if (from == peerId && expected == 0) {
       send(context, Frame.UNREACHED, 0, Payload.ofLongs(Frame.number(lane)));

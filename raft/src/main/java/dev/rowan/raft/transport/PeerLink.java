@@ -61,7 +61,10 @@ public final class PeerLink implements AutoCloseable {
   private final Consumer<PeerRoute.Lane> callBack;
   private final Runnable removed;
 
-  /** Whether the connection belongs to a route, in which case only the route may close it. */
+  /**
+   * Whether the connection belongs to a {@link PeerRoute}, in which case only the route may close
+   * it.
+   */
   private volatile boolean shared;
 
   /**
@@ -148,7 +151,9 @@ public final class PeerLink implements AutoCloseable {
     return address == null && !PeerHandshakes.isSecure(channel);
   }
 
-  /** Marks the connection as belonging to a route, so that {@link #close} has no effect. */
+  /**
+   * Marks the connection as belonging to a {@link PeerRoute}, so that {@link #close} has no effect.
+   */
   PeerLink shared() {
     shared = true;
     return this;

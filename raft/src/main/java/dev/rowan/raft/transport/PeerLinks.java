@@ -125,7 +125,7 @@ public final class PeerLinks implements AutoCloseable {
     return route != null && route.nobodyListens();
   }
 
-  /** Returns a connection for a transfer. The caller must close it. */
+  /** Returns a connection for a snapshot transfer. The caller must close it. */
   public PeerLink transferLink(long peerId, String address) {
     return transferLink(peerId, address, config.timing().election());
   }
@@ -240,8 +240,8 @@ public final class PeerLinks implements AutoCloseable {
    * Raft thread.
    *
    * @param frames the connection's current handler, which is replaced
-   * @return false if the connection isn't needed, or if it authenticates the member less strongly
-   *     than a dialled connection would
+   * @return false if the connection isn't needed, or if its authentication is weaker than that of
+   *     an outgoing connection
    */
   boolean adoptCallBack(long peerId, Lane lane, Channel channel, ChannelHandler frames) {
     PeerRoute route = routes.get(peerId);

@@ -41,8 +41,8 @@ final class PeerRoute {
     volatile @Nullable PeerLink link;
 
     /**
-     * The member's addresses at the time of the last attempt. Empty if the next attempt needs no
-     * backoff.
+     * The member's addresses at the time of the last connection attempt. An empty list makes the
+     * next attempt skip the backoff.
      */
     List<PeerAddress> dialled = List.of();
 
@@ -61,7 +61,7 @@ final class PeerRoute {
   private final Slot small = new Slot();
   private final Slot large = new Slot();
 
-  /** The addresses at which the last attempt found no listener. */
+  /** The addresses at which no process was listening on the last connection attempt. */
   private final Set<PeerAddress> refused = new HashSet<>();
 
   private volatile String raftAddress;
@@ -201,8 +201,8 @@ final class PeerRoute {
   }
 
   /**
-   * Returns a connection for a transfer, which the caller must close. If the member can't be
-   * dialled at its addresses, returns the shared connection for large messages instead.
+   * Returns a connection for a snapshot transfer, which the caller must close. If the member can't
+   * be dialled, returns the shared connection for large messages instead.
    */
   synchronized PeerLink transferLink(Duration greetingMax) {
     PeerLink shared = large.link;

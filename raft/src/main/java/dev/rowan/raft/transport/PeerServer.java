@@ -121,8 +121,8 @@ public final class PeerServer implements AutoCloseable {
   }
 
   /**
-   * Asks a member to call back. The request is sent over all of the member's connections, because
-   * some of them may be dead.
+   * Asks a member to open a reverse connection. The request is sent over all connections from that
+   * member, because some of them may be dead.
    */
   void askToCallBack(long peerId, Lane lane) {
     for (Channel channel : open) {

@@ -75,8 +75,8 @@ final class PeerSockets {
   }
 
   /**
-   * Configures the connection to close after two election timeouts without a TCP acknowledgement,
-   * because a new connection may take a different network path.
+   * Makes the connection close after two election timeouts without a TCP acknowledgement.
+   * Reconnecting may help, because the new connection may take a different network path.
    */
   static void setTcpUserTimeout(Channel channel, Duration election) {
     if (channel instanceof EpollSocketChannel) {

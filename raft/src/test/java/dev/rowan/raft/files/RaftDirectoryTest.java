@@ -276,7 +276,7 @@ class RaftDirectoryTest {
   }
 
   @Test
-  void electionSyncsDirectoriesOfVoteFiles() throws Exception {
+  void voteFileDirectoriesAreSyncedDuringElection() throws Exception {
     // The sync recorder is slow to start, and no other member may start an election in the
     // meantime.
     try (Cluster cluster = new Cluster(directory).longElections().begin(3)) {
@@ -403,7 +403,10 @@ class RaftDirectoryTest {
     }
   }
 
-  /** Ratis deletes the later files, truncates the remaining one, and only then renames it. */
+  /**
+   * Ratis truncates a log file before renaming it, so a crash in between leaves a file with fewer
+   * entries than its name indicates.
+   */
   @Test
   void logFileTruncatedButNotRenamedIsAccepted() throws Exception {
     Cluster cluster = restarted();

@@ -30,7 +30,7 @@ class ReplacedLogTest {
    * membership.
    */
   @Test
-  void membershipFromLogIsUsedWhenSnapshotReplacesLog() throws Exception {
+  void membershipFallsBackToLogIfSnapshotMembershipWasNotSaved() throws Exception {
     Cluster cluster = Cluster.of(1, directory);
     for (int i = 0; i < 10; i++) {
       cluster.write("entry" + i);

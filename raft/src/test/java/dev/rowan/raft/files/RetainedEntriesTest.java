@@ -33,7 +33,7 @@ class RetainedEntriesTest {
   }
 
   @Test
-  void entriesAreDeletedOnceTheReceiverMakesNoProgress() {
+  void retainedEntriesAreDeletedIfSnapshotReceiverStalls() {
     kept.writing(MEMBER);
     nanos += 2 * RetainedEntries.IDLE_MAX.toNanos();
     assertThat(kept.deletable(900, has(-1))).as("the copy is being written").isEqualTo(-1);

@@ -41,7 +41,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void leaderAndReaderAloneFormMajorityOfThreeVoters() {
+  void leaderAndRequestingFollowerFormMajorityOfThreeVoters() {
     var index = index(stable(voters(1, 2, 3)), new ReadRound.Reader(2, TERM));
 
     assertThat(index).isCompletedWithValue(COMMITTED);
@@ -50,7 +50,7 @@ class ReadRoundTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, TERM - 1, TERM + 1})
-  void readerInAnotherTermDoesNotCountTowardsMajority(long term) {
+  void requesterInAnotherTermDoesNotCountTowardsMajority(long term) {
     var index = index(stable(voters(1, 2, 3)), new ReadRound.Reader(2, term));
 
     question(2).complete(0L);
@@ -68,7 +68,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void readerIsCountedOnlyOnceWithFiveVoters() {
+  void requestingFollowerCountsOnlyOnceTowardsMajority() {
     var index = index(stable(voters(1, 2, 3, 4, 5)), new ReadRound.Reader(2, TERM));
 
     question(2).complete(TERM);
@@ -79,7 +79,7 @@ class ReadRoundTest {
   }
 
   @Test
-  void membershipChangeAlsoRequiresMajorityOfOldVoters() {
+  void readDuringMembershipChangeAlsoNeedsMajorityOfOldVoters() {
     var changing = new Members(30, voters(1, 2, 4), voters(1, 2, 3), 0);
 
     var index = index(changing, new ReadRound.Reader(4, TERM));

@@ -27,7 +27,10 @@ final class RolesTest {
 
   @TempDir Path directory;
 
-  /** An empty role means that the member is absent from that configuration. */
+  /**
+   * The parameters are the member's roles before and after the change. An empty role means that it
+   * isn't in that configuration.
+   */
   @ParameterizedTest
   @CsvSource({"LEARNER, LEARNER", "LEARNER, VOTER", "VOTER,", ", LEARNER"})
   void memberRestartedDuringMembershipChangeStillVotes(
@@ -75,7 +78,7 @@ final class RolesTest {
     }
   }
 
-  /** Returns the first of the two entries that change the role of member 1. */
+  /** Returns the joint-consensus entry that starts changing the role of member 1. */
   private static LogEntryProto changing(
       Cluster cluster, Peer.@Nullable Role before, Peer.@Nullable Role after) {
     RaftConfigurationProto old = entry(cluster, before).getConfigurationEntry();

@@ -117,7 +117,7 @@ class VotesTest {
   }
 
   @Test
-  void emptyMembersWaitForRestoredMemberUntilItsDataIsDeleted() throws Exception {
+  void membersWithoutDataWaitUntilRestoredMemberIsWiped() throws Exception {
     try (Cluster cluster = firstRestored()) {
       cluster.open(1, RaftConfig.Start.NEW);
       RaftMember asked = cluster.open(2, RaftConfig.Start.NEW);

@@ -44,8 +44,8 @@ public final class AuthInterceptor {
   private static final String BEARER = "Bearer ";
 
   /**
-   * The header that marks calls from a gateway, whose certificate doesn't identify its clients
-   * (A-12).
+   * The header that marks calls from a gateway. The gateway's certificate must not be used as the
+   * identity of its clients (A-12).
    */
   private static final Metadata.Key<String> GATEWAY =
       Metadata.Key.of("grpcgateway-accept", Metadata.ASCII_STRING_MARSHALLER);
@@ -135,8 +135,8 @@ public final class AuthInterceptor {
         store.whenCurrent(read);
         return;
       }
-      // Calls other than Snapshot use a shorter wait, because etcdctl times them out after 5 s.
-      // They also aren't guaranteed to reflect acknowledged writes.
+      // Calls other than Snapshot wait only briefly for a leader, because etcdctl times them out
+      // after 5 s. Unlike a snapshot, they need not reflect every acknowledged write.
       boolean snapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
       survivor.whenCaughtUpOrLeaderless(snapshot ? LeaderlessGate.SNAPSHOT_ELECTIONS : 1, read);
     }

@@ -13,7 +13,10 @@ enum CallRule {
   CHECKED_LATER,
   /** Requires an authenticated user. */
   USER,
-  /** Requires the root role. The service either repeats the check or performs no action. */
+  /**
+   * Requires the root role. A check against stale auth state is harmless, because the service
+   * either repeats the check or does nothing.
+   */
   ROOT,
   /**
    * Requires the root role, and no later step repeats the check. The method is served even if the
@@ -71,7 +74,8 @@ enum CallRule {
         CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
     register(USER, "rowanpb.History/", List.of("Activity"));
     register(ROOT_CHECKED_ONCE, "rowanpb.Takeover/", List.of("Switch"));
-    // These services call KV, Lease and Watch with their caller's credentials.
+    // The Lock and Election services are checked later, when they call KV, Lease and Watch with
+    // their caller's credentials.
     register(CHECKED_LATER, "v3lockpb.Lock/", List.of("Lock", "Unlock"));
     register(
         CHECKED_LATER,

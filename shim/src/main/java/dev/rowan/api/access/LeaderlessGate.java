@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gate for calls that operate on a member's local copy of the store, such as Snapshot. A call
- * waits like a linearizable read, so it sees every acknowledged write as long as there is a
- * majority. If the member has been without a leader for longer than an election takes, the call
- * runs on the local copy, even if that is stale. Thread-safe.
+ * Delays calls that use a member's local copy of the store, such as Snapshot, until that copy is up
+ * to date. While there is a majority, a call therefore sees every acknowledged write, like a
+ * linearizable read. If the member has been without a leader for longer than an election takes, the
+ * call runs even though the copy may be stale. Thread-safe.
  *
  * @param leaderless how long this member has been without a leader; zero while it has one
  * @param election the election timeout

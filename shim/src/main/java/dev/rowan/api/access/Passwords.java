@@ -37,8 +37,8 @@ public final class Passwords {
       BCrypt.verifyer(GO, LongPasswordStrategies.strict(GO));
 
   /**
-   * The cost used for warm-up. It gives the JVM enough rounds to compile bcrypt, but takes only a
-   * fraction of the time of a login.
+   * The bcrypt cost used for JIT warm-up. It runs enough rounds for the JVM to compile bcrypt, but
+   * takes only a fraction of the time of a login.
    */
   private static final int WARM_UP_COST = 8;
 

@@ -97,7 +97,7 @@ public final class Console {
   }
 
   /**
-   * One content encoding of a file.
+   * A console file in one content encoding, such as gzip.
    *
    * @param tag the ETag of this encoding
    * @param known the response for a client that has already cached the file

@@ -31,8 +31,8 @@ public final class Gateway {
           new BufferedResponse.Header("Grpc-Metadata-Content-Type", "application/grpc"));
 
   /**
-   * The ratio of the maximum body size to the maximum gRPC message size. Base64 adds a third to the
-   * size, and small fields add even more in JSON.
+   * The ratio of the maximum body size to the maximum gRPC message size. JSON is larger than
+   * protobuf: base64 adds a third, and small fields have even more overhead.
    */
   private static final int JSON_FACTOR = 4;
 

@@ -123,7 +123,7 @@ abstract sealed class GatewayExchange implements Exchange permits MessageExchang
 
   abstract void send(Message message);
 
-  /** Called when the service is ready to accept another message. */
+  /** Called when the gRPC service is ready to accept another message. */
   abstract void ready();
 
   /** Called when the response is complete. Discards any remaining part of the request body. */

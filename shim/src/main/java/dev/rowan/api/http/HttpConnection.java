@@ -29,19 +29,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An HTTP/1.1 connection, which serves its requests sequentially. While responding to one request,
- * it already reads the head of the next, because a disconnect is only detected by reading. Runs on
+ * it already reads the next request's headers, because only a read can detect a disconnect. Runs on
  * the connection's event loop.
  */
 final class HttpConnection extends ExchangeConnection {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
 
-  /** The time limit for receiving the head of the first request. */
+  /** The time limit for receiving the headers of the first request. */
   static final Duration HEAD_TIMEOUT = Duration.ofSeconds(30);
 
-  /**
-   * The maximum idle time between a response and the head of the next request. etcd uses the same
-   * value.
-   */
+  /** The maximum idle time between a response and the next request. etcd uses the same value. */
   static final Duration IDLE_MAX = Duration.ofMinutes(5);
 
   /** The time limit for receiving a request body. It doesn't apply to streams. */
@@ -191,7 +188,7 @@ final class HttpConnection extends ExchangeConnection {
 
   private void bodyEnd(Exchange current) {
     if (state == State.LINGERING) {
-      // The last chunk of the body caused the rejection, so there is nothing left to read.
+      // The request was rejected on the last chunk of its body, so there is nothing left to read.
       close();
       return;
     }

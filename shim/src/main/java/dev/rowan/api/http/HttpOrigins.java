@@ -68,9 +68,9 @@ public record HttpOrigins(
   }
 
   /**
-   * Returns whether the request's origin is allowed. Browsers send no preflight request for a plain
-   * POST or a WebSocket, so response headers cannot block either. Clients other than browsers send
-   * no Origin header.
+   * Returns whether the request's origin is allowed. CORS response headers alone can't block a
+   * plain POST or a WebSocket, because browsers send no preflight request for them. Clients other
+   * than browsers send no Origin header.
    */
   private boolean allowsOrigin(HttpHeaders headers, boolean tls) {
     String given = headers.get(HttpHeaderNames.ORIGIN);

@@ -140,8 +140,8 @@ final class HttpStream implements Responder {
 
   @Override
   public void requestNextChunk() {
-    // This runs as a separate task to avoid recursion, because an exchange may ask for more while
-    // it handles each chunk.
+    // Deliver the chunk in a separate task to avoid recursion, because an exchange may request the
+    // next chunk while it handles this one.
     loop()
         .execute(() -> {
           wanted = true;

@@ -144,7 +144,8 @@ final class HttpStreams extends Http2FrameListenerDecorator {
   @Override
   public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long error)
       throws Http2Exception {
-    // gRPC must see every reset, because it closes a connection that sends too many.
+    // Forward every stream reset to gRPC, which counts them and closes a connection that sends too
+    // many.
     super.onRstStreamRead(ctx, streamId, error);
   }
 }

@@ -96,7 +96,8 @@ final class Json {
           }
         }
         case STRING -> {
-          // The reader rejects an unpaired surrogate only in a string that it decodes.
+          // Decode strings that may contain escapes, because the reader doesn't detect unpaired
+          // surrogates in strings that it skips.
           if (escaped) {
             String _ = reader.nextString();
           } else {

@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class JsonResponse {
   /**
-   * The number of copies of the JSON text in memory: one is built in chunks during printing, and
-   * the other is sent.
+   * The number of copies of the JSON text in memory: the chunks produced by the printer, and the
+   * buffer that is sent.
    */
   private static final int TEXT_COPIES = 2;
 

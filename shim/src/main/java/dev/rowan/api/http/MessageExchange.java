@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A call with a single request message, which is the first JSON object in the body. The call starts
- * once the whole body has arrived. A rejection is also delayed until then, so that the client can
- * reuse the connection.
+ * once the whole body has arrived. Even an invalid request is read completely before it is
+ * rejected, so that the client can reuse the connection.
  */
 final class MessageExchange extends GatewayExchange {
   private @Nullable Status rejection;

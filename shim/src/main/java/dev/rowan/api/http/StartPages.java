@@ -63,7 +63,9 @@ public final class StartPages {
     return pages;
   }
 
-  /** Responds to a request for any other path with a retryable error. */
+  /**
+   * Responds with a retryable error. Used for all paths other than the health checks and metrics.
+   */
   void unavailable(Map<String, List<String>> query, Consumer<BufferedResponse> reply) {
     reply.accept(Gateway.error(Status.UNAVAILABLE.withDescription(stage.text)));
   }
@@ -85,9 +87,9 @@ public final class StartPages {
   }
 
   /**
-   * Reports all checks as failed, even those that the request excludes. The checks aren't run, so
-   * the failures aren't recorded in the metrics, where they would suggest a CORRUPT alarm that was
-   * never raised.
+   * Reports all readiness checks as failed, even those that the request excludes. The failures
+   * aren't recorded in the metrics, because a failed corruption check would falsely suggest a
+   * CORRUPT alarm.
    */
   private void notReady(List<String> checks, Consumer<BufferedResponse> reply) {
     String reason = stage.text;

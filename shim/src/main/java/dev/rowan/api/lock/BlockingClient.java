@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * caller's credentials. Each call runs on its own virtual thread, and the methods of this class
  * block that thread.
  *
- * <p>When the caller cancels the call, the call's watches fail with an error. Other requests run to
- * completion, because a change can only be undone if its outcome is known.
+ * <p>If the caller cancels, any open watches fail with an error. Other requests run to completion,
+ * because a change can only be undone if its outcome is known.
  */
 final class BlockingClient {
   private static final Logger log = LoggerFactory.getLogger(BlockingClient.class);

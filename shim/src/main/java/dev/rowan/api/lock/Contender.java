@@ -53,8 +53,8 @@ final class Contender implements AutoCloseable {
   }
 
   /**
-   * Creates this contender's key. If a key for this lease already exists, the contender reuses it,
-   * and the first response of the transaction contains that key.
+   * Creates this contender's key, or reuses the existing key for the same lease. In the latter
+   * case, the transaction's first response contains that key.
    *
    * @param more additional reads to run in the same transaction
    */

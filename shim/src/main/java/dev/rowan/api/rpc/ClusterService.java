@@ -38,8 +38,8 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /**
    * Creates the service.
    *
-   * @param peerUrls the peer URLs to list if this server doesn't share its database, so that
-   *     clients see the same member list as with etcd
+   * @param peerUrls the peer URLs to report, so that the member list looks like etcd's. Used only
+   *     if this server doesn't share its database
    */
   public ClusterService(
       Store store, InstanceCluster instances, Readers readers, List<String> peerUrls) {

@@ -178,8 +178,8 @@ public final class HistoryService extends HistoryGrpc.HistoryImplBase {
         permit ->
             readers.run(
                 timed -> {
-                  // Cancelled calls are skipped, because a read may take a second and would delay
-                  // the other reads.
+                  // Skip the read if the call has been cancelled, because it may take a second and
+                  // would delay other reads.
                   if (call.isCancelled()) {
                     throw Status.CANCELLED.asRuntimeException();
                   }

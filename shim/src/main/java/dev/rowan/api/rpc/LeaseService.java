@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   /**
-   * The maximum number of in-flight renewals per stream. With a 40 ms round trip to the store's
-   * owner or database, this allows 6,400 renewals per second.
+   * The maximum number of in-flight renewals per stream. If each renewal takes a 40 ms round trip,
+   * this allows 6,400 renewals per second.
    */
   private static final int RENEWALS_MAX = 256;
 
@@ -63,8 +63,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> call;
 
     /**
-     * Identifies this stream to a mirror. A mirror uses separate upstream streams to relay the
-     * renewals of each client stream.
+     * A mirror relays each client stream's renewals to its source over separate streams. This
+     * context identifies the client stream.
      */
     private final Context.CancellableContext session = Context.current().withCancellation();
 

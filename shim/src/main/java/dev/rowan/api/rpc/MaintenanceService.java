@@ -49,10 +49,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     Replies.respond(reply, store.status());
   }
 
-  /**
-   * Lists or changes alarms (M-2). An unknown action is rejected; in etcd, it terminates the
-   * process.
-   */
+  /** Lists or changes alarms (M-2). An unknown action is rejected, whereas it crashes etcd. */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> reply) {
     if (request.getAction() == AlarmAction.UNRECOGNIZED) {

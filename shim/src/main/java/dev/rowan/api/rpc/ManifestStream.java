@@ -11,8 +11,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Manifests call. It collects the objects, and then sends their documents as fast as the client
- * can receive them.
+ * One call of the Manifests RPC. It gathers the requested Kubernetes objects, and then sends their
+ * manifests as fast as the client can receive them.
  *
  * <p>The work runs on a reader thread in small steps, such as reading one page of objects, so that
  * other reads can run between the steps of a long call. Any thread may call {@link #resume} and
@@ -24,7 +24,7 @@ final class ManifestStream {
 
   private @Nullable ReadPermit permit;
 
-  /** The collected objects, whose memory stays reserved until the call finishes. */
+  /** The Kubernetes objects to send. Their memory stays reserved until the call finishes. */
   private @Nullable HistoryManifests objects;
 
   private @Nullable ManifestFile documents;

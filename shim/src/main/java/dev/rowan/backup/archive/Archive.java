@@ -69,7 +69,7 @@ public final class Archive implements AutoCloseable {
     return keys;
   }
 
-  /** Returns the numbers of all claims, in ascending order. */
+  /** Returns the generation numbers that writers have claimed, in ascending order. */
   public List<Long> claims() throws BucketException {
     return bucket.list(CLAIMS).stream()
         .filter(entry -> entry.name().matches("[0-9]{6,18}"))
@@ -78,7 +78,10 @@ public final class Archive implements AutoCloseable {
         .toList();
   }
 
-  /** Reads a claim. Returns null if it is missing or damaged. */
+  /**
+   * Reads the object that records which writer claimed a generation number. Returns null if it is
+   * missing or damaged.
+   */
   public @Nullable Claim claim(long number) throws BucketException {
     Claim.Builder claim = Claim.newBuilder();
     boolean whole =
@@ -133,7 +136,7 @@ public final class Archive implements AutoCloseable {
     try {
       return isStored(name, content);
     } catch (IOException e) {
-      return false; // The upload's own error is more informative.
+      return false; // Ignore this failure, because the upload's own error is more informative.
     }
   }
 
@@ -144,7 +147,10 @@ public final class Archive implements AutoCloseable {
     }
   }
 
-  /** Records that the store's only changes up to the point's revision were lease expirations. */
+  /**
+   * Records that the store's only changes up to the restore point's revision were lease
+   * expirations.
+   */
   public void markExpiredOnly(RestorePoint point) throws IOException {
     put(point.generation().name() + "/" + EXPIRED + point.revision(), ByteSource.empty());
   }
@@ -196,8 +202,8 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Stores a heartbeat under a new name. The last two heartbeats are retained, so that a reader can
-   * still fetch the one that it has just listed.
+   * Stores a heartbeat under a new name. The previous heartbeat is retained too, because another
+   * process may have just listed it and be about to fetch it.
    */
   public void putNumbered(Pulse heartbeat, long claim) throws IOException {
     bucket.put(NumberedHeartbeats.name(claim, heartbeat.getBeat()), json(heartbeat));
@@ -257,8 +263,8 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Returns the points of a generation in order, even if there are gaps between them. The list is
-   * empty if the writer stopped before finishing the snapshot.
+   * Returns a generation's restore points in order, even if there are gaps between them. The list
+   * is empty if the writer stopped before finishing the snapshot.
    */
   public List<RestorePoint> points(Generation generation) throws BucketException {
     List<RestorePoint> points = new ArrayList<>();
@@ -282,7 +288,8 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Finds the latest point, which may be damaged. Returns null if no snapshot was ever finished.
+   * Finds the latest restore point, which may be damaged. Returns null if no snapshot was ever
+   * finished.
    *
    * @param generations the result of {@link #generations}
    */
@@ -303,8 +310,9 @@ public final class Archive implements AutoCloseable {
   }
 
   /**
-   * Returns a warning if a newer generation is unfinished or the last archived object is missing.
-   * Otherwise returns an empty string.
+   * Returns a warning if data may be missing from the archive, and otherwise an empty string. Data
+   * may be missing if a newer generation is unfinished, or if the last archived object doesn't
+   * exist.
    */
   public String missingDataWarning() throws BucketException {
     List<Long> claims = claims();
@@ -316,8 +324,8 @@ public final class Archive implements AutoCloseable {
           + last
           + " was started later but contains no backup: it is unfinished or was deleted\n";
     }
-    // Read the heartbeat before listing the bucket, so that the listing can't predate the object
-    // named in the heartbeat.
+    // Read the heartbeat first. It names the last archived object, which a later listing of the
+    // bucket must then include.
     Pulse heartbeat = heartbeatIfReadable();
     String archived = heartbeat == null ? "" : heartbeat.getNewest();
     int slash = archived.indexOf('/') + 1;
@@ -419,7 +427,10 @@ public final class Archive implements AutoCloseable {
     return new Archive(bucket, keys.reload(), url);
   }
 
-  /** Returns whether the key file contains the key for a generation, which must be ready. */
+  /**
+   * Returns whether the key file contains a generation's encryption key. The generation's snapshot
+   * must be complete.
+   */
   public boolean hasKey(Generation generation) {
     return keys.has(keyOf(generation));
   }

@@ -41,9 +41,9 @@ import org.jspecify.annotations.Nullable;
  * The archived state of a store at one point in time. It is downloaded into temporary files and
  * fully verified before anything is restored. Not thread-safe.
  *
- * <p>A segment only contains the final state of its meta rows. If the revision falls in the middle
- * of a segment, the image therefore uses the users and leases from before that segment. It also
- * includes the leases that the segment's new keys need.
+ * <p>A segment contains only the final state of meta rows such as users and leases. An image that
+ * ends in the middle of a segment therefore uses the meta rows from before that segment, plus the
+ * leases that the segment's new keys need.
  */
 public final class ArchiveImage implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
@@ -73,7 +73,7 @@ public final class ArchiveImage implements AutoCloseable {
   }
 
   /**
-   * Downloads a chain.
+   * Downloads a snapshot and the segments that follow it.
    *
    * @throws ArchiveException if an object is missing or damaged. The message names the last
    *     restorable point before that object

@@ -16,10 +16,10 @@ import java.util.Objects;
  * The information that a store records about its archive. It is kept in meta rows that are excluded
  * from snapshots.
  *
- * @param restoredPoint the name of the archive's latest point at the time this store was restored
- *     from it; empty if the store wasn't restored
- * @param staleFor the URL of an archive that an older version of Rowan found to be ahead of this
- *     store
+ * @param restoredPoint the name of the archive's latest restore point when this store was restored;
+ *     empty if the store wasn't restored
+ * @param staleFor the URL of an archive that is ahead of this store, as recorded by an older
+ *     version of Rowan
  */
 public record ArchiveNotes(ArchiveNote note, String restoredPoint, String staleFor) {
 

@@ -47,8 +47,8 @@ public final class ArchiveRestore {
    *
    * @param bump computes the revision bump, as in {@link RestoreSource}
    * @param unattended whether the store must be able to serve without operator intervention
-   * @param inactiveWriterMarker the last activity marker of the archive's writer, if the caller has
-   *     waited long enough to consider that writer inactive
+   * @param inactiveWriterMarker identifies the last observed activity of the archive's writer, if
+   *     the caller has found that writer to be inactive
    */
   public record Plan(
       ToLongFunction<RestoreChain> bump, boolean unattended, String inactiveWriterMarker) {}
@@ -92,8 +92,8 @@ public final class ArchiveRestore {
     } else {
       RestoreTarget.checkNew(member);
     }
-    // Read the end of the archive before the chain. If the archive grows between the two reads, the
-    // restored store is then barred from writing to the archive.
+    // Read the end of the archive before choosing what to restore. If the archive grows in between,
+    // the restored store will see the new writes as missing, and won't append to the archive.
     ArchiveTail end = ArchiveTail.read(archive);
     RestoreChain chain = RestoreChain.find(archive, at);
     if (chain == null) {

@@ -8,16 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest state of an archive. A store must contain this state in order to continue writing to
- * the archive.
+ * The latest state of an archive. A store may append to the archive only if it contains this state.
  *
- * @param claimed the number of the latest claim, or 0 if there is none
+ * @param claimed the latest generation number that a writer has claimed, or 0 if there is none
  * @param generations all generations, oldest first
  * @param last the latest generation whose snapshot was completed, or null if there is none
  * @param newest the result of {@link Archive#newest}
- * @param lastWrite the last archived write, or null if nothing remains of a backup. A lease
- *     expiring in a restored store isn't considered a write, because that store may be a spare that
- *     no client uses
+ * @param lastWrite the last archived write, or null if the archive contains no backup. Lease
+ *     expirations in a restored store don't count as writes, because that store may be an unused
+ *     spare
  */
 public record ArchiveTail(
     long claimed,
@@ -72,8 +71,8 @@ public record ArchiveTail(
   }
 
   /**
-   * Returns whether a generation's store was restored from another store's backup, with no client
-   * writes between the restore and the start of the generation.
+   * Returns whether a generation starts from the restored backup of another store, with no client
+   * writes since the restore.
    */
   public static boolean inheritsFromAnotherStore(Ready ready) {
     return ready.getInheritedRevision() != 0

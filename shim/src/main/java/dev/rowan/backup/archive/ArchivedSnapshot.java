@@ -35,10 +35,11 @@ public final class ArchivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Takes a snapshot of a running store. Its head and timestamp come from the same scan that reads
-   * the rows.
+   * Takes a snapshot of a running store. The snapshot's head, timestamp and rows all come from the
+   * same scan.
    *
-   * @param known the fields of the ready object that don't depend on the snapshot
+   * @param known the fields of the generation's {@code ready} object that don't depend on the
+   *     snapshot
    * @param directory a directory with enough space for both the store and its compressed copy
    */
   public static ArchivedSnapshot take(

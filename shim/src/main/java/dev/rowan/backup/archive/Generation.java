@@ -48,8 +48,8 @@ public record Generation(
   }
 
   /**
-   * Returns whether this generation is left over from an incomplete deletion, which removes the
-   * claim and {@code ready} first.
+   * Returns whether this generation was only partly deleted. Deletion starts with the generation's
+   * claim and its {@code ready} object.
    */
   public boolean isLeftOver(List<Long> claims, List<Generation> all) {
     return !complete
@@ -79,7 +79,10 @@ public record Generation(
     return ready == null ? 0 : ready.getHead().getClusterId();
   }
 
-  /** Returns the timestamp of the snapshot. The generation must be ready. */
+  /**
+   * Returns the timestamp of the snapshot. The generation's {@code ready} object must have been
+   * read successfully.
+   */
   public Instant snapshotTime() {
     return Instant.ofEpochMilli(Objects.requireNonNull(ready).getTimeMs());
   }

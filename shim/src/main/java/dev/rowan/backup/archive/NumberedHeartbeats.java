@@ -7,9 +7,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Heartbeats that are stored under unique names, for buckets that don't allow {@code alive} to be
- * overwritten. A locked bucket retains all of them, so they are grouped into directories, and two
- * short listings are enough to find the latest. All methods block.
+ * Heartbeats that are stored under unique names, for buckets that don't allow the {@code alive}
+ * object to be overwritten. With Object Lock they accumulate, so they are grouped into directories.
+ * Finding the latest one then takes only two short listings. All methods block.
  */
 record NumberedHeartbeats(Bucket bucket) {
   private static final String DIRECTORY = "pulses/";
@@ -27,7 +27,10 @@ record NumberedHeartbeats(Bucket bucket) {
     return !bucket.list(DIRECTORY).isEmpty();
   }
 
-  /** Returns the name of a claim's latest heartbeat, or null if it has none. */
+  /**
+   * Returns the name of the latest heartbeat from the writer of the given generation number, or
+   * null if there is none.
+   */
   @Nullable String newest(long claim) throws BucketException {
     for (String group : namesIn(directory(claim), "[0-9]{9}/").reversed()) {
       List<String> heartbeats = namesIn(group, "[0-9]{12}");

@@ -33,7 +33,7 @@ public record RestoreChain(List<RestorePoint> points, long revision) {
   }
 
   /**
-   * Returns the chain to an already archived point, based on the current contents of the bucket.
+   * Lists the bucket to find the chain that ends at a previously archived restore point.
    *
    * @throws ArchiveException if that point is missing
    */
@@ -112,9 +112,9 @@ public record RestoreChain(List<RestorePoint> points, long revision) {
   }
 
   /**
-   * Returns {@code newest}, unless the writer's previous generation ends at the same revision with
-   * more recent changes to leases or users. In that case, returns the last point of the previous
-   * generation.
+   * Returns {@code newest}, unless the same writer's previous generation is more up to date. That
+   * generation can end at the same revision but contain later changes to leases or users, in which
+   * case its last restore point is returned.
    */
   private static RestorePoint withLaterMeta(
       Archive archive, List<Generation> generations, RestorePoint newest) throws IOException {
@@ -270,7 +270,7 @@ public record RestoreChain(List<RestorePoint> points, long revision) {
     return last().generation();
   }
 
-  /** Returns the number of consecutive points before the first gap. */
+  /** Returns the number of consecutive restore points before the first gap. */
   int contiguousCount() {
     int count = 0;
     while (count < points.size() && points.get(count).number() == count) {
@@ -300,8 +300,8 @@ public record RestoreChain(List<RestorePoint> points, long revision) {
     if (last == null) {
       return new ArchiveException(problem + ". No earlier point in time can be restored");
     }
-    // If the clock has jumped, the timestamp may select a different point, so the message suggests
-    // the revision instead.
+    // After a clock jump, the timestamp may select a different restore point. In that case, the
+    // message suggests the revision instead.
     RestoreChain byTime = atTime(archive, generations, last.time());
     boolean unique = byTime != null && byTime.last().name().equals(last.name());
     return new ArchiveException(

@@ -108,7 +108,10 @@ public final class Segments {
     return read;
   }
 
-  /** Reads a segment, and checks that it contains every revision up to the revision in its name. */
+  /**
+   * Reads a segment, and checks that no revision is missing, up to the one in the segment's object
+   * name.
+   */
   private static Read read(InputStream content, RestorePoint segment, Rows rows)
       throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(content, BUFFER_BYTES);

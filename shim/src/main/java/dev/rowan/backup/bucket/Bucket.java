@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
  * methods block.
  */
 public interface Bucket extends AutoCloseable {
-  /** Creates the storage location, if this type of bucket is created by Rowan. */
+  /**
+   * Creates the storage location if Rowan is responsible for creating it, as it is for a directory.
+   */
   default void prepare() throws BucketException {}
 
   /**

@@ -78,7 +78,7 @@ record Proxies(Map<String, String> environment) {
         return new URI("http", url.getUserInfo(), url.getHost(), port, null, null, null);
       }
     } catch (URISyntaxException e) {
-      // The value is rejected below without being quoted, because it may contain a password.
+      // Fall through to an error that omits the URL, because the URL may contain a password.
     }
     throw new UncheckedIOException(
         new IOException(name.toUpperCase(Locale.ROOT) + " must be a URL like http://proxy:3128"));

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a store either contains the archive's last write, or omits it deliberately because of
- * a restore. The store's archive notes record which of the archive's writers were processes of this
- * store. Used by one thread; its methods block.
+ * Checks that a store contains the archive's last write, unless a restore omitted that write
+ * deliberately. The check uses the store's record of which archive writers were its own processes.
+ * Used by one thread; its methods block.
  */
 final class ArchiveLineage {
 
@@ -59,8 +59,8 @@ final class ArchiveLineage {
   private boolean begun;
 
   /**
-   * Whether the operator has accepted the loss of the writes that the store is missing. The archive
-   * note records this until the next claim.
+   * Whether the operator has accepted losing the archived writes that this store is missing. The
+   * store remembers this decision until it next becomes the archive's writer.
    */
   private final boolean forced;
 
@@ -75,9 +75,9 @@ final class ArchiveLineage {
   }
 
   /**
-   * Records the current revision of an unshared store as the last revision that it has from its
-   * earlier writers. This must happen at startup, because the store's file may be an old copy, and
-   * new writes would hide that.
+   * Records the startup revision as the last revision that this store received from its earlier
+   * processes, unless the store is shared. This must happen at startup, because new writes would
+   * hide the fact that the store's file is an old copy.
    */
   void begin() throws IOException, LogException {
     if (!begun && !shared) {
@@ -182,8 +182,8 @@ final class ArchiveLineage {
   }
 
   /**
-   * Returns whether the archive's last write came from a process of this store, and clients have
-   * written to the store since.
+   * Returns whether this store is ahead of the archive: it made the last archived write, and has
+   * received client writes since.
    */
   boolean isAhead(ArchiveTail end, ArchiveNotes notes) {
     LastWrite last = end.lastWrite();
@@ -200,9 +200,8 @@ final class ArchiveLineage {
   }
 
   /**
-   * Returns whether the restored state includes the archive's last write. That write can be older
-   * than the restored state, because the archive may have lost its latest objects since the
-   * restore.
+   * Returns whether the restored state includes the archive's last write. That write can predate
+   * the restored state if the archive has since lost its latest objects.
    */
   private static boolean covers(LastWrite restored, LastWrite last) {
     return Generation.writer(restored.getGeneration()) == Generation.writer(last.getGeneration())
@@ -224,8 +223,8 @@ final class ArchiveLineage {
       ArchiveNotes notes,
       long kept)
       throws IOException, LogException {
-    // The head is linearizable and is read after the archive, so it includes every write that was
-    // archived.
+    // Reading the head is linearizable and happens after reading the archive, so the head includes
+    // every write that this store has archived.
     long revision = Math.min(kept, (shared ? log.head() : headAtStartup).revision());
     boolean possible =
         known == null
@@ -235,8 +234,8 @@ final class ArchiveLineage {
       return;
     }
     if (possible) {
-      // Record the mismatch now, because new writes will eventually take the store past the
-      // archive's revision and hide the mismatch.
+      // Record now that this store is behind the archive, because new writes will eventually take
+      // it past the archive's revision and hide the gap.
       long through = Math.max(1, Math.min(revision, last.getRevision() - 1));
       save(
           notes.note(),
@@ -257,14 +256,16 @@ final class ArchiveLineage {
   private void raiseRevisionPast(KnownState archived) {
     LostWrites lostWrites = store.lostWrites();
     if (lostWrites != null) {
-      // A failure is ignored, because the next comparison with the archive retries.
+      // A failure is ignored, because the operation is retried when the store is next compared with
+      // the archive.
       var _ = lostWrites.recoverAsync(archived).handle((_, failure) -> failure == null).join();
     }
   }
 
   /**
-   * Returns whether the last writer may belong to this store despite being missing from the archive
-   * note. Older versions of Rowan don't record writers, and a database failover may lose the note.
+   * Returns whether the archive's last writer may have been a process of this store, even though
+   * the store has no record of it. Older versions of Rowan don't record writers, and a database
+   * failover may lose the record.
    */
   private boolean mayBeUnrecordedWriter(
       LastWrite last, @Nullable RestorePoint newest, ArchiveNotes notes) {
@@ -276,9 +277,9 @@ final class ArchiveLineage {
   }
 
   /**
-   * Returns false if there is evidence that the store has diverged from the archive: it started
-   * from an old copy and has since passed the archive's revision. Returns true if pruning or damage
-   * has removed the evidence, so that the backup continues.
+   * Returns false if the store has provably diverged from the archive. That happens if it started
+   * from an old copy and has since passed the archive's revision. If pruning or damage makes the
+   * comparison impossible, returns true so that the backup continues.
    */
   private boolean continues(RestorePoint newest) throws IOException, LogException {
     Ready ready = newest.generation().ready();
@@ -320,8 +321,8 @@ final class ArchiveLineage {
   }
 
   /**
-   * Returns whether the log continues from the archived head. This can be checked because a
-   * database server retains the tokens of recent batches.
+   * Returns whether the archived head is part of this store's history. The check relies on the
+   * tokens that identify recent batches, which a database server retains.
    */
   private boolean follows(Head archived) throws LogException {
     if (log.head().position() < archived.position()) {
@@ -338,8 +339,8 @@ final class ArchiveLineage {
   }
 
   /**
-   * Records the archive in the store's note. Also records two writers as belonging to this store:
-   * this process, and the process that made the archive's last write.
+   * Records the archive's location in the store. Also records two archive writers as belonging to
+   * this store: this process, and the process that made the archive's last write.
    */
   void note(ArchiveTail end, ArchiveNotes notes) throws IOException {
     ArchiveNote note = notes.note();
@@ -358,7 +359,7 @@ final class ArchiveLineage {
             .build());
   }
 
-  /** Returns a copy of the note in which the given writer is the most recent one. */
+  /** Returns a copy of the archive note, with the given writer listed as the most recent one. */
   private static ArchiveNote.Builder withLatestWriter(ArchiveNote note, long id, long through) {
     List<ArchiveNote.Writer> writers = new ArrayList<>(note.getWritersList());
     writers.removeIf(each -> each.getId() == id);

@@ -38,8 +38,8 @@ final class Archiver {
   private static final Logger log = LoggerFactory.getLogger(Archiver.class);
 
   /**
-   * The interval between checks of the current generation, and the delay before retrying after a
-   * refusal.
+   * The interval between checks of the current generation. It is also the retry delay after this
+   * store was refused as the archive's writer.
    */
   static final Duration FENCE_PERIOD = Duration.ofMinutes(1);
 
@@ -54,14 +54,14 @@ final class Archiver {
   private static final int SNAPSHOT_PAUSE_FACTOR = 10;
 
   /**
-   * A new generation is started if the check fails in this many consecutive intervals while uploads
-   * succeed.
+   * The number of consecutive backup intervals in which the current generation can't be checked,
+   * although uploads succeed, before a new generation is started.
    */
   private static final int FAILED_CHECKS_MAX = 30;
 
   /**
-   * The number of intervals between startup and the first drill, so that the drill has segments to
-   * restore.
+   * The number of backup intervals between startup and the first restore drill. The delay ensures
+   * that the drill has segments to restore.
    */
   private static final int DRILL_AFTER_INTERVALS = 6;
 
@@ -81,7 +81,7 @@ final class Archiver {
   private final TaskSchedule drill;
   private final TaskSchedule fenceCheck;
 
-  /** The latest generation that is ready. Set by {@link #maintainGenerations}. */
+  /** The latest generation whose snapshot is complete. Set by {@link #maintainGenerations}. */
   private volatile @Nullable GenerationWriter newest;
 
   /** The generation to which the last segment was written. */
@@ -92,7 +92,10 @@ final class Archiver {
   @GuardedBy("this")
   private int failedChecks;
 
-  /** The number of this process's latest claim. Only accessed by maintainGenerations. */
+  /**
+   * The latest generation number that this process has claimed. Only accessed by
+   * maintainGenerations.
+   */
   private long claimed;
 
   /**
@@ -250,7 +253,8 @@ final class Archiver {
   @GuardedBy("this")
   private void write(GenerationWriter writer) throws IOException, LogException {
     try {
-      // If this instance has yielded the archive, another instance may have claimed it since.
+      // If this instance has stopped being the archive's writer, another instance may have become
+      // the writer since.
       boolean mayHaveLostArchive = role.isLeading() && !heartbeat.isHolding();
       BucketException checkFailure =
           mayHaveLostArchive || fenceCheck.isDue() ? check(writer) : null;
@@ -304,9 +308,9 @@ final class Archiver {
     // limited because its disk may be stalled.
     boolean ledBefore = wasLeader;
     boolean leads = role.isLeading();
-    // An instance that can't reach its database also yields, because it would not notice a change
-    // of leader. It keeps sending heartbeats, because otherwise a standby would restore from the
-    // archive during a database outage.
+    // An instance that can't reach its database also offers the writer role to other instances,
+    // because it would not notice a change of leader. It still sends heartbeats, so that a standby
+    // doesn't restore from the archive during a database outage.
     wasLeader = leads && !(role.shared() && store.isStalled());
     Pulse.State state =
         wasLeader || (ledBefore && isWriting()) ? Pulse.State.RUNS : Pulse.State.YIELDED;
@@ -323,7 +327,9 @@ final class Archiver {
     }
   }
 
-  /** Lets pruning continue if the store is close to its quota. Never blocks. */
+  /**
+   * Stops the backup from holding back pruning if the store is close to its quota. Never blocks.
+   */
   void yieldToQuota() {
     GenerationWriter writer = newest;
     if (writer != null && store.isNearQuota()) {
@@ -439,8 +445,8 @@ final class Archiver {
       long bytes = taken.upload(archive);
       status.addUploaded(bytes);
       fence.check(name);
-      // Record the running time after the upload. An earlier value would make this generation look
-      // older, so that previous generations could expire too soon.
+      // Record the writers' total uptime only after the upload. Retention measures age by that
+      // uptime, so an earlier value could make previous generations expire too soon.
       Ready.Builder completed = taken.ready().toBuilder().setRunningMs(heartbeat.runningMillis());
       if (shared.hasOnlyExpired(taken.ready(), completed.getHead().getRevision())) {
         completed.setInheritedRevision(completed.getHead().getRevision());
@@ -525,9 +531,9 @@ final class Archiver {
               drills.deleteOld(archive.bucket(), expiry.kept());
               // If the bucket failed, the audit has no result, so it is retried sooner.
               Duration pause = audit instanceof BucketException ? FENCE_PERIOD : RETENTION_PERIOD;
-              // After a deletion, the remaining generations are checked again, but only once.
-              // Otherwise the checks could repeat forever, because MinIO keeps listing deleted
-              // directories in a versioned bucket.
+              // After a deletion, check the remaining generations again, but only once. MinIO keeps
+              // listing deleted directories in a versioned bucket, so every pass would otherwise
+              // trigger another.
               rechecking = !rechecking && expiry.kept().size() < before;
               retention.after(rechecking ? Duration.ZERO : pause);
             });
@@ -551,7 +557,7 @@ final class Archiver {
     }
   }
 
-  /** Starts the shutdown, which cancels a running drill. May be called from any thread. */
+  /** Starts the shutdown, which cancels a running restore drill. May be called from any thread. */
   void beginStop() {
     stopping = true;
   }
@@ -563,8 +569,8 @@ final class Archiver {
   }
 
   /**
-   * Uploads the remaining changes and marks the archive as released. Returns whether all changes
-   * were archived.
+   * Uploads the remaining changes, and records that this process has stopped writing to the
+   * archive. Returns whether all changes were archived.
    */
   boolean finish() {
     stopping = true;

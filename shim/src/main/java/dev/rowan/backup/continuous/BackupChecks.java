@@ -71,8 +71,8 @@ final class BackupChecks {
   }
 
   /**
-   * Returns whether the archive is new. The directory may only be created for a new archive. For an
-   * existing archive, a missing directory means that the disk isn't mounted.
+   * Returns whether the archive is new, in which case its directory may be created. If an existing
+   * archive's directory is missing, the disk isn't mounted.
    */
   private boolean isNewArchive() throws LogException {
     Store store = shared.store();

@@ -82,8 +82,8 @@ public final class BackupStatus {
   }
 
   /**
-   * Clears the lag and the failures of the writer's tasks. Called when another instance is the
-   * archive's writer and reports that status instead.
+   * Clears the backup lag and the failures of writer-only tasks. Called when another instance is
+   * the archive's writer, because that instance reports them instead.
    */
   synchronized void resetAsNonWriter() {
     archivedAt = clocks.millis();

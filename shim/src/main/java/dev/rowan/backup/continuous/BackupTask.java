@@ -12,7 +12,7 @@ public enum BackupTask {
   RETENTION,
   DRILL,
   /**
-   * Writes the heartbeats of the archive's writer. On the other instances, checks that the archive
+   * Writes heartbeats if this instance is the archive's writer. Otherwise, checks that the archive
    * has a writer.
    */
   WRITER,

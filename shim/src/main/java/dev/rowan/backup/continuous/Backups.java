@@ -23,7 +23,10 @@ import org.slf4j.LoggerFactory;
 public final class Backups implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Backups.class);
 
-  /** The maximum interval between checks of the leadership and of the long-running tasks. */
+  /**
+   * The maximum interval at which the backup checks for leadership changes and for long-running
+   * tasks that are due.
+   */
   private static final Duration MAINTENANCE_PERIOD = Duration.ofSeconds(1);
 
   private static final Duration QUOTA_PERIOD = Duration.ofSeconds(5);

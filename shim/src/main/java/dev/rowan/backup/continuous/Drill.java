@@ -61,8 +61,8 @@ final class Drill {
   private final MetaRows liveMeta;
 
   /**
-   * The meta rows that changed after the head. They can't be compared, because the live store
-   * doesn't retain their previous state.
+   * The meta rows that changed after the archived state. They can't be compared, because the live
+   * store doesn't retain their previous values.
    */
   private final List<MetaRow> changed = new ArrayList<>();
 
@@ -94,7 +94,8 @@ final class Drill {
       Drill drill = new Drill(store, archive, end, view);
       drill.readChanges();
       store.backup().scan(drill.live);
-      // The pruning hold doesn't stop other instances from pruning a shared log.
+      // With a shared log, another instance may have pruned rows during the scan, because this
+      // instance's hold on pruning doesn't affect it.
       boolean whole = !store.isShared() || drill.live.compactRevision == view.compactRevision();
       return whole && hold.isHeld() ? drill : null;
     } catch (LogException.Pruned e) {
@@ -193,7 +194,8 @@ final class Drill {
   }
 
   /**
-   * Counts and checksums the rows that are visible to clients of the live store, up to the head.
+   * Counts and checksums the rows that are visible to clients of the live store, up to the archived
+   * revision.
    */
   private final class Digest implements LogScans.ScanVisitor {
     private final RowChecksum checksum = new RowChecksum();
@@ -201,8 +203,8 @@ final class Drill {
     private long compactRevision;
 
     /**
-     * The keys that the live store has deleted or changed, but that still have an obsolete put as
-     * their latest row before the compaction.
+     * The keys that have a stale value at the compact revision: the live store deleted or changed
+     * them, but the scanned rows don't reflect that.
      */
     private final Set<ByteString> surplus = new HashSet<>();
 

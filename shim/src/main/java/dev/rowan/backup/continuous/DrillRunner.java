@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides which restore drills to run, and records their outcomes. Every generation is read in full
- * after it is closed. In addition, one generation per day is restored and compared with the store.
- * A newly closed generation is preferred for this; otherwise the current one is used. Used by one
- * thread; its methods block.
+ * after it is closed. In addition, one generation per day is restored and compared with the store:
+ * a newly closed one if possible, and otherwise the current one. Used by one thread; its methods
+ * block.
  */
 final class DrillRunner {
 
@@ -187,7 +187,8 @@ final class DrillRunner {
       compare(drill, current, shared.clocks().now());
       return true;
     } catch (ArchiveException e) {
-      // Abandon the generation, because further segments in it would be useless.
+      // The drill shows that this generation is damaged, so further segments in it would be
+      // useless.
       current.abandon();
       throw e;
     }

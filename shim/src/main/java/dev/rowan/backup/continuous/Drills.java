@@ -89,8 +89,8 @@ record Drills(List<Mark> marks, Instant now) {
   }
 
   /**
-   * Returns the latest mark that matches the predicate, ignoring marks with a timestamp in the
-   * future.
+   * Returns the latest drill record that matches the predicate, ignoring records with a timestamp
+   * in the future.
    */
   private @Nullable Mark last(Predicate<Mark> wanted) {
     return marks.reversed().stream()
@@ -104,7 +104,8 @@ record Drills(List<Mark> marks, Instant now) {
   }
 
   /**
-   * Returns the mark of the last drill if that drill failed or never finished, and null otherwise.
+   * Returns the record of the last drill if that drill failed or never finished, and null
+   * otherwise.
    */
   @Nullable Mark failed() {
     Mark last = last(_ -> true);
@@ -127,8 +128,8 @@ record Drills(List<Mark> marks, Instant now) {
   }
 
   /**
-   * Returns the mark of the newest closed generation that has been checked, or null if there is
-   * none.
+   * Returns the drill record of the newest closed generation that has been checked, or null if
+   * there is none.
    */
   @Nullable Mark lastEnded() {
     return marks.stream()
@@ -137,7 +138,7 @@ record Drills(List<Mark> marks, Instant now) {
         .orElse(null);
   }
 
-  /** Returns the marks of the generations that couldn't be read at the last attempt. */
+  /** Returns the drill records of the generations that couldn't be read at the last attempt. */
   List<Mark> unreadable() {
     Map<String, Mark> outcomes = new LinkedHashMap<>();
     marks.stream()
@@ -155,7 +156,7 @@ record Drills(List<Mark> marks, Instant now) {
     return marks.stream().anyMatch(mark -> mark.isDamage(generation));
   }
 
-  /** Deletes the marks that are obsolete. */
+  /** Deletes obsolete drill records. */
   void deleteOld(Bucket bucket, List<Generation> kept) throws BucketException {
     List<@Nullable Mark> needed = Arrays.asList(last(_ -> true), lastPassed(), lastEnded());
     List<Mark> unreadable = unreadable();

@@ -164,8 +164,8 @@ public final class EmptyStoreRestore {
   }
 
   /**
-   * Fails if the archive has ever contained a backup. If the first writer exited before completing
-   * its first snapshot, its heartbeat shows that nothing was archived.
+   * Fails if the archive has ever contained a backup. An unfinished first snapshot doesn't count,
+   * provided that the writer's heartbeat shows that nothing was archived.
    */
   private static void checkNeverBackedUp(Archive archive) throws IOException {
     PermissionCheck.verifyListing(archive);

@@ -19,14 +19,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this store may write to the archive, and detects when a newer writer has claimed
+ * Decides whether this store may write to the archive, and detects when a newer writer has replaced
  * it. Only the archive is fenced, not the stores: a store that is refused keeps serving clients,
  * and retries later. The methods of this class block.
  *
- * <p>A store may claim the archive if the store contains the last archived write ({@link
- * ArchiveLineage}) and the previous writer has stopped ({@link WriterLiveness}). A store that was
- * wrongly presumed dead reclaims its archive, provided that clients are writing to this store and
- * no client has written to its replacement.
+ * <p>A store may become the writer if it contains the last archived write ({@link ArchiveLineage})
+ * and the previous writer has stopped ({@link WriterLiveness}). A store that was wrongly presumed
+ * dead becomes the writer again if clients are writing to it and none has written to its
+ * replacement.
  */
 final class Fence {
 
@@ -54,7 +54,7 @@ final class Fence {
   }
 
   /**
-   * An archive that this store may continue to write once the previous writer has stopped.
+   * An archive that this store may append to once the previous writer has stopped.
    *
    * @param inheritedRevision the revision in this store that corresponds to the archive's last
    *     write
@@ -62,7 +62,7 @@ final class Fence {
   record Offer(
       ArchiveTail end, ArchiveNotes notes, long inheritedRevision, WriterLiveness.Verdict writer) {}
 
-  /** Performs the initialization that must not be delayed by the bucket. */
+  /** Performs the part of the initialization that must not wait for the bucket to respond. */
   void begin() throws IOException, LogException {
     succession.begin();
   }
@@ -97,8 +97,8 @@ final class Fence {
         && shared
         && claim != null
         && claim.getClusterId() == clusterId) {
-      // Throw a plain IOException instead of refusing this store. The check is then retried soon,
-      // so it quickly detects when the other instance stops.
+      // Throw a plain IOException, which is retried sooner than a refusal, so that this instance
+      // quickly notices when the other one stops.
       throw new IOException(
           "another instance of this store, or of a copy of it, is still writing to " + archive);
     }
@@ -146,8 +146,8 @@ final class Fence {
       running = Math.max(running, ready == null ? 0 : ready.getRunningMs());
     }
     Pulse beat = archive.heartbeatIfReadable();
-    // Only trust a heartbeat from the claim's owner. The last heartbeat may come from a replaced
-    // writer, and include running time that the new writer never inherited.
+    // Use the heartbeat's uptime total only if it comes from the latest writer. A replaced writer
+    // may have kept counting after its successor copied the total.
     if (beat != null
         && claim != null
         && beat.getWriter() == Generation.writer(claim.getGeneration())) {
@@ -187,9 +187,9 @@ final class Fence {
   }
 
   /**
-   * Resumes writing to the archive after this process has yielded it, unless another process has
-   * claimed it since. This is needed because a leader may lose and regain its leadership while
-   * taking a snapshot. May be called from any thread.
+   * Makes this process the archive's writer again after it has given up that role, unless another
+   * process has become the writer since. This is needed because a leader may lose and regain its
+   * leadership while taking a snapshot. May be called from any thread.
    */
   void resume() throws BucketException {
     if (heartbeat.hasYielded()) {
@@ -199,8 +199,8 @@ final class Fence {
   }
 
   /**
-   * Checks that a generation of this process is still claimed, and that no other process has
-   * claimed a later one. May be called from any thread.
+   * Checks that this process's claim on a generation still exists, and that no other process has
+   * started a later generation. May be called from any thread.
    *
    * @throws ArchiveException if nothing more may be written to the generation
    */

@@ -14,9 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes entire generations that aren't needed to cover the retention period. The latest two
- * generations are always retained, and so is the last one that passed a drill. Ages are measured in
- * running time ({@link Heartbeat}), so that a wrong clock can't make a generation expire early.
- * This class writes nothing, so it also works when the bucket is full.
+ * generations are always retained, and so is the last one that passed a restore drill. Ages are
+ * measured in the total uptime of the archive's writers ({@link Heartbeat}), so that a wrong clock
+ * can't make a generation expire early. This class writes nothing, so it also works when the bucket
+ * is full.
  *
  * <p>Every startup creates a generation, so a crash loop creates many. A generation is
  * <i>redundant</i> if two conditions hold: it starts at the same revision as its neighbours, and
@@ -84,8 +85,8 @@ final class GenerationExpiry {
     long needed = 0;
     long running = 0;
     for (int i = 0; i <= ready.size() - NEWEST_KEPT; i++) {
-      // Use the maximum, because a writer that loses track of the running time restarts it from a
-      // lower value.
+      // Use the maximum so far, because the recorded uptime drops if a writer couldn't read its
+      // predecessor's total.
       running = Math.max(running, ready(ready.get(i)).getRunningMs());
       needed = running <= fromMillis ? ready.get(i).number() : needed;
     }
@@ -138,8 +139,8 @@ final class GenerationExpiry {
   }
 
   /**
-   * Deletes a claim and aborts the uploads of its generation. The uploads must be found through the
-   * claim, because S3 lists no directory for an interrupted snapshot upload.
+   * Deletes a generation's claim object and aborts its uploads. Only the claim reveals the
+   * generation's name, because S3 lists no directory for an interrupted snapshot upload.
    */
   private void deleteClaim(long number) throws BucketException {
     Claim claim = archive.claimIfReadable(number);

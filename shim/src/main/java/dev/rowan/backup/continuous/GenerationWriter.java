@@ -43,9 +43,9 @@ final class GenerationWriter {
   private static final int SEGMENTS_MAX = 10_000;
 
   /**
-   * The minimum limit on the total size of a generation's segments. If the store is larger, its
-   * current size is the limit instead. A store that only grows therefore needs no new snapshot,
-   * which would be no smaller than the segments.
+   * A generation is full once the total size of its segments exceeds both this value and the
+   * store's current size. A store that only grows therefore gets no new snapshot, which would be as
+   * large as the segments that it replaces.
    */
   private static final long BYTES_MIN = 256L << 20;
 
@@ -174,7 +174,7 @@ final class GenerationWriter {
       holdAt(before.head);
       return;
     }
-    Instant read = timeAfter(before.point); // The time is read before disk I/O, which may stall.
+    Instant read = timeAfter(before.point); // Read the clock first, because disk I/O may stall.
     int number = before.point.number() + 1;
     TempFile file = TempFile.openShortLived(shared.config.directory());
     try {
@@ -192,8 +192,8 @@ final class GenerationWriter {
   }
 
   /**
-   * Returns the timestamp for the next point. Timestamps within a generation always increase, even
-   * if the clock is set back.
+   * Returns the timestamp for the next restore point. Timestamps within a generation always
+   * increase, even if the clock is set back.
    */
   private Instant timeAfter(RestorePoint before) {
     return Instant.ofEpochMilli(
@@ -263,8 +263,8 @@ final class GenerationWriter {
   }
 
   /**
-   * Closes a generation that is unreliable. Every write since the generation started may be missing
-   * from the archive.
+   * Closes this generation because it may not be restorable. All writes since it started are then
+   * reported as not archived.
    */
   void abandon() {
     end();
@@ -272,9 +272,9 @@ final class GenerationWriter {
   }
 
   /**
-   * Returns whether the next generation should be started. This generation stays in use until the
-   * next one is ready. Also returns true after the clock has been set back, because only a new
-   * generation can have correct timestamps.
+   * Returns whether the next generation should be started, because this one is full or the clock
+   * has been set back. In the latter case, only a new generation can have correct timestamps. This
+   * generation stays in use until the next one is ready.
    */
   boolean isFull() {
     Archived end = archived;

@@ -25,14 +25,16 @@ final class Heartbeat {
   private long beats;
 
   /**
-   * The number of this process's last claim. The next field records whether each heartbeat needs a
-   * unique object name.
+   * The last generation number that this process claimed. The next field records whether each
+   * heartbeat needs a unique object name.
    */
   private long claim;
 
   private boolean numbered;
 
-  /** The running time inherited from the previous writer, and the time at which it was read. */
+  /**
+   * The total uptime of the archive's previous writers, and the time at which that total was read.
+   */
   private volatile Inherited inherited = new Inherited(-1, 0);
 
   private record Inherited(long runningMillis, long foundMillis) {}
@@ -43,8 +45,8 @@ final class Heartbeat {
   }
 
   /**
-   * Continues counting from the running time of another writer, unless that value has already been
-   * inherited.
+   * Continues counting from another writer's uptime total, unless that total has already been
+   * adopted.
    */
   void inherit(long runningMillis) {
     if (runningMillis != inherited.runningMillis) {
@@ -68,21 +70,21 @@ final class Heartbeat {
     setHolding(true);
   }
 
-  /** Sets whether this process holds the latest claim. */
+  /** Sets whether this process is the archive's current writer. */
   synchronized void setHolding(boolean holds) {
     holding = holds;
     yielded = false;
   }
 
   /**
-   * Returns whether this process has yielded the archive to the next leader and hasn't seen another
-   * claim since.
+   * Returns whether this process has given up the writer role for the next leader, and hasn't yet
+   * seen a new writer.
    */
   boolean hasYielded() {
     return yielded;
   }
 
-  /** Cancels the yield, unless a new claim has already cancelled it. */
+  /** Withdraws this process's offer to hand over the writer role, if that offer is still open. */
   synchronized void resume(boolean holds) {
     if (yielded) {
       setHolding(holds);
@@ -94,8 +96,8 @@ final class Heartbeat {
   }
 
   /**
-   * Writes a heartbeat if this process holds the archive. Any state other than RUNS releases the
-   * archive. This method blocks.
+   * Writes a heartbeat if this process is the archive's writer. A state other than RUNS gives up
+   * that role. This method blocks.
    */
   synchronized void beat(Pulse.State state) throws IOException {
     if (holding) {

@@ -14,7 +14,7 @@ import java.util.List;
 
 /**
  * Tries each kind of bucket request once at startup. Otherwise a missing permission to delete
- * objects would go unnoticed for a week.
+ * objects would go unnoticed until the first backup expires, a week later.
  */
 final class PermissionCheck {
 

@@ -64,8 +64,8 @@ final class WriterLiveness {
   private String probe = PermissionCheck.probeName(new SecureRandom().nextLong());
 
   /**
-   * Whether the bucket refuses to delete probe objects. If so, a probe is only written after a
-   * missed heartbeat.
+   * Whether the bucket refuses to delete the probe objects that test whether it is writable. If so,
+   * a probe is written only after a missed heartbeat.
    */
   private boolean keepsProbes;
 
@@ -79,7 +79,10 @@ final class WriterLiveness {
   private long silentMillis;
   private long writableMillis;
 
-  /** Whether the writer has been seen alive. If so, an announced shutdown may be only a restart. */
+  /**
+   * Whether the writer has been seen running. If it has, its announced shutdown isn't treated as
+   * final, because it may be restarting.
+   */
   private boolean seenAlive;
 
   WriterLiveness(BackupConfig config, Clocks clocks) {
@@ -96,7 +99,7 @@ final class WriterLiveness {
     return seenAlive;
   }
 
-  /** Discards all observations. Called once this process has claimed the archive. */
+  /** Discards all observations. Called once this process has become the archive's writer. */
   void reset() {
     activityMarker = null;
     seenAlive = false;
@@ -116,8 +119,8 @@ final class WriterLiveness {
     }
     Pulse heartbeat = heartbeat(archive);
     boolean withoutHeartbeat = claim != null && claim.getPulseMs() == 0;
-    // A writer that has yielded may still be running, but it has offered the archive to the other
-    // instances of its own store.
+    // A writer that has given up its role may still be running, but other instances of the same
+    // store may replace it.
     boolean offered =
         claim != null
             && claim.getClusterId() == asker.clusterId
@@ -146,7 +149,8 @@ final class WriterLiveness {
     silentMillis = same ? silentMillis + passed : 0;
     boolean early = keepsProbes && silentMillis <= period.toMillis();
     writableMillis = same && (early || isWritable(archive)) ? writableMillis + passed : 0;
-    // An older version of Rowan writes no heartbeats, so only its segments show that it is running.
+    // Older versions of Rowan write segments but no heartbeats, so wait one extra backup interval
+    // for such a writer.
     long needed =
         period
             .multipliedBy(2)

@@ -8,9 +8,9 @@ import java.security.MessageDigest;
 import java.util.HexFormat;
 
 /**
- * The SHA-256 checksum at the end of a saved snapshot. Pages always consist of whole sectors. Like
- * etcd's tool, this class therefore assumes that a file has a checksum if its size isn't a multiple
- * of the sector size.
+ * The SHA-256 checksum at the end of a saved snapshot. Without the checksum, a snapshot's size is a
+ * multiple of the sector size. Like etcd's tool, this class therefore assumes that a file of any
+ * other size has a checksum.
  */
 final class Checksum {
   private static final int BYTES = 32;

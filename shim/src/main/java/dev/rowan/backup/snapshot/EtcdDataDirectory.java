@@ -111,8 +111,8 @@ public final class EtcdDataDirectory {
     try (BoltReader reader = open(directory)) {
       newest = Math.max(newest, SnapshotHeader.read(reader).compactRevision());
     } catch (CommandException e) {
-      // A newer version of etcd wrote this store. It cannot be imported, but its puts can still be
-      // compared.
+      // A newer version of etcd wrote this store. It cannot be imported, but the revision of its
+      // latest put can still be read.
     }
     return new Revisions(newest, lastRevision(directory, RevisionKey::isPut));
   }
@@ -129,8 +129,8 @@ public final class EtcdDataDirectory {
   }
 
   /**
-   * Returns the etcd cluster's members, except those that have never started. etcd's flags may list
-   * other members.
+   * Returns the etcd cluster's members, except those that have never started. The result may differ
+   * from the members in etcd's command-line flags.
    */
   public static List<RestoredEtcd.Member> members(Path directory) throws IOException {
     List<RestoredEtcd.Member> members = new ArrayList<>();

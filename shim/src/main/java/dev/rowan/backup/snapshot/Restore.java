@@ -130,8 +130,8 @@ public final class Restore {
    * store's keys.
    *
    * @param name the name of the file, for use in messages
-   * @param ownership the ownership row if the store is to mirror the snapshot's source, and null
-   *     otherwise. The source's alarms aren't restored into a mirror
+   * @param ownership the row that marks the store as a mirror of the snapshot's source, or null if
+   *     it isn't a mirror. The source's alarms aren't restored into a mirror
    * @throws CommandException in the same cases as a restore from a path
    */
   public static RestoreReport restoreHashed(

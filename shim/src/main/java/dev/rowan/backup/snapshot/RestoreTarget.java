@@ -109,7 +109,8 @@ public final class RestoreTarget implements AutoCloseable {
     try (RevisionLog log = endpoint.openExisting()) {
       log.head().checkFresh();
     } catch (LogException.Unavailable e) {
-      // Either the store doesn't exist yet, or open will report why it is unreachable.
+      // Ignore the failure. Either the store doesn't exist yet, or open() will report why it is
+      // unreachable.
     }
   }
 

@@ -14,8 +14,8 @@ import java.util.function.LongSupplier;
  */
 final class SnapshotCall {
   /**
-   * How long a client may stop reading. The limit is needed because each snapshot ties up one of
-   * only a few threads, and a file as large as the store.
+   * How long a client may stop reading. The limit is needed because each snapshot occupies a thread
+   * from a small pool, and a file as large as the store.
    */
   private static final Duration STALL_MAX = Duration.ofMinutes(5);
 

@@ -102,8 +102,8 @@ public final class SnapshotDelta {
     private final BitSet kept = new BitSet();
 
     /**
-     * The keys whose snapshot row differs from the mirror's row. Only each key's most recently read
-     * row is compared, and only if it is at or below the mirror's revision.
+     * The keys whose last row read from the snapshot differs from the mirror's row. Rows after the
+     * mirror's revision don't count as differences.
      */
     private final Set<ByteString> differing = new HashSet<>();
 
@@ -121,8 +121,8 @@ public final class SnapshotDelta {
       boolean later = row.revision() > copy.revision();
       boolean same = row.deleted() ? live <= 0 : live > 0 && RowId.revision(live) == row.revision();
       if (!later && !same) {
-        // A mismatch doesn't prove divergence yet. An unfinished compaction also leaves outdated
-        // rows, but a later row for the same key follows them.
+        // A mismatch doesn't prove divergence yet. The row may be left over from an unfinished
+        // compaction, in which case a later row for the same key follows.
         differing.add(ByteString.copyFrom(row.key().toByteArray()));
         return;
       }

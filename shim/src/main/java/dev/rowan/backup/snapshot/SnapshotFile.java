@@ -18,12 +18,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a scan of the log as an etcd store file, with the content that etcd would have after the
- * same writes and a finished compaction.
+ * Writes the rows from a scan of the log to a file in etcd's format. The file has the content that
+ * etcd would have after the same writes and a finished compaction.
  *
- * <p>The scan sees one consistent state of the database, while compaction and pruning continue
+ * <p>The scan sees one consistent state of the database, even while compaction and pruning continue
  * (T-4). Rows that compaction has made unreadable are omitted if the index view can identify them.
- * Leftover rows matter only in a store without live keys, because HashKV then includes all rows.
+ * Any unreadable rows that remain matter only if the store has no live keys, because HashKV then
+ * hashes all rows.
  */
 final class SnapshotFile implements LogScans.ScanVisitor {
   /**
@@ -38,10 +39,13 @@ final class SnapshotFile implements LogScans.ScanVisitor {
   private final BoltWriter file;
   private final BoltBucket keys;
 
-  /** The compact revision up to which the view can identify unreadable rows. */
+  /** The revision up to which the index view can tell which rows compaction has made unreadable. */
   private long prunedTo = -1;
 
-  /** The latest revision, while it is compacted and has no row in the file yet; otherwise 0. */
+  /**
+   * The latest revision if it is also the compact revision and no row has been written for it yet;
+   * otherwise 0.
+   */
   private long revisionWithoutRow;
 
   private ExpectedRows expected = ExpectedRows.NONE;
@@ -189,7 +193,8 @@ final class SnapshotFile implements LogScans.ScanVisitor {
      */
     static ExpectedRows of(StoreView view, Head head) {
       if (head.compactRevision() > view.revision()) {
-        // Another instance may have pruned the view's rows.
+        // The store was compacted past the view, so another instance may have pruned the rows that
+        // the view refers to.
         return NONE;
       }
 

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends snapshots to clients. The store is first written to a temporary file in etcd's format, so
- * that the size is known and the database is released early. The file is then streamed as fast as
- * the client reads it.
+ * that the size is known and a slow client doesn't tie up the database. The file is then streamed
+ * as fast as the client reads it.
  *
  * <p>Event loops call {@link #send}. Each snapshot has its own thread, which may block.
  */
@@ -90,9 +90,9 @@ public final class Snapshots {
   }
 
   /**
-   * Writes a running store to a file, without the trailing checksum.
+   * Writes a snapshot of a running store to a file, without the trailing checksum.
    *
-   * @param began receives the head of the snapshot before its rows are read
+   * @param began receives the log head at which the snapshot is taken, before any rows are read
    */
   public static void write(Store store, TempFile temp, Consumer<Head> began)
       throws LogException, IOException {

@@ -11,8 +11,8 @@ import java.io.UncheckedIOException;
 
 /**
  * A lease as etcd stores it: {@code leasepb.Lease}, with the ID in field 1 and the TTL in field 2.
- * Field 3, the remaining time at the last checkpoint, is ignored because every lease starts with
- * its full TTL after a restore (L-8), as it does in etcd by default.
+ * Field 3 contains the remaining time at the last checkpoint, and is ignored. After a restore,
+ * every lease starts with its full TTL (L-8), which is also etcd's default.
  */
 record StoredLease(long leaseId, long ttlSeconds) {
   private static final int ID = 1;

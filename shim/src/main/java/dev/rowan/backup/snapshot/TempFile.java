@@ -31,8 +31,8 @@ public final class TempFile implements AutoCloseable {
   private static final long UNSYNCED_BYTES = 1L << 20;
 
   /**
-   * The size up to which a short-lived file isn't synced. Such a file is usually deleted before its
-   * data has to reach the disk.
+   * A short-lived file isn't synced until it exceeds this size, because it is usually deleted
+   * before its data has to reach the disk.
    */
   private static final long SHORT_LIVED_BYTES = 256L << 20;
 
@@ -44,7 +44,7 @@ public final class TempFile implements AutoCloseable {
   private final Path directory;
   private long written;
 
-  /** The size up to which the file is not synced. */
+  /** The file is not synced until it exceeds this size. */
   private long syncedFrom;
 
   private TempFile(FileChannel channel, FileStore disk, Path directory) {

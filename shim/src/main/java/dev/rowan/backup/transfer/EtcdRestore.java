@@ -66,8 +66,8 @@ public final class EtcdRestore {
 
   /**
    * Records the import by creating two empty marker files, first in etcd's directory and then next
-   * to the store. If the same snapshot is restored again, the marker in etcd's directory
-   * disappears, which is the only way to detect that restore.
+   * to the store. Restoring the same snapshot again removes the marker in etcd's directory. The
+   * missing marker is the only sign of such a repeated restore.
    */
   private static void mark(RestoredEtcd restored, Path store) {
     try {

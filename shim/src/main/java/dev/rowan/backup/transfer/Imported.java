@@ -8,7 +8,10 @@ import dev.rowan.backup.snapshot.RestoreReport;
  * @param note a sentence that describes what was compared, or what is missing
  */
 public record Imported(RestoreReport report, String note) {
-  /** The prefix of the note if the hash of the imported keys matches the source's hash. */
+  /**
+   * The text that {@code note} starts with if the hash of the imported keys matches the source's
+   * hash.
+   */
   static final String EQUAL_HASH = "HashKV at revision ";
 
   /** Returns whether the source has confirmed the hash of the imported keys. */

@@ -62,8 +62,8 @@ public final class KineImport {
     record DatabaseFailed(String message, LogException cause) implements ImportResult {}
 
     /**
-     * The import was rejected because a kine server is still writing, or because the store doesn't
-     * match the imported data.
+     * The import was rejected because a kine server is still writing, or because the new store
+     * doesn't match the data that was read from kine.
      */
     record Rejected(String message) implements ImportResult {}
   }
@@ -128,8 +128,8 @@ public final class KineImport {
       throws LogException, CommandException {
     long began = System.nanoTime();
     long first = revisionOf(from);
-    // The long wait happens before the transaction starts, because the database may limit how long
-    // a transaction can be idle.
+    // Wait for kine to become idle before the import's transaction starts, because the wait is long
+    // and the database may time out idle transactions.
     if (from instanceof Endpoint.Server && hasLeases(from)) {
       pause(IDLE_PERIOD_WITH_LEASES.minusNanos(System.nanoTime() - began), stopRequested);
       checkUnchanged(from, first);
@@ -169,8 +169,8 @@ public final class KineImport {
   }
 
   /**
-   * Returns whether kine has written since the import. Several kine servers may share a database
-   * server.
+   * Returns whether kine's table has changed since the import. On a database server, another kine
+   * server may still be writing to the table.
    */
   public static boolean stillWrites(Endpoint kine, RestoreReport imported) throws CommandException {
     try {
@@ -179,7 +179,7 @@ public final class KineImport {
       }
       return revisionOf(kine) != imported.head().revision();
     } catch (LogException e) {
-      return false; // The import itself has already succeeded.
+      return false; // The error is ignored because the import itself has already succeeded.
     }
   }
 
@@ -208,8 +208,8 @@ public final class KineImport {
     if (revisionOf(from) < 1) {
       throw new CommandException("kine's table in " + from + " is empty");
     }
-    // Open the target before kine's table, because the import must work with only two connections
-    // and creating the target's tables needs both.
+    // Open the target before kine's table. The import may have only two connections, and creating
+    // the target's tables needs both.
     try (RestoreTarget target = RestoreTarget.open(to)) {
       target.limitRequests(requestBytesMax);
       long revision = copy(from, target, progress);
@@ -246,8 +246,8 @@ public final class KineImport {
   }
 
   /**
-   * Returns the origin record of a store that replaced kine's table. It contains the revisions of
-   * the table and the store at that time.
+   * Returns a record stating that the store was imported from kine's table. It contains the
+   * revisions of the table and the store at the time of the import.
    */
   public static Origin origin(Endpoint from, long revision, long storeRevision) {
     String sourcePath =

@@ -35,8 +35,7 @@ public final class LiveImport {
   private static final int PART_SECONDS = 120;
 
   /**
-   * How long a download waits for data before it checks whether the server has been reported as
-   * failed.
+   * How long a download waits for data before it checks whether the server is known to have failed.
    */
   private static final int CHECK_SECONDS = 3;
 
@@ -69,7 +68,8 @@ public final class LiveImport {
   /**
    * Loads the initial data of a mirror from a snapshot of its source.
    *
-   * @param ownership the ownership row, which is stored in the same transaction
+   * @param ownership the row that marks the store as a mirror, which is stored in the same
+   *     transaction as the data
    * @throws CommandException in the same cases as an import
    */
   public static Imported initializeMirror(

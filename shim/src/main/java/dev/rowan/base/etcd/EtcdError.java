@@ -99,7 +99,10 @@ public enum EtcdError {
       "rowan: this server has no peers. On SQLite, restart it once with --initial-cluster"
           + " NAME=PEER_URL and --listen-peer-urls, with the same --data-dir; then add members."
           + " On PostgreSQL, MySQL or MariaDB, start more servers with the same --endpoint"),
-  /** Specific to Rowan: etcd streams its database file directly, and needs no extra disk space. */
+  /**
+   * Specific to Rowan, which writes a snapshot to a temporary file first. etcd streams its database
+   * file directly, and needs no extra disk space.
+   */
   SNAPSHOT_NO_SPACE(
       Code.RESOURCE_EXHAUSTED,
       "rowan: no room on the server's disk for the snapshot, which is written there first"),
@@ -110,7 +113,10 @@ public enum EtcdError {
   JSON_TOO_LARGE(
       Code.RESOURCE_EXHAUSTED,
       "rowan: the response is too large for JSON: request less data, or use gRPC"),
-  /** Specific to Rowan: etcd accepts requests from web pages of any origin. */
+  /**
+   * Specific to Rowan, which rejects requests from web pages of other origins. etcd accepts any
+   * origin.
+   */
   OTHER_ORIGIN(
       Code.PERMISSION_DENIED,
       "rowan: the request's origin is not this server, and is not listed in --cors"),
@@ -118,13 +124,16 @@ public enum EtcdError {
   REFUSED(
       Code.INVALID_ARGUMENT,
       "rowan: the database refuses what the request contains, see the server's log"),
-  /** Specific to Rowan: a mirror's users and version must match those of its source. */
+  /**
+   * Specific to Rowan: a mirror rejects authentication changes and downgrades, because its users
+   * and version must match those of its source.
+   */
   NOT_OWNER(
       Code.FAILED_PRECONDITION,
       "rowan: this store is a mirror, or is frozen. Make this change after running rowan switch"),
   /**
-   * Specific to Rowan: the command had no effect, and the mirror routes it again. This error is
-   * never sent to a client.
+   * Specific to Rowan: ownership moved between the mirror and its source. The command had no effect
+   * and is routed again, so this error is never sent to a client.
    */
   OWNER_CHANGED(Code.UNAVAILABLE, "rowan: the store's owner has changed"),
   /** Indicates a bug in Rowan. The server's log contains the details. */

@@ -11,7 +11,7 @@ import java.util.Set;
 
 /**
  * Summarizes which fields a put changed, and which field manager changed them. The summary never
- * reveals hidden values.
+ * reveals the hidden values of a Secret.
  */
 public final class ChangeSummary {
   private static final int DIFFERENCES_MAX = 5;
@@ -22,7 +22,7 @@ public final class ChangeSummary {
    */
   private static final int TEXT_BYTES_MAX = 64 << 10;
 
-  /** Annotations that change as a consequence of other fields. */
+  /** Annotations that change only as a side effect of changes to other fields. */
   private static final Set<String> BOOKKEEPING =
       Set.of(
           "kubectl.kubernetes.io/last-applied-configuration",
@@ -134,8 +134,8 @@ public final class ChangeSummary {
   }
 
   /**
-   * Moves the status into a separate tree. Both trees keep at least one field, so that neither is
-   * treated as a single value.
+   * Moves the status into a separate tree. Neither tree is left empty, because the comparison would
+   * treat an empty tree as a single value.
    */
   private static JsonObject extractStatus(JsonObject tree) {
     JsonObject taken = new JsonObject();

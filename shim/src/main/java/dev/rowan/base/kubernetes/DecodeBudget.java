@@ -42,8 +42,9 @@ final class DecodeBudget {
   static final Duration TIME_MAX = Duration.ofSeconds(10);
 
   /**
-   * The stack budget, in abstract units. Protobuf and the JSON embedded in it share one stack but
-   * have different depth limits, so this number is divisible by both limits.
+   * The stack budget, in abstract units. It is shared by protobuf and the JSON embedded in it,
+   * which have different depth limits. One nesting level costs this number divided by the format's
+   * limit, so it must be divisible by both limits.
    */
   private static final int STACK_UNITS = 1600;
 
@@ -141,7 +142,7 @@ final class DecodeBudget {
     return number(new JsonPrimitive(json).getAsNumber());
   }
 
-  /** Accounts for a null, which occupies only its slot in a list. */
+  /** Accounts for the memory of a null list element, which needs only its slot in the list. */
   void nullElement() {
     charge(Long.BYTES);
   }

@@ -5,10 +5,10 @@ import com.google.gson.JsonObject;
 import java.util.Set;
 
 /**
- * Handles gates. A gate is an object that other objects depend on, but whose restrictions may
- * reject them. For example, a namespace may enforce a Pod Security level, and a LimitRange has
- * bounds as well as defaults. The manifests therefore apply a gate twice: without its restrictions
- * before the workloads, and in full at the end.
+ * Handles gates. A gate is an object that workloads depend on, but that can also cause them to be
+ * rejected. For example, a namespace may enforce a Pod Security level, and a LimitRange has bounds
+ * as well as defaults. The manifests therefore apply a gate twice: without its restrictions before
+ * the workloads, and in full at the end.
  */
 final class GatingObjects {
   private static final String ENFORCE = "pod-security.kubernetes.io/enforce";
@@ -25,7 +25,10 @@ final class GatingObjects {
     return tree != null && removeRestrictions(tree);
   }
 
-  /** Removes the restrictions from a gate, and returns whether it had any. */
+  /**
+   * Removes the restrictions from a gating object such as a Namespace or LimitRange, and returns
+   * whether it had any.
+   */
   static boolean removeRestrictions(JsonObject gate) {
     if (Json.text(gate, "kind").equals("Namespace")) {
       return Json.object(gate, "metadata", "labels").remove(ENFORCE) != null;

@@ -52,8 +52,9 @@ final class GeneratedObjects {
   private GeneratedObjects() {}
 
   /**
-   * Returns whether the object is managed by a built-in controller that creates objects of its
-   * kind. Other controllers may merely have adopted a user's object.
+   * Returns whether the object is managed by a built-in controller that creates objects of this
+   * kind. Other controllers don't count, because they may merely have adopted an object that a user
+   * created.
    */
   static boolean hasBuiltInController(KubernetesObject object) {
     Metadata.Owner controller = object.controller();
@@ -108,8 +109,9 @@ final class GeneratedObjects {
           belongsToApiserver(object)
               || Json.text(labels, "endpointslice.kubernetes.io/managed-by")
                   .endsWith("-controller.k8s.io");
-      // A claim that a pod controls was generated for that pod. A recreated pod wouldn't start with
-      // a restored claim, because it must own the claim of its ephemeral volume.
+      // If a claim's controller is a pod, the claim was generated for that pod. Restoring the claim
+      // would keep the recreated pod from starting, because a pod must own the claim of its
+      // ephemeral volume.
       case "PersistentVolumeClaim", "ResourceClaim" -> object.controller().kind().equals("Pod");
 
       case "Pod" -> annotations.has("kubernetes.io/config.mirror");
@@ -150,9 +152,10 @@ final class GeneratedObjects {
   }
 
   /**
-   * Returns whether a pod has finished, in which case recreating it would repeat its work. A
-   * terminal phase alone isn't enough, because the kubelet also moves deleted pods to one. A
-   * deleted pod with the restart policy Always was still running, so it doesn't count as finished.
+   * Returns whether a pod has run to completion, in which case recreating it would repeat its work.
+   * A terminal phase alone isn't enough, because the kubelet also sets a terminal phase on deleted
+   * pods. A deleted pod with the restart policy Always was still running, so it doesn't count as
+   * finished.
    */
   private static boolean hasFinished(JsonObject pod) {
     String phase = Json.text(Json.object(pod, "status"), "phase");

@@ -39,7 +39,7 @@ final class GoText {
     return true;
   }
 
-  /** Formats a timestamp whose field 1 contains the seconds since the Unix epoch. */
+  /** Formats a protobuf timestamp. Field 1 contains the seconds since the Unix epoch. */
   static JsonElement time(long @Nullable [] fields) {
     return fields == null || fields[1] == ZERO_TIME_SECONDS
         ? JsonNull.INSTANCE
@@ -53,7 +53,7 @@ final class GoText {
         : new JsonPrimitive(MICROSECONDS.format(Instant.ofEpochSecond(fields[1], fields[2])));
   }
 
-  /** Formats a duration whose field 1 contains nanoseconds, for example as 1h0m0.5s. */
+  /** Formats a protobuf duration, for example as 1h0m0.5s. Field 1 contains the nanoseconds. */
   static String duration(long @Nullable [] fields) {
     if (fields == null || fields[1] == 0) {
       return "0s";

@@ -59,8 +59,8 @@ record HeldRollout(String newest) {
   }
 
   /**
-   * Explains in the entry how the workload is restored. A StatefulSet also needs a patch command,
-   * because only its status records its old revision.
+   * Adds an explanation of how the workload is restored to its report entry. A StatefulSet also
+   * needs a patch command, because its old revision is recorded only in its status.
    */
   static void describe(KubernetesObject workload, JsonObject tree, ManifestEntry.Builder entry) {
     JsonObject spec = Json.object(tree, "spec");

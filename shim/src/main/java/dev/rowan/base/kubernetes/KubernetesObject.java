@@ -22,8 +22,8 @@ public final class KubernetesObject {
   private static final ByteString ENCRYPTED = ByteString.copyFromUtf8("k8s:enc:");
 
   /**
-   * Matches the provider, such as aescbc:v1:key1 or kms:v2:vault, which appears between the prefix
-   * and the ciphertext.
+   * Matches the encryption provider and key, such as aescbc:v1:key1 or kms:v2:vault, which precede
+   * the ciphertext in an encrypted value.
    */
   private static final Pattern PROVIDER = Pattern.compile("[a-z]+(:[^:\\p{Cc}]+){0,2}(?=:)");
 
@@ -137,8 +137,8 @@ public final class KubernetesObject {
 
   /**
    * Returns the object in a JSON or YAML value, or null if there is none. A value that exceeds a
-   * limit still counts as an object if its kind could be read. A damaged Secret also counts as an
-   * object.
+   * decoding limit still counts as an object if its kind could be read. A damaged Secret also
+   * counts as an object.
    */
   private static @Nullable KubernetesObject ofText(ByteString key, ByteString text, Format format) {
     JsonObject head = new JsonObject();
@@ -218,9 +218,9 @@ public final class KubernetesObject {
   }
 
   /**
-   * Returns the object as kubectl prints it, but without resourceVersion, because that field is the
-   * revision and isn't stored in the value. An object that is damaged or exceeds a limit is shown
-   * in its stored form, with a comment that explains why.
+   * Returns the object as kubectl prints it. resourceVersion is omitted, because it is derived from
+   * the revision and isn't stored in the value. An object that is damaged or exceeds a decoding
+   * limit is shown in its stored form, with a comment that explains why.
    *
    * @param showSecrets whether to show the values of Secrets
    */

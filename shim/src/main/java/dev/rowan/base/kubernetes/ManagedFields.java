@@ -163,8 +163,8 @@ record ManagedFields(List<Entry> entries) {
   }
 
   /**
-   * Returns whether kubectl has restored the object, and therefore owns fields that belonged to its
-   * former managers.
+   * Returns whether kubectl has restored the object, and has thereby taken over fields from the
+   * object's former field managers.
    */
   boolean displaces(ManagedFields former) {
     Set<String> known = identities();
@@ -173,7 +173,7 @@ record ManagedFields(List<Entry> entries) {
             .anyMatch(entry -> !entry.isStatus() && !known.contains(entry.identity()));
   }
 
-  /** Returns these entries with kubectl's entry replaced by the entries of the former managers. */
+  /** Returns a copy of the entries in which the object's former field managers replace kubectl. */
   JsonArray withFormerManagers(ManagedFields former) {
     ManagedFields kept =
         new ManagedFields(entries.stream().filter(entry -> !entry.isKubectlApply()).toList());
@@ -209,8 +209,8 @@ record ManagedFields(List<Entry> entries) {
         where(entries, entry -> !entry.time().equals(times.get(entry.identity())));
     String newestBefore = before.newestTime();
     if (renewed.stream().anyMatch(entry -> entry.time().compareTo(newestBefore) < 0)) {
-      // An entry with an old timestamp means that former entries were restored, for example by an
-      // undelete.
+      // A changed entry with an old timestamp was restored, for example by an undelete, so it
+      // doesn't identify the manager of this change.
       return "";
     }
     String newest = newestTime();

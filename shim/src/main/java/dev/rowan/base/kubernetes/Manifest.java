@@ -33,7 +33,7 @@ public record Manifest(String yaml, @Nullable ManifestEntry entry) {
 
   /**
    * Creates the placeholder comment for an object that can't be decoded. The comment includes the
-   * API version, because the version may be the cause.
+   * API version, because the version may be the reason why decoding failed.
    */
   static Manifest undecoded(KubernetesObject object, Omission why) {
     return without(entry(object), why, object.name().isEmpty() ? "" : object.apiVersion() + " ");

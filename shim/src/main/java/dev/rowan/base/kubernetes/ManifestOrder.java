@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 
 /**
  * Defines the order in which objects are applied. Each object comes after the objects that it
- * refers to. Limits and policies come after the objects that they restrict, because they might
- * reject an object that predates them.
+ * refers to. Limits and policies come after the objects that they restrict, because a policy might
+ * reject an object that was created before the policy existed.
  */
 final class ManifestOrder {
   private static final List<String> FIRST =
@@ -51,8 +51,8 @@ final class ManifestOrder {
           "HorizontalPodAutoscaler");
 
   /**
-   * The kinds that are applied last, because they may reject or modify later objects, or need a
-   * running workload.
+   * The kinds that are applied last, because they need a running workload, or may reject or modify
+   * any object applied after them.
    */
   private static final List<String> LAST =
       List.of(

@@ -50,8 +50,8 @@ final class ManifestPrinter {
   }
 
   /**
-   * Returns the first manifest of a {@link GatingObjects gate}, which omits the restrictions. Only
-   * the second manifest has a report entry.
+   * Returns the manifest of a {@link GatingObjects gate} without its restrictions. It has no report
+   * entry, because the gate's full manifest follows later and has one.
    */
   Manifest withoutRestrictions(KubernetesObject gate) {
     Manifest withoutRestrictions =
@@ -93,8 +93,8 @@ final class ManifestPrinter {
 
   /**
    * Returns the manifest that restores the owner references of a recreated object. The manifest
-   * contains all fields with their current values, because an apply removes any field that its
-   * manager omits.
+   * repeats all other fields with their current values, because server-side apply would remove
+   * omitted fields that the same manager had set.
    */
   Manifest withOwnersRestored(KubernetesObject now, KubernetesObject former) {
     return print(
@@ -146,8 +146,8 @@ final class ManifestPrinter {
       JsonObject tree = object.decode();
       boolean hidden = !showSecrets && object.isSecret();
       if (hidden) {
-        // Copies must be hidden before the edit, because the edit may remove a token that an
-        // annotation also contains.
+        // Hide annotations that contain the Secret's values before the edit. If the edit removed a
+        // token first, its copy in an annotation would go unnoticed.
         SecretValues.hideCopies(tree);
       }
       ManifestEntry.Builder entry = Manifest.entry(object).setFate(fate);

@@ -44,7 +44,7 @@ public final class Manifests {
   private final List<Document> documents = new ArrayList<>();
   private final Set<Manifest> omitted = new LinkedHashSet<>();
 
-  /** The existing objects whose controllers will recreate any missing dependents. */
+  /** The existing objects whose missing dependents will be recreated by a controller. */
   private final Owners controllers = new Owners();
 
   /** The UIDs of the objects that the manifests restore. */
@@ -133,8 +133,8 @@ public final class Manifests {
   }
 
   /**
-   * Reports an object as omitted if it has been recreated with different content. The manifests
-   * never overwrite the recreated object.
+   * Reports a deleted object as omitted if it has since been recreated with different content. The
+   * manifests never overwrite the recreated object.
    */
   public void compare(KubernetesObject now, KubernetesObject former) {
     if (!Objects.equals(content(now), content(former))) {
@@ -154,7 +154,9 @@ public final class Manifests {
     return tree;
   }
 
-  /** Adds a recreated object if it is missing any of its former owner references. */
+  /**
+   * Adds a manifest that restores the owner references of a recreated object, if any are missing.
+   */
   public void addForOwners(KubernetesObject now, KubernetesObject former) {
     if (lacksOwners(now, former)) {
       addDocument(now, ManifestOrder.rank(now), 0, () -> printer.withOwnersRestored(now, former));
@@ -163,8 +165,8 @@ public final class Manifests {
   }
 
   /**
-   * Adds a recreated object for {@code kubectl replace} if it is missing any of its former owner
-   * references or field managers.
+   * Adds a manifest for {@code kubectl replace} that restores the owner references and field
+   * managers of a recreated object, if any are missing.
    *
    * @param revision the revision of the object's last change
    */
@@ -184,9 +186,9 @@ public final class Manifests {
   }
 
   /**
-   * Registers an object to restore, without keeping it in memory. The caller adds the object later,
-   * once all other objects are known. The object's value isn't needed if {@link #isControlled} then
-   * returns true.
+   * Announces an object that will be restored, without keeping it in memory. The caller adds the
+   * object later, once all other objects are known. If {@link #isControlled} returns true at that
+   * point, the object's value isn't needed.
    */
   public void expect(KubernetesObject object) {
     bytes += expected.add(object.uid()) ? NAME_BYTES + object.uid().length() : 0;
@@ -261,8 +263,8 @@ public final class Manifests {
   }
 
   /**
-   * Registers an existing object like {@link #addOwner}. In addition, any objects that it controls
-   * are omitted from the manifests.
+   * Registers an existing object like {@link #addOwner}. In addition, the manifests omit all
+   * dependents that have this object as their controller.
    */
   public void addExisting(KubernetesObject object) {
     addOwner(object);
@@ -294,7 +296,10 @@ public final class Manifests {
     return GeneratedObjects.hasBuiltInController(object);
   }
 
-  /** Returns whether Kubernetes routinely creates and deletes objects like this one on its own. */
+  /**
+   * Returns whether Kubernetes routinely creates and deletes objects like this one without user
+   * involvement.
+   */
   public static boolean isRoutine(KubernetesObject object) {
     if (isRecreatedByController(object)) {
       return true;

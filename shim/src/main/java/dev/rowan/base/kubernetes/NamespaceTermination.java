@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 public final class NamespaceTermination {
   private static final int NAMED_MAX = 20;
 
-  /** The finalizer list of a claim that is only waiting for its pods to be deleted. */
+  /** The finalizers of a PersistentVolumeClaim that is only waiting for its pods to be deleted. */
   private static final String PROTECTED = "[\"kubernetes.io/pvc-protection\"]";
 
   private final List<String> reasons = new ArrayList<>();
@@ -74,8 +74,8 @@ public final class NamespaceTermination {
   }
 
   /**
-   * Adds the failures from the namespace's conditions. An unavailable API can block a namespace
-   * even if no objects remain.
+   * Adds the failures that the namespace's status conditions report. An unavailable API can block
+   * the deletion of a namespace even if no objects remain.
    */
   private void addFailures(JsonObject namespace) {
     for (JsonObject condition : Json.objects(Json.object(namespace, "status"), "conditions")) {
@@ -102,8 +102,9 @@ public final class NamespaceTermination {
   }
 
   /**
-   * Returns commands that force the removal of the objects, skipping their clean-up. The first
-   * commands mark the volumes as retained, so that they aren't deleted along with their claims.
+   * Returns commands that force the removal of the namespace's remaining objects, skipping their
+   * clean-up. The first commands mark the volumes as retained, so that they aren't deleted along
+   * with their claims.
    */
   public List<String> commands() {
     return Stream.concat(retainCommands.stream(), commands.stream()).toList();

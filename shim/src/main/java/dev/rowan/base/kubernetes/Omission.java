@@ -33,8 +33,8 @@ public record Omission(Fate fate, String reason) {
   static final Omission CBOR = unreadable("it is in CBOR, which Rowan can't decode");
 
   /**
-   * Returns the omission for a prefix that is excluded from the history. The number of omitted keys
-   * is unknown.
+   * Returns the reason for omitting the keys under a prefix that is excluded from the history. The
+   * number of omitted keys is unknown.
    */
   public static Omission excluded(ByteString prefix) {
     return new Omission(
@@ -43,7 +43,7 @@ public record Omission(Fate fate, String reason) {
   }
 
   /**
-   * Returns the omission for an object that was deleted before its namespace.
+   * Returns the reason for omitting an object that was deleted before its namespace.
    *
    * @param revision the last revision before the deletion of the namespace started
    */
@@ -54,8 +54,8 @@ public record Omission(Fate fate, String reason) {
   }
 
   /**
-   * Returns the omission for an object that was created after the deletion of its namespace had
-   * started.
+   * Returns the reason for omitting an object that was created while its namespace was being
+   * deleted.
    */
   public static Omission createdLater() {
     return new Omission(Fate.LEFT_OUT, "it was created while its namespace was being deleted");

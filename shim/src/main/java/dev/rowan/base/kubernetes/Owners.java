@@ -79,8 +79,8 @@ final class Owners {
    * Restores the former owner references of a recreated object if the owners were recreated too.
    * Returns whether any reference was restored.
    *
-   * <p>Owners that were never deleted are skipped. The manifests already included those references,
-   * so they must have been removed on purpose.
+   * <p>Owners that were never deleted are skipped. The object was recreated with its references to
+   * those owners, so a missing reference must have been removed on purpose.
    */
   boolean restoreReferences(JsonObject tree, JsonObject former, String namespace) {
     JsonArray all = new JsonArray();
@@ -99,8 +99,8 @@ final class Owners {
   }
 
   /**
-   * Returns the former owner references that an object is missing. A former controller is excluded
-   * if the object already has a controller, because it can't have two.
+   * Returns the former owner references that an object is missing. The reference to the former
+   * controller is excluded if the object has a new controller, because an object can have only one.
    */
   static List<JsonObject> missingReferences(JsonObject tree, JsonObject former) {
     List<JsonObject> references = references(tree);

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Removes server-set fields from a pod that has no controller. These are the fields that
- * kube-apiserver and the scheduler add.
+ * Removes the fields that kube-apiserver and the scheduler have added to a pod that has no
+ * controller.
  */
 final class PodFields {
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";

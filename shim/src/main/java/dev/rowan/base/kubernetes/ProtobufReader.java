@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProtobufReader {
   /**
-   * The maximum nesting depth of messages. Each level uses a kilobyte of stack. Only schemas can be
-   * nested arbitrarily deep.
+   * The maximum nesting depth of messages. Each level uses a kilobyte of stack. Only the schemas of
+   * custom resources can be nested arbitrarily deep.
    */
   private static final int DEPTH_MAX = 200;
 

@@ -75,8 +75,8 @@ final class SecretValues {
   }
 
   /**
-   * Removes the hidden annotations, because kube-apiserver would store the placeholder. Returns
-   * whether there were any.
+   * Removes the hidden annotations, because kube-apiserver would store the placeholder as their
+   * value. Returns whether any were removed.
    */
   static boolean removeCopies(JsonObject secret) {
     JsonObject metadata = Json.object(secret, "metadata");
@@ -89,9 +89,9 @@ final class SecretValues {
   }
 
   /**
-   * Returns whether an annotation may contain secret values. It isn't enough to check the length
-   * and search for the current values, because a copy of the whole object may be short and contain
-   * only earlier values.
+   * Returns whether an annotation may contain secret values. It isn't enough to hide long
+   * annotations and those that contain a current value. A short annotation may be a copy of an
+   * earlier version of the Secret, with different values.
    */
   private static boolean mayBeCopy(String key, JsonElement value, NavigableSet<String> values) {
     if (!value.isJsonPrimitive()) {
@@ -105,9 +105,9 @@ final class SecretValues {
   }
 
   /**
-   * Returns the values that would fit in a short annotation, in both stored and decoded form. If
-   * one value is a prefix of another, only the shorter value is kept, because searching for it
-   * finds both.
+   * Returns the Secret's values that would fit in a short annotation, in both stored and decoded
+   * form. If one value is a prefix of another, only the shorter value is kept, because searching
+   * for it finds both.
    */
   private static NavigableSet<String> shortValues(JsonObject secret) {
     NavigableSet<String> all = new TreeSet<>();
@@ -133,8 +133,9 @@ final class SecretValues {
   }
 
   /**
-   * Returns whether the text contains any of the values. No value is a prefix of another, so there
-   * is only one candidate at each offset: the floor of the remaining text in the sorted set.
+   * Returns whether the text contains any of the values. Because no value is a prefix of another,
+   * one lookup in the sorted set per offset is enough: only the greatest value that doesn't sort
+   * after the remaining text can match.
    */
   private static boolean containsAny(String text, NavigableSet<String> values) {
     for (int at = 0; at < text.length(); at++) {

@@ -24,8 +24,7 @@ final class ServedVersion {
   private static final String DEFINITIONS = "apiextensions.k8s.io/";
 
   /**
-   * Maps each stored version and kind that kube-apiserver no longer serves to its replacement
-   * version.
+   * Maps an obsolete API version and a kind to the API version that kube-apiserver serves instead.
    */
   private static final Map<String, String> REPLACED =
       Map.of(
@@ -51,7 +50,7 @@ final class ServedVersion {
     switch (Json.text(object, "apiVersion") + " " + Json.text(object, "kind")) {
       case "apps/v1 StatefulSet" -> addKindToClaims(object);
       case "v1 PersistentVolumeClaim" -> {
-        // A claim is stored without a phase until a controller processes it.
+        // A PersistentVolumeClaim is stored without a phase until a controller processes it.
         if (!Json.object(object, "status").has("phase")) {
           Json.object(object, "status").addProperty("phase", "Pending");
         }

@@ -17,7 +17,7 @@ final class ServerFields {
 
   /**
    * The annotations that contain a copy of the last applied object. They are removed because
-   * kubectl would overwrite its annotation with the whole manifest.
+   * kubectl apply would overwrite its last-applied annotation with the whole restored manifest.
    */
   private static final Set<String> LAST_APPLIED =
       Set.of("kubectl.kubernetes.io/last-applied-configuration", "objectset.rio.cattle.io/applied");
@@ -117,8 +117,9 @@ final class ServerFields {
   }
 
   /**
-   * Removes only the fields that no manifest may contain. A status that isn't written through a
-   * subresource is ordinary data, so it is kept.
+   * Removes only the status and the server-set metadata, which no manifest may contain. The status
+   * of a custom resource is kept unless it is written through the status subresource, because it is
+   * otherwise ordinary data.
    */
   void removeState() {
     if (object.isBuiltIn() || managers.hasStatusWriter()) {

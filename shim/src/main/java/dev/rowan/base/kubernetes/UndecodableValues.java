@@ -10,7 +10,10 @@ import java.util.regex.Pattern;
  * Secret.
  */
 public final class UndecodableValues {
-  /** The prefix of the values that kube-apiserver stores with CBORServingAndStorage. */
+  /**
+   * The prefix of a value in CBOR, which kube-apiserver writes if the feature gate
+   * CBORServingAndStorage is enabled.
+   */
   static final ByteString CBOR = ByteString.fromHex("d9d9f7");
 
   private static final ByteString SECRETS = ByteString.copyFromUtf8("/registry/secrets/");
@@ -59,7 +62,8 @@ public final class UndecodableValues {
     if (!text.contains("Secret") && !text.startsWith("azhz")) {
       return false;
     }
-    // A reference to a Secret has a kind and a version, but no data.
+    // A data field is required too, because a mere reference to a Secret also has its kind and
+    // version.
     return IN_PROTOBUF.matcher(text).find()
         || (KIND.matcher(text).find()
             && VERSION.matcher(text).find()
@@ -67,8 +71,8 @@ public final class UndecodableValues {
   }
 
   /**
-   * Returns whether the key is a Secret's key although the object has a different kind. The object
-   * may then be a Secret with a damaged kind field.
+   * Returns whether an object of another kind is stored under a Secret's key. Such an object may be
+   * a Secret whose kind field is damaged.
    */
   static boolean isAtSecretKey(ByteString key, KubernetesObject object) {
     return key.startsWith(SECRETS)

@@ -42,8 +42,8 @@ public final class ValueChanges {
   private List<String> firstPath = List.of();
 
   /**
-   * Whether an added or removed list item that has a name is reported as a single difference,
-   * rather than field by field.
+   * Whether adding or removing a named list item is reported as a single difference, rather than
+   * field by field.
    */
   private final boolean brief;
 
@@ -175,8 +175,8 @@ public final class ValueChanges {
   }
 
   /**
-   * Visits list items by index. A list may contain a million numbers, and a map of their path
-   * segments would not fit in memory.
+   * Visits list items by index. It builds no map of the items, because for a list of a million
+   * numbers the map would not fit in memory.
    */
   private void visitByIndex(JsonArray items, JsonArray others, Visitor visitor) {
     for (int index = 0; index < items.size(); index++) {

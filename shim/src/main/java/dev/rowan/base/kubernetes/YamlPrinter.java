@@ -26,8 +26,8 @@ final class YamlPrinter {
   private static final int KEY_MAX = 128;
 
   /**
-   * The number of characters after which the buffered output is set aside as a chunk and charged to
-   * the budget. This keeps the buffer from growing to the size of the whole output.
+   * The number of buffered characters at which the output is moved to a separate chunk and counted
+   * towards the size limit. This keeps the buffer from growing to the size of the whole output.
    */
   private static final int PART_CHARS = 32 << 10;
 

@@ -135,8 +135,8 @@ final class YamlReader {
   }
 
   /**
-   * Converts a scalar. kube-apiserver writes null, booleans and numbers as in JSON, and quotes any
-   * string that looks like one of them.
+   * Converts a YAML scalar to a JSON value. kube-apiserver writes null, booleans and numbers as in
+   * JSON, and quotes any string that looks like one of them.
    */
   private JsonElement scalar(ScalarEvent scalar) {
     String text = scalar.getValue();
@@ -159,7 +159,10 @@ final class YamlReader {
         && (GoText.isShortInteger(text) || Double.isFinite(Double.parseDouble(text)));
   }
 
-  /** Copies the target of an alias, and charges all the copied nodes to the budget. */
+  /**
+   * Copies the node that a YAML alias refers to. All copied nodes count towards the decoding
+   * limits.
+   */
   private JsonElement copy(JsonElement original) {
     if (original.isJsonNull() || original.isJsonPrimitive()) {
       var _ = budget.text(original.isJsonNull() ? "" : original.getAsString());

@@ -71,8 +71,9 @@ final class EncryptedObjects {
   }
 
   /**
-   * Returns a command that recreates the object without its owner references. The command reads the
-   * object through kube-apiserver, which decrypts it, at a revision where it still existed.
+   * Returns a command that recreates a garbage-collected object without its owner references. The
+   * command reads the object at a revision where it still existed. It reads through kube-apiserver,
+   * which decrypts the object.
    */
   private static String remedy(String key, long revision) {
     Matcher parts = CORE_KEY.matcher(key);

@@ -18,15 +18,15 @@ import io.grpc.Status;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Fetches all results of an inspection, page by page. */
+/** Fetches all results of a history query, page by page. */
 record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys keys) {
   /** A {@code since} value that selects all known changes. */
   private static final Moment ALL_TIME = Moment.getDefaultInstance();
 
   /**
    * Clamps the query to the retained history. If {@code since} is before the start of the history,
-   * returns pages that cover all known changes; otherwise returns this object. A request for
-   * manifests is never clamped, and fails later instead.
+   * returns a query for all known changes; otherwise returns this object. The exception is a
+   * request for manifests, which is left unchanged and fails later.
    *
    * @param notes receives a note that states where the history starts
    */
@@ -63,8 +63,8 @@ record HistoryPages(HistorySource source, Inspection inspection, KeyNames.Keys k
   }
 
   private boolean historyCovers(Moment since, Consumer<String> notes) throws CommandException {
-    // A request for manifests is never clamped, because the manifests could then restore objects
-    // that the user didn't ask for.
+    // A request for manifests is never clamped to the retained history, because the manifests could
+    // then restore objects that the user didn't ask for.
     if (since.equals(ALL_TIME) || inspection.output().isForKubectl()) {
       return true;
     }

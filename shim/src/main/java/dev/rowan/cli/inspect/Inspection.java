@@ -33,13 +33,13 @@ public record Inspection(
 
   /** The kind of query. */
   public sealed interface Query {
-    /** Requests the changes between two points in time. */
+    /** A query for the changes made between two points in time. */
     record History(Moment since, Moment until) implements Query {}
 
-    /** Requests the state at a point in time. */
+    /** A query for the state at a point in time. */
     record State(Moment at) implements Query {}
 
-    /** Requests the deletions between two points in time. */
+    /** A query for the keys that were deleted between two points in time. */
     record Deleted(Moment since, Moment until) implements Query {}
   }
 

@@ -16,7 +16,7 @@ public final class Inspector {
   private Inspector() {}
 
   /**
-   * Prints the results of an inspection.
+   * Runs a history query and prints the results.
    *
    * @param out receives the output in chunks
    * @param redirected whether the output goes to a file or a pipe, in which case a single value

@@ -28,10 +28,10 @@ import java.util.stream.Stream;
 final class KeySearch {
   private static final String DEFINITIONS = "apiextensions.k8s.io/customresourcedefinitions/";
 
-  /** The maximum number of pages to request when searching for a hint. */
+  /** The maximum number of result pages to read when looking for similar keys to suggest. */
   private static final int PAGES_MAX = 30;
 
-  /** The maximum number of keys that a hint lists. */
+  /** The maximum number of keys that an error message suggests. */
   private static final int NAMED_MAX = 5;
 
   private final HistorySource source;
@@ -92,7 +92,8 @@ final class KeySearch {
         }
       } catch (CommandException e) {
         requireDenied(e);
-        // The search continues, because the user may have permission to read a later candidate.
+        // The search continues after a permission error, because the user may be allowed to read
+        // another candidate range.
         denials.add(e);
       }
     }

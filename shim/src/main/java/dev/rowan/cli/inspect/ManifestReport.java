@@ -38,7 +38,7 @@ final class ManifestReport {
 
   private boolean hasText;
 
-  /** Whether any entry covers a whole prefix, and thus an unknown number of lost objects. */
+  /** Whether a whole prefix was omitted, in which case the number of lost objects is unknown. */
   private boolean hasLostPrefix;
 
   void add(HistoryManifestsResponse part) {

@@ -44,8 +44,8 @@ final class NextCommands {
    */
   void print(@Nullable DeletedNamespace deleted, Consumer<String> notes) {
     List<String> commands = new ArrayList<>(patches);
-    // A whole key prefix is restored only if its namespace was deleted, because otherwise the user
-    // may not want all of its keys.
+    // Suggest restoring a whole prefix only if the namespace was deleted. Otherwise the user may
+    // not want every key under the prefix.
     boolean whole = deleted != null && inspection.names().text().isEmpty();
     unreadable.stream()
         .map(key -> whole && isInNamespace(key) ? key.substring(0, key.lastIndexOf('/') + 1) : key)
@@ -108,8 +108,8 @@ final class NextCommands {
     if (inspection.store() instanceof Inspection.Store.Served served) {
       words.addAll(served.flags());
     } else {
-      // Without this placeholder, the command would go to the default server, which may serve a
-      // different store.
+      // Add a placeholder for the user to fill in. Without it, the suggested command would go to
+      // the default server, which may serve a different store.
       words.add("--endpoints=SERVER");
     }
     return Shell.line(words);

@@ -140,13 +140,13 @@ interface RowPrinter {
     }
   }
 
-  /** Prints the changes of keys, each with its differences from the previous value. */
+  /** Prints each change to a key as a diff against the key's previous value. */
   final class Changes implements RowPrinter {
     private final Consumer<String> out;
 
     /**
-     * The previous row. It is buffered until the key's next older change arrives, so that the two
-     * can be compared.
+     * The last row received. Rows arrive newest first, so it is buffered until it can be compared
+     * with the key's preceding change.
      */
     private @Nullable HistoryRow newer;
 

@@ -57,7 +57,9 @@ final class ServedHistory implements HistorySource {
   public void manifests(HistoryManifestsRequest request, Consumer<HistoryManifestsResponse> parts)
       throws CommandException {
     if (request.getOwnership()) {
-      requireCurrent(); // An older server would silently ignore the ownership field.
+      // Check the server's version, because an older server would silently ignore the request's
+      // ownership field.
+      requireCurrent();
     }
     var _ =
         call(channel -> {

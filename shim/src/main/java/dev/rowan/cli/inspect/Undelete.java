@@ -162,9 +162,9 @@ public final class Undelete {
   }
 
   /**
-   * Returns the row to restore. If the object was deleted along with its namespace, this is its
-   * state before the namespace's deletion started, because its final state may already be marked
-   * for deletion.
+   * Returns the row to restore. For an object that was deleted along with its namespace, returns
+   * its state before the namespace's deletion started. The object's final state isn't used, because
+   * it may already be marked for deletion.
    */
   private HistoryRow beforeDeletion(HistoryRow deletion) throws CommandException {
     long before = deletion.getExplanation().getBeforeNamespaceDeletion();
@@ -246,8 +246,8 @@ public final class Undelete {
       return done.getSucceeded();
     } catch (StatusRuntimeException e) {
       String doing = "writing " + VisibleText.of(old.getKey().toStringUtf8());
-      // The cause is dropped on purpose. Otherwise the key search would skip over a permission
-      // error and continue with other keys.
+      // The cause is dropped on purpose. Otherwise KeySearch would recognize a permission error,
+      // ignore it, and continue with other keys.
       throw new CommandException(String.valueOf(source.server().failed(doing, e).getMessage()));
     }
   }

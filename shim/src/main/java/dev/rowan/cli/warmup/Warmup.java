@@ -33,15 +33,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Trains the JVM's class cache, which speeds up startup and the first minute of operation. The
- * launcher runs this once after a build.
+ * Performs the training run that builds the JVM's class cache. The cache speeds up startup and the
+ * first minute of operation. The launcher runs this class once after a build.
  *
- * <p>The training runs a single server or a three-member quorum on a temporary store, and simulates
- * a restart in a cluster: the store is loaded, and then clients with certificates connect, list,
+ * <p>The run starts a single server or a three-member quorum on a temporary store, and simulates a
+ * restart in a cluster: the store is loaded, and then clients with certificates connect, list,
  * watch and write.
  *
- * <p>The client runs in a separate process. Otherwise it would distort the profiles of the classes
- * that it shares with the server, and fill the cache with its own classes.
+ * <p>The client runs in a separate process. Otherwise it would distort the JIT profiles of the
+ * classes that it shares with the server, and fill the cache with its own classes.
  */
 public final class Warmup {
   private static final long DEADLINE_SECONDS = 300;
@@ -61,14 +61,17 @@ public final class Warmup {
   private static final Load ALONE = new Load(32, 30);
 
   /**
-   * The workload for a quorum. Appends dominate the cost of a put there, and a small number of
-   * clients produces many small appends.
+   * The workload for a quorum. It uses few clients so that there are many small appends, because
+   * appends dominate the cost of a put in a quorum.
    */
   private static final Load QUORUM = new Load(6, 80);
 
   private Warmup() {}
 
-  /** Runs the training. The only argument is {@code alone} or {@code quorum}. */
+  /**
+   * Performs the training run for the JVM's class cache. The only argument is {@code alone} or
+   * {@code quorum}.
+   */
   public static void main(String[] args) throws Exception {
     Path directory = Files.createTempDirectory("rowan-warmup");
     try {
@@ -90,16 +93,16 @@ public final class Warmup {
 
   /**
    * Runs commands that exit immediately, including invalid ones, so that their classes are linked.
-   * The cache omits any class that was loaded but not linked, along with all classes that refer to
-   * it.
+   * The JVM's class cache omits any class that was loaded but not linked, along with all classes
+   * that refer to it.
    */
   private static void commandLine() throws InterruptedException {
     var discard = new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8);
     for (String argument : List.of("--version", "--help", "--unknown", "--name", "argument")) {
       var _ = Main.run(List.of(argument), Map.of(), discard, discard);
     }
-    // This mirrors the signal handlers that Main installs for a server, except that here a signal
-    // simply terminates the process.
+    // Install signal handlers as Main does for a server, except that here a signal simply
+    // terminates the process.
     Signals.handle(List.of("TERM", "INT"), number -> Runtime.getRuntime().halt(number));
   }
 
@@ -215,7 +218,8 @@ public final class Warmup {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
-                // Without a logging configuration, the client would log every frame.
+                // Logging is disabled because the client has no logging configuration, and would
+                // log every HTTP/2 frame.
                 "-Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider",
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -33,9 +33,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The client workload for {@link Warmup}, which imitates kube-apiservers that reconnect. It opens
- * many connections with client certificates, lists and watches, and then reads and writes. Finally,
- * it sends the requests that tools and health probes typically send.
+ * The client workload for {@link Warmup}, which imitates reconnecting kube-apiservers. It opens
+ * many connections with client certificates, sends list and watch requests, and then reads and
+ * writes keys. Finally, it sends the requests that tools and health probes typically send.
  */
 public final class WarmupLoad {
   private static final int CONNECTIONS = 60;
@@ -52,8 +52,8 @@ public final class WarmupLoad {
   private static final long DEADLINE_SECONDS = 60;
 
   /**
-   * The time limit for the workload. On a slow machine, the training covers only the work that is
-   * completed in this time.
+   * The time limit for the workload. On a slow machine, the class cache is trained only on the work
+   * that is completed in this time.
    */
   private static final Duration LOAD_MAX = Duration.ofSeconds(30);
 
@@ -87,7 +87,7 @@ public final class WarmupLoad {
               .build());
       check(new WarmupLoad(channels.getLast()).kv().range(page(i)).getKvsCount() > 0);
     }
-    // In a real cluster only a few connections are busy. Half of the busy connections here use TLS.
+    // Only a few connections carry writes, as in a real cluster. Half of them use TLS.
     write(channels.subList(0, 2 * servers), Integer.parseInt(args[0]), Integer.parseInt(args[1]));
     WarmupCalls.run(channels.getFirst(), args[3], CALL_ROUNDS);
     WarmupCalls.finish(channels.getFirst());
@@ -153,7 +153,8 @@ public final class WarmupLoad {
     for (; round < objects && System.nanoTime() - startNanos < LOAD_MAX.toNanos(); round++) {
       ByteString key = PREFIX.concat(ByteString.copyFromUtf8(name + round));
       RequestOp put = RequestOp.newBuilder().setRequestPut(WarmupObjects.put(key, round)).build();
-      // Clients other than kube-apiserver write without a transaction, so both forms are exercised.
+      // Alternate between transactions and plain puts, because clients other than kube-apiserver
+      // write without a transaction.
       long created =
           round % 2 == 0
               ? change(key, 0, put)

@@ -10,8 +10,8 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 
 /**
- * Defines the objects that {@link Warmup} uses, and acts as the client that populates the store
- * before the restart.
+ * Defines the objects that {@link Warmup} uses. Also acts as the client that populates the store
+ * before the servers are restarted.
  */
 public final class WarmupObjects {
   static final ByteString PREFIX = ByteString.copyFromUtf8("/warmup/");
@@ -22,10 +22,7 @@ public final class WarmupObjects {
 
   private static final int TXNS = 50;
 
-  /**
-   * Every nth object has the size of a Pod, where n is this number. The rest have the size of a
-   * node's Lease.
-   */
+  /** One in this many objects is the size of a Pod. The rest are the size of a node's Lease. */
   private static final int POD_SHARE = 8;
 
   private static final ByteString POD = ByteString.copyFrom(new byte[8 << 10]);

@@ -55,9 +55,9 @@ public final class Comparison {
   }
 
   /**
-   * Compares the hashes, and falls back to comparing the keys. Equal hashes prove that all retained
-   * revisions match. Different hashes don't prove a mismatch, because only one side may have been
-   * compacted so far, or the source may have been restored with --bump-revision.
+   * Compares the hashes of the mirror and the source, and compares their keys if the hashes differ.
+   * Equal hashes prove that all retained revisions match. Hashes can differ despite equal keys if
+   * only one side has been compacted so far, or if the source was restored with --bump-revision.
    */
   private String at(long revision) throws CommandException, InterruptedException {
     if (revision > copy.compactRevision()) {

@@ -16,15 +16,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies a newly copied mirror against the source, unless the copy has already been verified.
- * This covers the case where the copying process exited before its own comparison, or after that
- * comparison failed. {@link #step} runs on the thread {@code rowan-follow-check}.
+ * Verifies a newly copied mirror against the source, unless it has already been verified. The
+ * process that made the copy normally verifies it, but may have exited first, or its comparison may
+ * have failed. {@link #step} runs on the thread {@code rowan-follow-check}.
  */
 public final class CopyCheck {
   /** The ID of the meta row which records that the last copy was verified against the source. */
   private static final ByteString VERIFIED = ByteString.copyFromUtf8("verified");
 
-  /** The row that a new copy writes to clear the verification record. */
+  /**
+   * The meta row that marks the mirror as unverified. It is written along with each new copy of the
+   * source.
+   */
   static final MetaRow UNVERIFIED = new MetaRow(MirrorRows.BUCKET, VERIFIED, null);
 
   private final LocalCopy copy;
@@ -35,8 +38,9 @@ public final class CopyCheck {
   private final @Nullable String firstResult;
 
   /**
-   * The history gaps at the time of the last attempt, which identify the copy that was compared.
-   * Each copy is compared only once, because a comparison reads the whole source.
+   * The gaps in the mirror's history at the last comparison. Each recopy adds a gap, so this list
+   * identifies the copy that was compared. Each copy is compared only once, because a comparison
+   * reads the whole source.
    */
   private @Nullable List<CopyGap> attempted;
 

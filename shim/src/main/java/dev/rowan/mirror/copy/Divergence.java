@@ -5,10 +5,10 @@ import dev.rowan.mirror.source.SourceLostException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Persistently records that the source has diverged from the mirror. The mirror may then hold the
+ * Persistently records that the source has diverged from the mirror. The mirror may then have the
  * only copy of writes that the source has lost. Without this record, a compaction of the source
- * would hide the divergence, and a recopy would delete those writes. The record is cleared if the
- * source's events later prove to be consistent with the mirror.
+ * would hide the divergence, and the mirror would delete those writes when it reloads a snapshot.
+ * The record is cleared if the source's events later prove to be consistent with the mirror.
  */
 public final class Divergence {
   private final LocalCopy copy;
@@ -17,7 +17,10 @@ public final class Divergence {
     this.copy = copy;
   }
 
-  /** Wraps a step so that a divergence is recorded before the failure stops the server. */
+  /**
+   * Wraps a step so that any divergence it detects is recorded before the exception stops the
+   * server.
+   */
   public Loop.Step recording(Loop.Step step) {
     return () -> {
       try {
@@ -32,8 +35,8 @@ public final class Divergence {
   }
 
   /**
-   * Throws {@link SourceLostException} if a divergence is recorded and the source has been
-   * compacted past the mirror.
+   * Throws {@link SourceLostException} if a divergence is recorded and the source's compact
+   * revision is beyond the mirror's revision.
    */
   void check(long compactRevision) {
     ByteString reason = reason();

@@ -38,8 +38,8 @@ public final class EventCopier implements AutoCloseable {
   private static final int STALL_TIMEOUTS_MAX = 10;
 
   /**
-   * The number of events that extends an append's deadline by one request timeout. Even an
-   * overloaded machine stores events faster than that.
+   * An append gets one additional request timeout for every this many events. Even an overloaded
+   * machine stores events faster than that.
    */
   private static final int EVENTS_PER_TIMEOUT = 5_000;
 
@@ -57,7 +57,7 @@ public final class EventCopier implements AutoCloseable {
    */
   private @Nullable SourceClient watchedWith;
 
-  /** The ownership's takeover count when the watch started. */
+  /** The number of takeovers that had taken place when the watch started. */
   private long takeovers;
 
   /** The events that have been received from the watch but not yet stored. */
@@ -185,9 +185,9 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Returns whether the watch has stalled although the source has newer revisions. An active watch
-   * is kept even if its member is no longer in use, because a new watch would race with the next
-   * compaction.
+   * Returns whether the watch delivers nothing although the source has newer revisions. A watch
+   * that makes progress is kept even if the mirror has moved to another member, because the source
+   * could compact events before a new watch reads them.
    */
   private boolean isStalled(SourceWatch open, Ownership ownership) {
     if (open.hasProgressed()) {
@@ -214,8 +214,9 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Records that the source has been compacted past the mirror, so that reads are forwarded to the
-   * source. Nothing is recorded if another instance reaches the compact revision in the meantime.
+   * Records that the source has compacted revisions that the mirror is missing, so that reads are
+   * forwarded to the source. Nothing is recorded if another instance copies those revisions in the
+   * meantime.
    *
    * <p>Restarting the watch at the compact revision isn't safe, because etcd before 3.5.16 omits
    * that revision's deletions.
@@ -241,8 +242,8 @@ public final class EventCopier implements AutoCloseable {
   }
 
   /**
-   * Stores the pending events. Returns false if unknown leases have to be fetched first and no
-   * member is available.
+   * Stores the pending events. Returns false if they refer to unknown leases, and no member of the
+   * source is available to fetch the leases from.
    */
   private boolean store(Ownership ownership) throws InterruptedException {
     Map<Long, Long> granted = new HashMap<>();

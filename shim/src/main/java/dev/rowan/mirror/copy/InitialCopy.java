@@ -38,8 +38,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Performs the initial copy, which loads the source's snapshot into an empty store. Before
- * requesting the snapshot, it opens a watch on the same member to buffer later events, because the
- * source could compact them during a long import. Used by the thread that starts the server.
+ * requesting the snapshot, it opens a watch on the same member. The watch buffers later events,
+ * which the source could otherwise compact during a long import. Used by the thread that starts the
+ * server.
  */
 public final class InitialCopy implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(InitialCopy.class);
@@ -220,8 +221,8 @@ public final class InitialCopy implements AutoCloseable {
   }
 
   /**
-   * Returns whether the copy failed because of another instance, which either committed its own
-   * copy first or appended to this copy while it was being verified.
+   * Returns whether the copy failed because of another instance. That instance either committed its
+   * own copy first, or appended to the store while this copy was being verified.
    */
   private static boolean lostToAnotherInstance(Endpoint target, CommandException failure)
       throws LogException {
@@ -246,8 +247,8 @@ public final class InitialCopy implements AutoCloseable {
   }
 
   /**
-   * Returns a description of how the copy was verified against the source, or null if it wasn't
-   * verified or this process made no copy.
+   * Returns a description of how the copy was verified against the source. Returns null if the copy
+   * wasn't verified, or was made by another process.
    */
   public @Nullable String comparison() {
     return comparison;

@@ -28,8 +28,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The mirror's interface to its local store: it reads the ownership, submits commands, and waits
- * for revisions. Thread-safe. Dependent stages of the returned futures must not block.
+ * The mirror's interface to its local store: it reads the ownership record, submits commands, and
+ * waits for revisions. Thread-safe. Callbacks on the returned futures must not block.
  */
 public final class LocalCopy {
   public final Store store;
@@ -51,7 +51,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Returns the ownership as known to this instance. Another instance may have changed it since.
+   * Returns the ownership record as last seen by this instance. Another instance may have changed
+   * it since.
    */
   public Ownership ownership() {
     return store.ownership();
@@ -78,12 +79,12 @@ public final class LocalCopy {
   }
 
   /**
-   * Waits until the store has reached a revision of the source. After a takeover, it waits only for
-   * the revisions that the takeover included.
+   * Waits until the store has reached a revision of the source. If a takeover has happened since,
+   * it waits at most for the last revision that was copied before the takeover.
    *
    * @param expectedOwnership the ownership that was in effect when the source reported the revision
-   * @return a future that fails with OWNER_CHANGED if the source is compacted past the mirror
-   *     before the mirror reaches the revision
+   * @return a future that fails with OWNER_CHANGED if the source compacts revisions that the mirror
+   *     still needs
    */
   public CompletableFuture<Void> awaitRevision(Ownership expectedOwnership, long revision) {
     var waiter =
@@ -104,7 +105,10 @@ public final class LocalCopy {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** Waits for the position's revision, and then applies the source's compaction locally. */
+  /**
+   * Waits until the store has reached the source's revision, and then compacts the store up to the
+   * source's compact revision.
+   */
   public CompletableFuture<Void> awaitRevision(
       Ownership expectedOwnership, SourceClient.Position position) {
     return awaitRevision(expectedOwnership, position.revision())
@@ -207,7 +211,8 @@ public final class LocalCopy {
   }
 
   /**
-   * Sets or clears the marker that makes older versions refuse to open the store. This call blocks.
+   * Sets or clears the mirror marker, which makes older versions of Rowan refuse to open the store.
+   * This call blocks.
    */
   public void mark(boolean mirror) throws InterruptedException {
     try {

@@ -5,7 +5,7 @@ import dev.rowan.store.host.Deadline;
 import java.time.Duration;
 
 /**
- * The intervals and timeouts of a mirror. No decision about ownership depends on them.
+ * The intervals and timeouts of a mirror. The safety of a switch doesn't depend on any of them.
  *
  * @param clock the host's clock, which measures all of these durations
  * @param poll the interval between polls of the source's revision and alarms
@@ -28,8 +28,8 @@ public record MirrorTiming(
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(3);
 
   /**
-   * Returns the timing for a production server. A switch is abandoned soon enough that the writes
-   * waiting for it don't time out.
+   * Returns the timing for a production server. A stalled switch is abandoned before the writes
+   * that it has paused time out.
    */
   public static MirrorTiming of(Clock clock, Duration requestMax) {
     return new MirrorTiming(
@@ -47,7 +47,7 @@ public record MirrorTiming(
     return clock.after(requestMax);
   }
 
-  /** Returns the deadline for a short call to the source that starts now. */
+  /** Returns the deadline for a short call to the source, measured from now. */
   public Deadline responseDeadline() {
     return clock.after(answerMax);
   }

@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a mirror up to date after the source has been compacted past it. The difference between
- * the mirror and a new snapshot is applied in one transaction, so the mirror is always in a state
- * that the source once had. Runs on the thread of the {@link EventCopier}.
+ * Brings a mirror up to date after the source has compacted revisions that the mirror is missing.
+ * It downloads a new snapshot, and applies the differences in one transaction. The mirror is
+ * therefore always in a state that the source once had. Runs on the thread of the {@link
+ * EventCopier}.
  */
 public final class Recopy {
   private static final Logger log = LoggerFactory.getLogger(Recopy.class);
@@ -56,7 +57,10 @@ public final class Recopy {
    */
   private static final int WRITE_ATTEMPTS_MAX = 5;
 
-  /** The maximum number of gaps that are recorded individually. Older gaps are merged. */
+  /**
+   * The maximum number of gaps in the history that are recorded individually. Older gaps are
+   * merged.
+   */
   private static final int GAPS_MAX = 100;
 
   private final LocalCopy copy;
@@ -172,9 +176,9 @@ public final class Recopy {
           InterruptedException {
     StatusResponse status = member.status();
     long missed = member.checked(status.getHeader()).getRevision() - copy.revision();
-    // This detects a restore that skipped revisions, because every other revision in etcd needs a
-    // Raft log entry. Proxies, which list no members, are exempt because they may forward to a
-    // Rowan server.
+    // etcd needs a Raft log entry for each revision, so more revisions than entries means that a
+    // restore bumped the revision. The check skips proxies, which list no members, because they may
+    // forward to a Rowan server.
     if (missed > status.getRaftIndex() && !member.isRowan() && !member.members().isEmpty()) {
       throw restored(
           ("the source is %d revisions ahead of the mirror, but its Raft log has had only "
@@ -209,9 +213,9 @@ public final class Recopy {
   }
 
   /**
-   * Returns whether the download should be abandoned. That is the case if the mirror has a working
-   * connection to the source, and the downloading member is either no longer in use or
-   * unresponsive.
+   * Returns whether to abandon the snapshot download from the given member. It is abandoned if the
+   * member is unresponsive or no longer in use, but only while the mirror has a working connection
+   * to the source.
    */
   private boolean hasFailed(SourceClient member) {
     SourceClient inUse = source.ready(copy.ownership());

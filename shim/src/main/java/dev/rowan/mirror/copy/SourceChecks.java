@@ -30,14 +30,14 @@ public final class SourceChecks {
   private static final Pattern TOO_OLD = Pattern.compile("([0-2]\\.|3\\.[0-4]\\.).*");
 
   /**
-   * The timeout for a request that probes a limit, which may have to send megabytes over a slow
-   * link.
+   * The timeout for a request that tests the source's limits. Such a request may send megabytes
+   * over a slow link.
    */
   private static final Duration PROBE_MAX = Duration.ofMinutes(1);
 
   /**
-   * The highest limits that are probed. Higher limits aren't compared with the source's, because
-   * the probe would put too much load on the source.
+   * The highest limits that are tested against the source. If Rowan's limit is higher, the test is
+   * skipped, because it would put too much load on the source.
    */
   private static final int PROBED_BYTES_MAX = 32 << 20;
 
@@ -129,8 +129,8 @@ public final class SourceChecks {
    * otherwise.
    */
   public static @Nullable String largerRequests(SourceClient member, RequestChecks limits) {
-    // The probe request is a few bytes larger than its value, so a source with the same limit
-    // rejects it.
+    // The probe's value is exactly as large as Rowan's limit. The whole request is a few bytes
+    // larger, so a source with the same limit rejects it.
     return limits.requestBytesMax() <= PROBED_BYTES_MAX
             && member.withTimeout(PROBE_MAX).acceptsBytes(limits.requestBytesMax())
         ? ("%s accepts requests of more than %d bytes, which Rowan rejects. Give Rowan the source's"
@@ -152,7 +152,7 @@ public final class SourceChecks {
         : null;
   }
 
-  /** Fails if the source has any alarm other than this store's own fences. */
+  /** Fails if the source has any alarm other than those that this store raised to fence it. */
   public static void checkAlarms(SourceClient member, Ownership own) throws CommandException {
     for (AlarmMember alarm : member.alarms()) {
       if (own.getPhase() == Ownership.Phase.FROZEN && alarm.getMemberID() == own.getFence()) {

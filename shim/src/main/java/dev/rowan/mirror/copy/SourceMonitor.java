@@ -52,16 +52,16 @@ public final class SourceMonitor {
   }
 
   /**
-   * Returns the source's alarms as of the last check, excluding this store's own fences. May be
-   * called from any thread.
+   * Returns the source's alarms as of the last check, excluding those that this store raised to
+   * fence it. May be called from any thread.
    */
   public List<AlarmMember> alarms() {
     return MirrorRows.follows(copy.ownership()) ? foreignAlarms : List.of();
   }
 
   /**
-   * Returns whether the last check found a CORRUPT alarm that isn't one of this store's fences. May
-   * be called from any thread.
+   * Returns whether the last check found a CORRUPT alarm on the source that this store didn't
+   * raise. May be called from any thread.
    */
   public boolean hasForeignCorruptAlarm() {
     return hasCorrupt(alarms());
@@ -83,12 +83,12 @@ public final class SourceMonitor {
     }
     boolean due = member != memberListSource || nextComparison.hasPassed();
     if (due || ownership.getSourceAuthenticates()) {
-      // Authentication has to be checked explicitly, because all other calls succeed if the client
-      // certificate identifies a user.
+      // Ask the source explicitly whether authentication is on. Other calls wouldn't reveal it,
+      // because they succeed if the client certificate identifies a user.
       noteAuthentication(copy, ownership, SourceChecks.authenticates(member));
     }
-    // The status is checked first because it also reports alarms. Listing the alarms would cause a
-    // write on the source.
+    // List the alarms only if the status reports an error, because listing them causes a write on
+    // the source.
     foreignAlarms = member.status().getErrorsCount() > 0 ? disarmAbandoned(member) : List.of();
     if (due) {
       learnMembers(member, ownership);
@@ -139,9 +139,9 @@ public final class SourceMonitor {
   }
 
   /**
-   * Returns to normal service after a recopy, in two steps. First, writes start waiting for the
-   * mirror again. Then the mirror catches up with the source's current revision, which includes all
-   * writes acknowledged before the first step.
+   * Returns the mirror to normal service after a recopy, in two steps. First, responses to relayed
+   * writes are again delayed until the mirror has the result. Then the mirror catches up with the
+   * source's current revision, which includes all writes acknowledged before the first step.
    */
   private void catchUp(SourceClient member, Ownership seen) throws InterruptedException {
     if (!MirrorRows.isSourceCompactedPastMirror(seen)) {
@@ -158,8 +158,9 @@ public final class SourceMonitor {
   }
 
   /**
-   * Lifts the fences that the log records as abandoned, which can no longer lead to a takeover.
-   * Each fence has its own member ID, so a delayed request never lifts a newer fence.
+   * Lifts the fences of abandoned switches from the source. The log records these switches as
+   * abandoned, so they can never complete. Each fence is an alarm with its own member ID, so a
+   * delayed request never lifts a newer fence.
    *
    * @return the alarms that this store didn't raise
    */

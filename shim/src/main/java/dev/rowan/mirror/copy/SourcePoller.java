@@ -117,8 +117,8 @@ public final class SourcePoller {
       SourceClient.Position position = pollPosition(ownership);
       leaderless = false;
       if (copy.divergence.isRecorded()) {
-        // After a divergence, equal revisions don't imply equal data, so the reads wait until the
-        // source's events have been compared.
+        // The source may have diverged from the mirror, so equal revisions don't imply equal data.
+        // The reads wait until the source's events have been compared with the mirror's.
         waiting.addAll(reads);
         return timing.retry();
       }
@@ -178,8 +178,8 @@ public final class SourcePoller {
           if (SourceClient.needsLogin(e)) {
             throw e;
           }
-          // Even a response from another cluster isn't fatal here, because the address of a
-          // replaced member may have been reassigned to that cluster.
+          // Even a response from another cluster isn't fatal here. The member may have been
+          // replaced, and its address reassigned to that cluster.
           log.atInfo()
               .addKeyValue("url", chosen)
               .addKeyValue(
@@ -264,8 +264,9 @@ public final class SourcePoller {
   private void checkNewestChange(SourceClient member, long revision) {
     LogRow change;
     try {
-      // Nested transactions can change a key twice, so revisions with more than one row are left
-      // for the watch to compare.
+      // Only a revision with a single change is checked here, because nested transactions can
+      // change a key twice. The events of other revisions are compared when the watch delivers
+      // them.
       change = copy.mirrorStore.onlyChange(revision);
     } catch (LogException e) {
       log.atDebug()

@@ -68,8 +68,9 @@ final class RenewalConnections implements AutoCloseable {
 
   /** Reserves a stream and returns its connection, or throws {@link StatusRuntimeException}. */
   LiveEtcd reserve() {
-    // Lost connections are dropped so that gRPC doesn't reconnect them automatically. By then, the
-    // host name may resolve to this Rowan server itself.
+    // Lost connections are dropped so that gRPC doesn't reconnect them automatically. A reconnect
+    // could reach this Rowan server itself, if the host name has been pointed at it in the
+    // meantime.
     verified.stream().filter(each -> !each.isConnected()).toList().forEach(this::drop);
     LiveEtcd connection = reserveStream();
     if (connection != fallback && !verified.contains(connection)) {

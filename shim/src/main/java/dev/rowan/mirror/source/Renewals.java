@@ -29,12 +29,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>etcd processes the renewals on a stream sequentially, and a follower forwards each one to the
  * leader. Renewing an expired lease even blocks the stream until the lease is revoked. Each client
- * stream therefore gets several long-lived streams to the source, which are closed along with it.
+ * stream therefore gets several long-lived streams to the source, which are closed when the
+ * client's stream closes.
  *
- * <p>etcd's gRPC proxy responds immediately only to the first renewal of a lease on a stream, and
- * delays the next response by up to a third of the TTL. It also cancels half-closed streams. As
- * long as the member might be a proxy, each renewal therefore gets its own stream, which stays open
- * until the response arrives.
+ * <p>While the member might be etcd's gRPC proxy, each renewal gets its own stream instead. The
+ * proxy responds immediately only to a lease's first renewal on a stream, and delays the next
+ * response by up to a third of the TTL. The stream stays open until the response arrives, because
+ * the proxy cancels half-closed streams.
  */
 final class Renewals {
   /**

@@ -32,8 +32,8 @@ public final class Source implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Source.class);
 
   /**
-   * The head start that configured members get over discovered ones, as a divisor of the response
-   * timeout.
+   * Configured members are probed before discovered ones. Their head start is the response timeout
+   * divided by this number.
    */
   private static final int HEAD_START_DIVISOR = 6;
 
@@ -42,7 +42,10 @@ public final class Source implements AutoCloseable {
     LiveEtcd connect(URI url) throws CommandException;
   }
 
-  /** The member chosen for a particular ownership. It becomes verified once it has responded. */
+  /**
+   * The member in use, and the ownership state for which it was chosen. The member counts as
+   * verified once it has responded.
+   */
   private record Choice(
       SourceClient member,
       List<URI> configured,
@@ -59,8 +62,8 @@ public final class Source implements AutoCloseable {
   private volatile @Nullable Choice choice;
 
   /**
-   * The verified member that was dropped most recently. It is retained until another member is
-   * verified.
+   * The last verified member that is no longer in use. It is kept for lease renewals until another
+   * member is verified.
    */
   private volatile @Nullable Choice former;
 
@@ -126,8 +129,8 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Probes all members concurrently, so that dead members cause no delay. The configured members
-   * get a head start.
+   * Probes all members concurrently, so that dead members cause no delay. Members at the configured
+   * URLs get a head start over discovered ones.
    */
   private SourceClient firstServing(SourceUrls urls, long clusterId, Duration atMost)
       throws InterruptedException {
@@ -172,8 +175,8 @@ public final class Source implements AutoCloseable {
   /**
    * Builds the exception to throw when no member is usable. The source is declared lost only if
    * every URL leads to a different cluster, because an unresponsive member may still belong to the
-   * source. Authentication errors count only if they come from configured URLs, because an
-   * advertised URL may lead to an unrelated server.
+   * source. Authentication errors from discovered URLs are ignored, because such a URL may lead to
+   * an unrelated server.
    */
   private static RuntimeException noUsableMember(List<Probed> failed, List<URI> configured) {
     List<Throwable> ofConfigured =
@@ -196,7 +199,7 @@ public final class Source implements AutoCloseable {
     return Status.UNAVAILABLE.withDescription(reasons).asRuntimeException();
   }
 
-  /** Marks the candidate as verified for the given ownership, after it has responded. */
+  /** Records that the chosen member has responded, and can be used under the given ownership. */
   public synchronized void verified(SourceClient member, Ownership ownership) {
     Choice last = choice;
     if (last != null && last.member == member) {
@@ -237,9 +240,9 @@ public final class Source implements AutoCloseable {
   }
 
   /**
-   * Returns the member to send renewals to: the verified member or, failing that, the previous one.
-   * While etcd applies a large deletion, no member responds to linearizable reads, but leases can
-   * still be renewed.
+   * Returns the member to send lease renewals to: the verified member, or the previous one if there
+   * is none. The fallback is needed while etcd applies a large deletion. No member can be verified
+   * then, because linearizable reads hang, but renewals still work.
    */
   public @Nullable SourceClient memberForRenewals(Ownership ownership) {
     SourceClient ready = ready(ownership);
@@ -254,8 +257,8 @@ public final class Source implements AutoCloseable {
 
   /**
    * Opens a second connection to a member, so that a large transfer doesn't delay short calls. If
-   * the new connection doesn't respond, a search for another member starts, because the URL may now
-   * point to a different server even though the first connection still works.
+   * the new connection doesn't respond, starts looking for another member. Although the first
+   * connection still works, the URL may now point to a different server.
    */
   public SourceClient openSecondConnection(SourceClient member, Ownership ownership) {
     SourceClient again = connect(member.etcd.endpoint(), ownership.getSourceClusterId());

@@ -84,8 +84,8 @@ public final class SourceClient implements AutoCloseable {
   public static final ByteString ALL = ByteString.copyFrom(new byte[] {0});
 
   /**
-   * The TTL, in seconds, for a lease that has already expired or been revoked when it is fetched.
-   * The deletions of its keys will arrive as watch events.
+   * The TTL, in seconds, that is assumed for a lease that no longer exists on the source. The
+   * deletions of its keys will arrive as watch events.
    */
   public static final long ENDED_TTL_SECONDS = 1;
 
@@ -244,8 +244,8 @@ public final class SourceClient implements AutoCloseable {
   }
 
   /**
-   * Returns whether the source has the given change of a key. Also returns true if the revision has
-   * been compacted in the meantime.
+   * Returns whether the source contains the same change to a key as the given row. Also returns
+   * true if the revision has been compacted in the meantime.
    */
   public boolean containsChange(LogRow change) {
     boolean withValue = change.value().size() <= COMPARED_BYTES_MAX;
@@ -300,7 +300,7 @@ public final class SourceClient implements AutoCloseable {
   }
 
   /**
-   * Returns a future that is true if the connection passes a {@link #probe}, or fails it only
+   * Returns a future that completes with true if a {@link #probe} succeeds, or if it fails only
    * because authentication is required.
    */
   public CompletableFuture<Boolean> isResponsive() {
@@ -316,8 +316,8 @@ public final class SourceClient implements AutoCloseable {
   }
 
   /**
-   * Restricts renewals to the connections that are already open. Called when the member is dropped,
-   * because new connections would no longer be probed.
+   * Restricts lease renewals to the connections that are already open. Called when the mirror stops
+   * using this member, because new connections would then never be probed.
    */
   void stopOpeningConnections() {
     renewals.connections.stopOpening();
@@ -546,8 +546,8 @@ public final class SourceClient implements AutoCloseable {
             .withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS)
             .withMaxInboundMessageSize(answerBytesMax)
             .withExecutor(MoreExecutors.directExecutor());
-    // The call continues even if the client cancels, because direct-write detection needs the
-    // revision in the response.
+    // The call continues even if the client cancels. Its revision must be recorded, or the write
+    // would appear to have bypassed the mirror.
     Context.ROOT.run(() ->
         ClientCalls.asyncUnaryCall(
             etcd.channel().newCall((MethodDescriptor<Message, R>) method, options),

@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * The source's client URLs for a particular ownership.
+ * The client URLs of the source, both configured and discovered.
  *
  * @param configured the URLs that the operator specified
  * @param members the members as listed by the source, or an empty list if they are unknown

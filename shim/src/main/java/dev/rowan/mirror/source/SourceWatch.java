@@ -38,9 +38,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A watch on all keys of the source. It never applies backpressure to the source, because a
- * compaction cancels a watcher that has fallen behind. Instead, responses that haven't been
- * consumed yet spill to a temporary file. This happens during the initial copy, and while the
- * database is slow or unavailable.
+ * compaction cancels a watcher that has fallen behind. Instead, unconsumed responses are spilled to
+ * a temporary file. The file is needed during the initial copy, and while the database is slow or
+ * unavailable.
  *
  * <p>gRPC's threads add responses, and a single thread consumes them.
  */
@@ -76,7 +76,7 @@ public final class SourceWatch
   private long memoryBytes;
   private final AtomicBoolean active = new AtomicBoolean(true);
 
-  /** The spill file for responses that arrived after those in memory, or null if there are none. */
+  /** The file that buffers the responses that didn't fit in memory, or null if there are none. */
   private @Nullable TempFile file;
 
   private long readBytes;
@@ -259,7 +259,8 @@ public final class SourceWatch
   }
 
   /**
-   * Removes and returns the next events, in order and as complete revisions.
+   * Removes and returns the next events in order. The events of one revision are always returned
+   * together.
    *
    * @return the events, or an empty list if none arrived in time
    * @throws StatusRuntimeException if the watch has terminated and all its events have been
@@ -302,9 +303,9 @@ public final class SourceWatch
   }
 
   /**
-   * Returns whether the last probe of the watch's connection failed. If it didn't fail, the next
-   * probe is started. The watch probes its own connection, because behind a load balancer other
-   * connections may lead to other members. Doesn't block.
+   * Returns whether the last probe of the watch's connection failed, and otherwise starts the next
+   * probe. The watch probes its own connection, because a load balancer may route other connections
+   * to other members. Doesn't block.
    */
   public boolean isConnectionLost() {
     if (probe != null && !probe.getNow(true)) {

@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
  *
  * <p>A check watches the source for a while, and then stores the observed revision range and the
  * renewed leases in a meta row. Each instance replies with the revisions and renewals that it
- * relayed. If an instance doesn't reply, its writes appear to be direct, so a missing reply can
+ * relayed. If an instance doesn't reply, its writes count as direct writes, so a missing reply can
  * never make a check pass.
  */
 public final class DirectWrites {
@@ -58,8 +58,7 @@ public final class DirectWrites {
   }
 
   /**
-   * The changes that a watch has delivered, as bit sets with one bit per revision, starting at the
-   * first observed revision.
+   * The revisions that the watch has delivered, as bit sets. Bit 0 is the first observed revision.
    */
   private static final class Observed {
     final long first;
@@ -86,8 +85,8 @@ public final class DirectWrites {
         if (changes.stream().anyMatch(event -> event.getType() == EventType.PUT)) {
           puts.set(bit);
         } else if (changes.stream().allMatch(Event::hasPrevKv)) {
-          // Deletions without previous values are ignored, because a compaction has removed the
-          // information about their leases.
+          // Deletions without previous values are ignored. A compaction has removed those values,
+          // so it is unknown whether the keys had leases.
           var leases =
               changes.stream().map(event -> event.getPrevKv().getLease()).distinct().toList();
           deletions
@@ -174,8 +173,8 @@ public final class DirectWrites {
       for (Deadline end = timing.clock().after(time); !end.hasPassed(); ) {
         seen.add(watch.take(end.remaining()));
       }
-      // A lack of events proves nothing, so wait until the watch has reached the source's current
-      // revision.
+      // The watch may be lagging, so wait until it has reached the source's current revision before
+      // concluding that there were no writes.
       Deadline end = timing.requestDeadline();
       for (long last = member.revision(); seen.newest < last; ) {
         if (end.hasPassed()) {
@@ -188,13 +187,14 @@ public final class DirectWrites {
   }
 
   /**
-   * Removes the writes and leases that any instance has relayed. Waits for the instances' replies,
-   * and for responses to relayed requests that are still in flight.
+   * Removes the relayed writes and lease renewals from the given sets, so that only direct ones
+   * remain. Waits for each instance to report what it relayed, and for relayed requests that are
+   * still in flight.
    */
   private void removeRelayed(BitSet writes, long first, Set<Long> leases, long beganNanos)
       throws InterruptedException {
-    // The age includes a margin, because a renewal may have been sent before the check started, and
-    // because the other instances see the check's request with a delay.
+    // Add a margin to the period that is checked for renewals. A renewal may have been sent before
+    // the check started, and the other instances learn of the check with a delay.
     Duration age = timing.clock().since(beganNanos).plus(timing.answerMax().multipliedBy(2));
     var span =
         RelayedSpan.newBuilder()
@@ -228,8 +228,8 @@ public final class DirectWrites {
   }
 
   /**
-   * Stores this instance's reply to the current check, unless the reply is unchanged. Returns
-   * whether a check is pending.
+   * If a check for direct writes is pending, stores the revisions and renewals that this instance
+   * has relayed, unless they are unchanged. Returns whether a check is pending.
    */
   boolean answer() throws InterruptedException {
     Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
@@ -265,8 +265,8 @@ public final class DirectWrites {
   }
 
   /**
-   * Returns a message fragment with a key that changed at the given revision. The key usually
-   * identifies the client. Returns an empty string if the revision has been compacted.
+   * Returns a message fragment that names a key changed at the given revision, which usually
+   * reveals the client that wrote it. Returns an empty string if the revision has been compacted.
    */
   private String key(SourceClient member, long revision) throws InterruptedException {
     try (SourceWatch watch = SourceWatch.open(member, revision, directory)) {

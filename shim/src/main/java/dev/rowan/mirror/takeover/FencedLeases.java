@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the store's leases alive for as long as they are alive on the fenced source. The fence
- * doesn't stop renewals, so a client that is still connected to the source believes that it holds
- * its lock. Its lease must therefore not expire in this store.
+ * doesn't stop renewals, so a client that is still connected to the source believes that it still
+ * holds a lease-based lock. The lease must therefore not expire in this store.
  *
  * <p>After each check, a lease expires no earlier in this store than on the source. The next check
  * is due after half of the lease's remaining TTL. Used by the thread of the {@link FormerSource}.
@@ -51,7 +51,7 @@ final class FencedLeases {
    */
   private @Nullable Map<Long, Long> listed;
 
-  /** The listed leases that have been checked at least once. */
+  /** The source's leases that have been checked at least once. */
   private final Map<Long, Lease> known = new HashMap<>();
 
   /**
@@ -76,8 +76,8 @@ final class FencedLeases {
   }
 
   /**
-   * Renews all known leases and discards the state. Called when the source stops responding,
-   * because it may have confirmed a renewal since the last check.
+   * Renews all known leases in this store, and then stops tracking them. Called when the source
+   * stops responding, because a client may have renewed a lease there since the last check.
    */
   void renewAndForget() throws InterruptedException {
     renew(List.copyOf(known.keySet()));

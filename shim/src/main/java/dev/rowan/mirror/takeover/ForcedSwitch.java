@@ -36,8 +36,8 @@ record ForcedSwitch(
           + "while it was frozen";
     }
     if (ownership.getSourceAuthenticates()) {
-      // The switch is refused because anyone can request it, and it would expose secrets that the
-      // source protected with authentication.
+      // The mirror has no authentication, so any client could force a switch and then read the
+      // secrets that the source protected.
       throw new CommandException(
           "the source has authentication on, and a switch would open its keys to everyone. If the source is lost, stop Rowan, run rowan export on its store, and restore that file");
     }

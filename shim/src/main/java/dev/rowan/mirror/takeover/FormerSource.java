@@ -28,8 +28,8 @@ public final class FormerSource {
   private static final Logger log = LoggerFactory.getLogger(FormerSource.class);
 
   /**
-   * How long the source must be unresponsive before it is checked less often, as a multiple of
-   * {@link MirrorTiming#compare} (ten minutes in total).
+   * How long the source must be unresponsive before it is checked less often. The unit is {@link
+   * MirrorTiming#compare}, which gives ten minutes.
    */
   private static final int UNREACHABLE_INTERVALS = 60;
 
@@ -106,8 +106,8 @@ public final class FormerSource {
   }
 
   /**
-   * Raises the source's fence again if necessary, and detects writes after the switch. The source
-   * is never fenced after a forced switch, because that switch may have been a mistake, and a fence
+   * Fences the former source again if necessary, and detects writes to it after the switch. The
+   * source is never fenced after a forced switch. That switch may have been a mistake, and a fence
    * would then stop the live cluster.
    */
   private void guard(SourceClient member, SourceFingerprint fingerprint)
@@ -121,8 +121,8 @@ public final class FormerSource {
         wasFenced = false;
         return;
       }
-      // If the member's identity is uncertain, it isn't fenced, because a fence could stop another
-      // application's cluster.
+      // Fence the member only if it is known to be the former source, because a fence could stop
+      // another application's cluster.
       fences = identity == Identity.SOURCE || (identity == Identity.COMPACTED && wasFenced);
     }
     if (writable && fences && BlockingCalls.await(copy.currentOwnership()).equals(ownership)) {

@@ -37,7 +37,7 @@ record LeaseTimes(
   }
 
   /**
-   * Returns the leases that were renewed since an earlier pass, judging by their remaining TTLs.
+   * Returns the leases that were renewed since an earlier reading, judging by their remaining TTLs.
    */
   Set<Long> renewedSince(LeaseTimes before) {
     double passedSeconds = (startNanos - before.endNanos) / 1e9;
@@ -46,15 +46,15 @@ record LeaseTimes(
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Returns whether a lease may have expired since an earlier pass. */
+  /** Returns whether a lease may have expired since an earlier reading of the TTLs. */
   boolean mayHaveExpired(long id, LeaseTimes before) {
     double passedSeconds = (endNanos - before.startNanos) / 1e9;
     return secondsLeft(id) <= 0 && before.secondsLeft(id) <= passedSeconds;
   }
 
   /**
-   * Returns the leases that haven't been renewed since an earlier pass, but aren't due for a
-   * renewal yet either.
+   * Returns the leases that haven't been renewed since an earlier reading of the TTLs, but aren't
+   * due for a renewal yet either.
    */
   List<LeaseTimeToLiveResponse> notYetDue(LeaseTimes before) {
     Set<Long> renewed = renewedSince(before);

@@ -10,20 +10,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the mirror's maintenance tasks that involve only the local store. It abandons stalled
- * switches, keeps the format marker up to date, and replies to direct-write checks. {@link #step}
- * runs on the thread {@code rowan-follow-ownership}, and never waits for the source.
+ * switches, updates the marker that keeps older versions from opening a mirror, and replies to
+ * {@link DirectWrites} checks. {@link #step} runs on the thread {@code rowan-follow-ownership}, and
+ * never waits for the source.
  */
 public final class OwnershipMonitor {
   private final LocalCopy copy;
   private final DirectWrites directWrites;
   private final MirrorTiming timing;
 
-  /** The ownership for which the format marker was last written. */
+  /** The ownership that was in effect when the store's mirror marker was last set or cleared. */
   private @Nullable Ownership marked;
 
   /**
-   * The fence of the last unfinished switch, and the time at which this instance will abandon that
-   * switch.
+   * The last unfinished switch, identified by the ID of its fence, and the time at which this
+   * instance will abandon it.
    */
   private long fence;
 

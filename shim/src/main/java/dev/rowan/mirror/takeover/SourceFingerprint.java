@@ -34,8 +34,8 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
      */
     COMPACTED,
     /**
-     * An earlier version of Rowan made the switch without storing a fingerprint, and the member
-     * doesn't have this store's fence.
+     * The member can't be identified: the switch was made by an earlier version of Rowan, which
+     * stored no fingerprint, and the member doesn't have this store's fence alarm.
      */
     UNKNOWN
   }
@@ -88,8 +88,8 @@ record SourceFingerprint(LocalCopy copy, Ownership ownership) {
   /** Deletes the fingerprints left behind by earlier and abandoned switches. */
   void deleteOthers() throws InterruptedException {
     Map<ByteString, ByteString> rows = copy.mirrorStore.rows();
-    // This check protects the rows of a later switch, which changes the ownership before it writes
-    // any rows.
+    // Delete nothing if the ownership has changed, because the rows may then belong to a later
+    // switch. A switch changes the ownership before it writes any rows.
     if (copy.ownership().equals(ownership)) {
       for (ByteString id : rows.keySet()) {
         if (id.toStringUtf8().startsWith(ROW_PREFIX) && !id.equals(id())) {

@@ -47,18 +47,20 @@ import org.slf4j.LoggerFactory;
  *     └───────────────────────────── follow ──────────────────────────────────────┘
  * </pre>
  *
- * <p>There are never two writable stores, because the log serializes the two possible outcomes of a
- * switch. The transition to OWN is committed only while the phase is still SWITCHING, and only
- * after the source has confirmed the fence. The fence is lifted only after the log records it as
- * abandoned. No acknowledged write is lost, because every such write precedes the fence, and the
- * mirror reaches the source's last revision before the transition to OWN.
+ * <p>The source and the mirror are never both writable, because the log records a switch as either
+ * completed or abandoned, never both. The transition to OWN is committed only while the phase is
+ * still SWITCHING, and only after the source has confirmed the fence. The fence is lifted only
+ * after the log records the switch as abandoned.
+ *
+ * <p>No acknowledged write is lost. Every such write precedes the fence, and the mirror reaches the
+ * source's last revision before the transition to OWN.
  */
 public final class Switch {
   private static final Logger log = LoggerFactory.getLogger(Switch.class);
 
   /**
-   * The maximum number of abandoned fences that the ownership remembers, in case their alarm
-   * requests reach the source late.
+   * The maximum number of abandoned switches whose fence IDs are remembered. They are needed
+   * because a delayed request may still raise such a fence on the source.
    */
   private static final int ABANDONED_MAX = 64;
 
@@ -141,8 +143,8 @@ public final class Switch {
   }
 
   /**
-   * Returns the ownership with the current member list, so that replacing a member during the check
-   * doesn't make the switch fail.
+   * Returns the ownership with the source's current member list. Otherwise the switch would fail if
+   * a member was replaced during the preliminary checks.
    */
   private Ownership withCurrentMembers(Ownership checked) {
     return checked.toBuilder()
@@ -188,9 +190,9 @@ public final class Switch {
   }
 
   /**
-   * Compares the source's request limits with Rowan's. Requests relayed by Rowan are within its
-   * limits, but the source may already store a larger value, which clients couldn't rewrite after
-   * the switch.
+   * Compares the source's request limits with Rowan's. If the source's limits are higher, it may
+   * already store a value that clients couldn't rewrite after the switch. That is possible even
+   * though all relayed requests are within Rowan's limits.
    */
   private void checkLimits(SourceClient member, Consumer<String> report) throws CommandException {
     String larger = SourceChecks.largerRequests(member, copy.store.limits());
@@ -340,8 +342,8 @@ public final class Switch {
       throw new CommandException(
           "Rowan still follows, and the source has every write. Point the clients at the source");
     }
-    // Authentication and alarms are refused because the new etcd cluster would inherit them from
-    // the snapshot, and Rowan then couldn't follow that cluster.
+    // The store can't be frozen while it has authentication or an alarm. An etcd cluster restored
+    // from its snapshot would inherit them, and Rowan couldn't follow that cluster.
     if (copy.store.authenticator().enabled()) {
       throw new CommandException("authentication is on. Run etcdctl auth disable first");
     }
@@ -358,8 +360,8 @@ public final class Switch {
   }
 
   /**
-   * Starts following the given URLs. They may lead to a new source with the same keys as the frozen
-   * store, or be new addresses of the current source.
+   * Starts following the given URLs. They may be new addresses of the current source or, if the
+   * store is frozen, the addresses of a new source with the same keys.
    */
   private void follow(Ownership ownership, List<String> urls, Consumer<String> report)
       throws CommandException, InterruptedException {

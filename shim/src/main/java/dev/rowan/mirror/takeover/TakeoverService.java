@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * rowan-switch}, and a switch continues even if its client disconnects.
  */
 public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
-  /** The maximum time for which a check looks for direct writes. */
+  /** The maximum time for which the source is watched for writes that bypass the mirror. */
   public static final Duration OBSERVE_MAX = Duration.ofMinutes(10);
 
   private static final Logger log = LoggerFactory.getLogger(TakeoverService.class);
@@ -62,7 +62,8 @@ public final class TakeoverService extends TakeoverGrpc.TakeoverImplBase {
   @Override
   public void switch_(SwitchRequest request, StreamObserver<SwitchResponse> reply) {
     var call = (ServerCallStreamObserver<SwitchResponse>) reply;
-    // Without a handler, sending a line to a disconnected client would throw.
+    // Without a cancel handler, gRPC would throw when a progress line is sent to a disconnected
+    // client.
     call.setOnCancelHandler(() -> {});
     boolean needsUrls = request.getAction() == SwitchRequest.Action.FOLLOW;
     if (needsUrls == request.getUrlsList().isEmpty()

@@ -1,6 +1,6 @@
 /**
- * The switch that makes the mirror the owner, the checks that precede it, and the maintenance of
- * the fence afterwards.
+ * Implements the switch, in which a mirror takes over from its source. Also checks the source
+ * beforehand, and keeps it fenced afterwards.
  */
 @NullMarked
 package dev.rowan.mirror.takeover;

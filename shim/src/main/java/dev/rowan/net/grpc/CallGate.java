@@ -49,10 +49,10 @@ public final class CallGate implements ServerInterceptor {
   }
 
   /**
-   * Returns a gate that rejects calls with {@code hasleader: true} in their metadata while there is
-   * no leader (C-7). Open streams are closed only after three consecutive checks without a leader,
-   * because closing them forces their clients to start over. There is one check per election
-   * timeout.
+   * Returns a gate that rejects require-leader calls while there is no leader (C-7). These calls
+   * have {@code hasleader: true} in their metadata. Open streams are closed only after three
+   * consecutive checks without a leader, because closing them forces their clients to start over.
+   * There is one check per election timeout.
    */
   public static CallGate requiringLeader(BooleanSupplier leaderKnown) {
     return new CallGate(CallGate::requiresLeader, leaderKnown, EtcdError.NO_LEADER, LEADERLESS_MAX);

@@ -13,12 +13,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the memory that one gRPC connection uses for open streams, incomplete messages, and
  * responses that the client has not read. The server cannot refuse to allocate this memory, because
- * a response must be retained until its client reads it. Instead, when all connections together use
- * too much, the connection that uses the most is closed. A client that reads its responses uses
- * little memory.
+ * a response must be retained until its client reads it. Instead, when the total for all
+ * connections exceeds the limit, the connection that uses the most is closed. A client that reads
+ * its responses uses little memory.
  *
  * <p>For example, with a limit of 1 GiB, a client may leave a 900 MiB response unread. If other
- * clients then need 130 MiB, that client is disconnected, and the other clients are not.
+ * clients then need 130 MiB, only the first client is disconnected.
  *
  * <p>Confined to the connection's event loop; other threads only read its usage. The total for all
  * connections is updated in coarse steps, so that a small call doesn't have to write to shared
@@ -27,12 +27,14 @@ import org.slf4j.LoggerFactory;
 final class ConnectionMemory {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionMemory.class);
 
-  /** The size at or above which a response, or a frame of a response, is always counted. */
+  /**
+   * Responses and frames of at least this size always count towards the connection's memory usage.
+   */
   static final int LARGE_BYTES = 4 * 1024;
 
   /**
-   * The granularity, in bytes, at which a connection updates the total. This is also the maximum
-   * error per connection.
+   * The granularity, in bytes, at which a connection reports its usage to the total for all
+   * connections. This is also the maximum error per connection.
    */
   private static final int STEP_BYTES = 16 * 1024;
 
@@ -40,8 +42,8 @@ final class ConnectionMemory {
   static final Attributes.Key<ConnectionMemory> KEY = Attributes.Key.create("rowan.memory");
 
   /**
-   * The memory limit for all connections together, as a divisor of the heap size. Without a limit,
-   * Netty's buffers could grow as large as the heap.
+   * All connections together may use the heap size divided by this number. Without a limit, Netty's
+   * buffers could grow as large as the heap.
    */
   private static final int HEAP_DIVISOR = 2;
 
@@ -76,9 +78,9 @@ final class ConnectionMemory {
   }
 
   /**
-   * Accounts for a response before it is passed to gRPC. gRPC doesn't write responses until the
-   * event loop has handled all received requests, and a single read may deliver thousands of
-   * requests. May be called from any thread.
+   * Accounts for a response before it is passed to gRPC. Responses can pile up there, because gRPC
+   * writes them only after the event loop has handled all received requests, of which there may be
+   * thousands. May be called from any thread.
    */
   void countPendingResponse(int answerBytes) {
     limit.changed(answerBytes);

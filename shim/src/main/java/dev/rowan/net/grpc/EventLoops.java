@@ -25,9 +25,9 @@ import java.util.concurrent.TimeUnit;
  * work. There is one thread for every two processors, which leaves the remaining processors to the
  * sequencer and the database.
  *
- * <p>A dedicated thread, {@code accept-…}, accepts connections. Netty accepts only a few
- * connections in each iteration of a loop, and an iteration of a busy loop takes milliseconds, so
- * new clients would otherwise queue up.
+ * <p>A dedicated thread, {@code accept-…}, accepts connections. On a busy event loop, new clients
+ * would queue up: each iteration takes milliseconds, and Netty accepts only a few connections per
+ * iteration.
  *
  * @param acceptor accepts connections
  * @param group serves connections

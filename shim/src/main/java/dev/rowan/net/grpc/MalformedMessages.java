@@ -70,7 +70,9 @@ final class MalformedMessages {
     };
   }
 
-  /** A call that appears cancelled to its service once it has been rejected. */
+  /**
+   * Wraps a call so that the service sees it as cancelled after a malformed message was rejected.
+   */
   private static final class Rejectable<Q, R>
       extends ForwardingServerCall.SimpleForwardingServerCall<Q, R> {
     private volatile boolean rejected;

@@ -14,11 +14,11 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * Rejects oversized messages with etcd's error text, which clients match on. gRPC's own size check
- * uses a different text, which higher layers can't change.
+ * Rejects oversized messages with etcd's error text, because clients check for that text. gRPC's
+ * own size check uses a different text, which can't be overridden.
  *
- * <p>Also charges the connection's streams and partially received messages to the connection's
- * memory. Runs on the connection's event loop.
+ * <p>Also counts open streams and partially received messages towards the connection's memory
+ * usage. Runs on the connection's event loop.
  */
 final class MessageSizeGuard extends Http2FrameListenerDecorator {
   /**

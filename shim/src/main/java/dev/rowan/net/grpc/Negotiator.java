@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sets up the connections of one gRPC address. Only this class and {@link GrpcConnection} use
- * gRPC's internal negotiation, so an incompatible gRPC release breaks only this file.
+ * gRPC's internal API for protocol negotiation, so an incompatible gRPC release breaks only this
+ * file.
  */
 final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private final ConnectionSetup setup;

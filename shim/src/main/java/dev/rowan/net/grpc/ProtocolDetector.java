@@ -34,8 +34,8 @@ abstract class ProtocolDetector extends ByteToMessageDecoder {
   }
 
   /**
-   * Cancels the detection timeout, so that a connection whose protocol is known can wait until that
-   * protocol is served.
+   * Cancels the detection timeout once the protocol is known, because the connection may still have
+   * to wait for the server to become ready.
    */
   final void stopTimer() {
     if (timeout != null) {

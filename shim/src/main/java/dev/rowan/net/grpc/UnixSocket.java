@@ -22,7 +22,7 @@ final class UnixSocket {
     }
   }
 
-  /** Restricts access to the socket to its owner. */
+  /** Makes the socket accessible only to its owner. */
   static void restrict(ListenAddress address) throws StartException {
     try {
       SocketFiles.restrict(address.path());

@@ -13,12 +13,15 @@ import javax.crypto.spec.SecretKeySpec;
  * all-zero key and discards the result.
  */
 final class CipherWarmup {
-  /** Enough records to reach the compilation thresholds in jvm.options. */
+  /**
+   * The number of TLS records to encrypt, which is enough to reach the JIT compilation thresholds
+   * in jvm.options.
+   */
   private static final int RECORDS = 300;
 
   /**
-   * The JDK uses different code paths for inputs below 512 bytes and for the bytes after the last
-   * full block.
+   * The record size, which is chosen to exercise all of the JDK's code paths. The JDK has separate
+   * paths for inputs below 512 bytes and for the bytes after the last full block.
    */
   private static final int RECORD_BYTES = 600;
 

@@ -31,8 +31,8 @@ import java.util.List;
  */
 final class PathCertificate extends ForwardingCertificate {
   /**
-   * The algorithm ecdsa-with-SHA256. It replaces the signature algorithm of the trusted
-   * certificate, whose signature is ignored.
+   * The DER encoding of ecdsa-with-SHA256. It replaces the trusted certificate's signature
+   * algorithm, because that certificate's signature must be ignored.
    */
   private static final byte[] STRONG = HexFormat.of().parseHex("300a06082a8648ce3d040302");
 

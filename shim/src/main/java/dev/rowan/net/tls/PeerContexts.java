@@ -82,8 +82,8 @@ public final class PeerContexts {
   }
 
   /**
-   * Checks that a member's certificate matches the host that was dialled or, for an incoming
-   * connection, the source address.
+   * Checks a member's certificate against its host. For an outgoing connection, that is the host
+   * that was dialled; for an incoming connection, it is the source address.
    */
   private void checkHost(CertificateNames names, Purpose purpose, @Nullable String host)
       throws CertificateException {

@@ -24,14 +24,19 @@ public record PeerTlsConfig(
     Callers callers) {
   /** The values of --peer-skip-client-san-verification. */
   public enum Callers {
-    /** The flag is true: the names aren't checked. */
+    /**
+     * The names in a connecting member's certificate aren't checked. Applies if the flag is true.
+     */
     ANY,
     /**
-     * The flag is unset: like {@link #ADDRESS}, except that a certificate for a member's host is
-     * accepted from any address.
+     * Like {@link #ADDRESS}, except that a certificate for a member's host is accepted from any
+     * address. Applies if the flag is unset.
      */
     ADDRESS_OR_MEMBER,
-    /** The flag is false: the names must match the source address, as in etcd. */
+    /**
+     * A connecting member's certificate must match its source address, as in etcd. Applies if the
+     * flag is false.
+     */
     ADDRESS
   }
 

@@ -11,7 +11,10 @@ import java.util.Set;
 public final class RecentHandshakeFailures {
   private static final long KEPT_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** The set is bounded because untrusted clients can provoke any number of distinct reasons. */
+  /**
+   * The maximum number of remembered reasons. A limit is needed because untrusted clients can cause
+   * any number of distinct failures.
+   */
   private static final int REASONS_MAX = 200;
 
   /**

@@ -76,7 +76,8 @@ final class ReloadingValue<T> {
   synchronized T current() {
     List<Stamp> now = stamps();
     if (!now.equals(stamps)) {
-      // Update the stamps first, so that unusable files aren't retried until they change again.
+      // Record the new file versions before reading the files, so that unusable files aren't
+      // retried until they change again.
       stamps = now;
       try {
         value = reader.read();

@@ -22,9 +22,9 @@ public final class TlsContexts implements AutoCloseable {
   private static final int IDLE_SECONDS = 60;
 
   /**
-   * The minimum number of handshake threads. On a busy server with few processors, all threads get
-   * an equal share of CPU time, so more threads give handshakes a larger share. With only one
-   * thread per processor, a burst of new clients would wait twice as long.
+   * The minimum number of handshake threads. CPU time is shared equally among threads, so on a busy
+   * server with few processors, more handshake threads get more of it. With only one thread per
+   * processor, a burst of new clients would wait twice as long.
    */
   private static final int THREADS_MIN = 8;
 

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** Creates TLS contexts from files. Every error message names the offending file. */
 final class TlsFiles {
   /**
-   * A session timeout that disables session tickets: Java issues none if the timeout exceeds the
-   * maximum ticket lifetime of seven days. A ticket would let a client resume a session after its
+   * A session timeout that disables session tickets. Java issues no tickets if the timeout exceeds
+   * their maximum lifetime of seven days. A ticket would let a client resume a session after its
    * certificate has expired. Go's servers do issue tickets, but check the certificate's expiry on
    * each resumption.
    */

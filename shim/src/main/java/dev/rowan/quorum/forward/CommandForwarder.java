@@ -112,8 +112,9 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * Forwards a batch that this member couldn't append. Lease and token revocations initiated by
-   * this member fail instead, because the new leader issues its own revocations.
+   * Forwards a batch's commands to the new leader after this member failed to append the batch. The
+   * exception is lease and token revocations that this member initiated. They fail, because the new
+   * leader issues its own.
    */
   @Override
   public void forwardUnappended(List<QueuedCommand<?>> batch) {
@@ -208,8 +209,9 @@ final class CommandForwarder implements Forwarding {
   }
 
   /**
-   * Responds to lease renewals without waiting for this member to catch up. A renewal changes no
-   * key, and its client might give up the lease while waiting for a slow member.
+   * Responds to lease renewals without waiting for this member to catch up with the leader. Waiting
+   * is unnecessary because a renewal changes no key, and a long wait could make the client give up
+   * its lease.
    */
   private void answerRenewals(List<QueuedCommand<?>> sent, Reply reply) {
     for (int i = 0; i < sent.size(); i++) {
@@ -297,8 +299,8 @@ final class CommandForwarder implements Forwarding {
       rejectLate(queued, nowNanos, open, EtcdError.TIMED_OUT_CONNECTION_LOST);
     }
     dispatchWaiting();
-    // Keep checking regularly, because sending is paused after a failed call and resumes only at
-    // the next check.
+    // Schedule the next deadline check soon, because sending is paused after a failed call and only
+    // that check resumes it.
     return Deadlines.PRECISION.toNanos();
   }
 

@@ -92,8 +92,8 @@ final class CommandReceiver {
   }
 
   /**
-   * Encodes an outcome, falling back to an internal error so that an encoding failure doesn't hold
-   * up the call's other responses.
+   * Encodes a command's outcome. If encoding fails, returns an internal error instead, so that the
+   * responses to the call's other commands can still be sent.
    */
   private static Answer encoded(Object outcome) {
     try {

@@ -62,7 +62,7 @@ final class ForwardedCommands {
   @GuardedBy("this")
   private boolean closed;
 
-  /** Replaced under the lock. */
+  /** The current leader. Written only while holding the lock. */
   private volatile Leader leader;
 
   /** The result of adding a command. */

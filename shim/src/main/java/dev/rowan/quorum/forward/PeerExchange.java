@@ -43,7 +43,7 @@ public final class PeerExchange implements PeerCalls {
     handlers.put(kind.prefix, handler);
   }
 
-  /** Returns a carrier for calls of one kind. */
+  /** Returns a client that sends calls of the given kind. */
   public static PeerClient forKind(Kind kind, PeerClient carrier) {
     return (memberId, call, atMost) -> carrier.carry(memberId, kind.prefix.concat(call), atMost);
   }

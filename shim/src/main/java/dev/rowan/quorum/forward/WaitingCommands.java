@@ -26,8 +26,9 @@ final class WaitingCommands {
   static final long CALL_BYTES_MAX = 1L << 20;
 
   /**
-   * The maximum size of a call while writes to several resources or namespaces are queued. This
-   * limit is lower because every command in a call has to wait for the last one to complete.
+   * The lower size limit for a call, which applies while writes to several resources or namespaces
+   * are queued. Smaller calls are fairer, because each command has to wait until all commands in
+   * its call have completed.
    */
   private static final long CONTENDED_CALL_BYTES_MAX = 128 << 10;
 

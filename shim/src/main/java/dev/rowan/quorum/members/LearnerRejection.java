@@ -12,8 +12,8 @@ import io.grpc.ServerInterceptor;
 import java.util.function.BooleanSupplier;
 
 /**
- * Restricts a learner to the same calls as in etcd (C-8): serializable range, status and snapshot
- * requests. Thread-safe. On a voter, the overhead is one field access per call.
+ * Restricts a learner to the calls that an etcd learner serves (C-8): serializable range, status
+ * and snapshot requests. Thread-safe. On a voter, the overhead is one field access per call.
  */
 final class LearnerRejection implements ServerInterceptor {
   private static final String STATUS = MaintenanceGrpc.getStatusMethod().getFullMethodName();

@@ -53,8 +53,9 @@ final class MemberDecisions {
   }
 
   /**
-   * Applies a membership change if the state of the cluster allows it. Responds with {@link
-   * EtcdError#NOT_LEADER} if nothing was done and the caller must find the leader and retry.
+   * Applies a membership change if the state of the cluster allows it. A response of {@link
+   * EtcdError#NOT_LEADER} means that nothing was done, and that the caller must retry on the
+   * leader.
    */
   CompletableFuture<MemberAnswer> decide(MemberChange change) {
     if (!raft.status().leader()) {
@@ -111,8 +112,9 @@ final class MemberDecisions {
   }
 
   /**
-   * Delays the response until Raft's configuration has changed, so that the client's next call sees
-   * the new quorum. It isn't safe for the operator to stop a member before that change.
+   * Delays the response until Raft's configuration reflects the membership change, so that the
+   * client's next call sees the new quorum. Until then, it isn't safe for the operator to stop a
+   * member.
    */
   private CompletableFuture<MemberAnswer> whenSettled(long memberId, MemberAnswer answer) {
     CompletableFuture<Boolean> settled = reconciliation.settled(memberId);

@@ -78,7 +78,7 @@ public record MemberList(SortedMap<Long, Member> byId, Set<Long> removed, long c
     return byId.containsKey(id) || removed.contains(id);
   }
 
-  /** Returns the voting members, including members that can't vote until they have started. */
+  /** Returns the voting members, including those that haven't started yet and so can't vote. */
   List<Member> voters() {
     return byId.values().stream().filter(member -> !member.getLearner()).toList();
   }

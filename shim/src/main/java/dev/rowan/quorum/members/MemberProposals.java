@@ -43,7 +43,8 @@ final class MemberProposals {
               } else if (outcome.isDone()) {
                 answer.complete(outcome.resultNow());
               } else {
-                // The change arrived as part of a snapshot, and snapshots don't record outcomes.
+                // The outcome is unknown, because this member received the change as part of a
+                // snapshot instead of applying its entry.
                 answer.completeExceptionally(EtcdError.TIMED_OUT.exception());
               }
             });

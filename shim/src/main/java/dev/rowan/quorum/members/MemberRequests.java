@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * out. Thread-safe and non-blocking.
  */
 final class MemberRequests {
-  /** The delay between two attempts. */
+  /** The delay before a membership change is sent to the leader again. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   /**
@@ -32,10 +32,9 @@ final class MemberRequests {
   private static final int LEADERLESS_MAX = 3;
 
   /**
-   * The maximum time to retry a change after the leader has reported an unhealthy quorum. The
-   * report may be transient, because a healthy member on a busy host can be slow to respond.
-   * Retries stop earlier if three election timeouts have passed. The limit is below etcdctl's
-   * timeout of 5 s.
+   * The maximum time to retry a membership change while the leader reports an unhealthy quorum. The
+   * report may be transient, because a healthy member on a busy host can be slow to respond. This
+   * limit is below etcdctl's timeout of 5 s. Retries are also limited to three election timeouts.
    */
   private static final Duration UNHEALTHY_MAX = Duration.ofSeconds(3);
 
@@ -102,8 +101,8 @@ final class MemberRequests {
     private final CompletableFuture<Members> answer = new CompletableFuture<>();
 
     /**
-     * The time at which the leader first reported an unhealthy quorum. Only one attempt accesses
-     * this field at a time.
+     * The time at which the leader first reported an unhealthy quorum. Retries never overlap, so
+     * this field needs no lock.
      */
     private @Nullable Long unhealthyNanos;
 
@@ -132,8 +131,8 @@ final class MemberRequests {
     }
 
     /**
-     * Handles an attempt while there is no leader. Only member additions are rejected, because
-     * removing a member may be necessary to restore the quorum.
+     * Retries or rejects the membership change while there is no leader. Only additions are ever
+     * rejected, because removing a member may be necessary to restore the quorum.
      */
     private void withoutLeader(LeaderTracker.KnownLeader known) {
       Duration leaderless = Duration.ofNanos(leaders.clock().nanoTime() - known.sinceNanos());

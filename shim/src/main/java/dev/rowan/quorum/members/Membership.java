@@ -24,8 +24,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 public final class Membership {
   /**
-   * The initial members of a new cluster, which are reported until the cluster has been
-   * initialized.
+   * The initial members of a new cluster. They stand in for the member list until the cluster has
+   * been initialized.
    */
   private final MemberList first;
 
@@ -34,7 +34,10 @@ public final class Membership {
   /** The serialized list, which is cached because every batch needs it. */
   private volatile ByteString bytes = memberList.toProto().toByteString();
 
-  /** The pending changes that this member has proposed, keyed by token. */
+  /**
+   * The pending membership changes that this member has proposed, keyed by the token that
+   * identifies each proposal.
+   */
   private final Map<Long, CompletableFuture<MemberList.Outcome>> proposed =
       new ConcurrentHashMap<>();
 

@@ -48,8 +48,9 @@ final class QuorumLeadership implements Leadership {
   }
 
   /**
-   * Returns this member's Raft status. The indexes aren't read atomically, so the commit index is
-   * raised to the applied index if it appears to lag.
+   * Returns this member's Raft status. The commit index and the applied index aren't read
+   * atomically, so the commit index may appear to be the lower one. In that case it is raised to
+   * the applied index.
    */
   @Override
   public LeaderStatus progress() {

@@ -40,7 +40,10 @@ public final class QuorumMembers {
   private final CallGate leaderRequirement;
   private volatile LearnerStatus learnerStatus;
 
-  /** The cached result of the learner check, and the member list that it was computed from. */
+  /**
+   * Caches whether this member is a learner, together with the member list that the result is based
+   * on.
+   */
   private record LearnerStatus(MemberList memberList, boolean learner) {}
 
   /**
@@ -181,7 +184,7 @@ public final class QuorumMembers {
   }
 
   /**
-   * Executes a change that another member forwarded.
+   * Executes a membership change that another member forwarded.
    *
    * @param change a serialized {@code MemberChange}
    * @return a serialized {@code MemberAnswer}

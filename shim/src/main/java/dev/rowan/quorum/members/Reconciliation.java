@@ -64,8 +64,8 @@ final class Reconciliation {
   private static final Duration RECHECK_DELAY = Duration.ofMillis(20);
 
   /**
-   * The maximum number of entries by which a learner may lag when it is promoted. It receives the
-   * remaining entries very soon afterwards.
+   * The maximum number of entries by which a learner may lag and still be promoted. Replicating
+   * that many entries takes very little time.
    */
   private static final long BEHIND_MAX = 1_000;
 
@@ -89,7 +89,7 @@ final class Reconciliation {
   /** The last error logged for each member, so that the same error isn't logged repeatedly. */
   private final Map<Long, String> loggedErrors = new HashMap<>();
 
-  /** A pending wait for Raft's configuration to reflect a change to one member. */
+  /** A caller that is waiting for Raft's configuration to match the member list for one member. */
   private record Waiter(long memberId, CompletableFuture<Boolean> settled) {}
 
   /** A change that must be made to Raft's set of members. */
@@ -128,10 +128,10 @@ final class Reconciliation {
   }
 
   /**
-   * Returns a future that completes with true once Raft's configuration matches the list for the
-   * given member. All members that need the change must also have received it. The future completes
-   * with false if this member loses leadership. A caller that gives up waiting must complete the
-   * future itself.
+   * Returns a future that completes with true once Raft's configuration matches the member list for
+   * the given member, and has reached every member that needs it. The future completes with false
+   * if the local member loses leadership. A caller that stops waiting must complete the future
+   * itself.
    */
   CompletableFuture<Boolean> settled(long memberId) {
     Waiter one = new Waiter(memberId, new CompletableFuture<>());
@@ -149,7 +149,7 @@ final class Reconciliation {
       }
       return one.settled.isDone();
     });
-    // The list is empty only until the cluster has its initial members.
+    // The member list is empty only until the cluster has been initialized.
     if (changeInProgress || !leads || membership.view().members().isEmpty()) {
       return;
     }
@@ -165,8 +165,8 @@ final class Reconciliation {
   }
 
   /**
-   * Continues the current change on the timer thread. An exception aborts the change, and the next
-   * check retries it.
+   * Continues the current configuration change on the timer thread. An exception aborts the change,
+   * and the next periodic check retries it.
    */
   private void continueOnTimer(Runnable step) {
     timer.execute(() -> {
@@ -181,7 +181,7 @@ final class Reconciliation {
 
   /**
    * Proposes the initial members. The proposal includes this store's head, so that the members can
-   * compare their restored stores.
+   * verify that they were restored to the same state.
    */
   private void proposeInitialMembers() {
     Head now = head.get();
@@ -209,7 +209,7 @@ final class Reconciliation {
         && informed.containsAll(requiredForPromotion(memberId));
   }
 
-  /** Returns the members that must learn of a promotion. */
+  /** Returns the members that must be informed when the given learner is promoted. */
   private Set<Long> requiredForPromotion(long promoted) {
     Set<Long> requiredForPromotion = new HashSet<>(strict ? raft.voters() : Set.of());
     requiredForPromotion.add(promoted);
@@ -238,8 +238,8 @@ final class Reconciliation {
   }
 
   /**
-   * Submits a change to Raft. The future fails if the address has no port, which the member list
-   * allows (CL-5) but Raft doesn't.
+   * Submits a configuration change to Raft. The future fails if the member's address has no port.
+   * The member list allows such an address (CL-5), but Raft doesn't.
    */
   private static CompletableFuture<Void> submit(Step step) {
     try {
@@ -284,8 +284,9 @@ final class Reconciliation {
   }
 
   /**
-   * Returns the changes that are currently possible. Removals come first, because other changes may
-   * depend on them. The sole voter is removed only after another member has become a voter.
+   * Returns the configuration changes that can be made right now. Removals come first, because
+   * other changes may depend on them. If there is only one voter, it isn't removed until another
+   * member has become a voter.
    */
   private List<Step> steps() {
     MemberList memberList = membership.view();

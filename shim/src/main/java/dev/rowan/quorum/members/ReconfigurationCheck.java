@@ -51,7 +51,7 @@ final class ReconfigurationCheck {
 
   /**
    * @param self the id of this member, which is the leader
-   * @param strict whether to reject changes that endanger the majority
+   * @param strict whether to reject changes that could cause a loss of quorum
    */
   ReconfigurationCheck(
       long self, Supplier<ClusterProgress> raft, Duration election, boolean strict) {

@@ -76,8 +76,8 @@ final class AddedMembers {
 
   /**
    * Strips the quotes that etcdctl prints around the values of environment variables. {@code docker
-   * --env-file} and {@code export $(...)} leave these quotes in place. They are detected from
-   * ETCD_INITIAL_CLUSTER_STATE, whose valid values never contain quotes.
+   * --env-file} and {@code export $(...)} leave these quotes in place. ETCD_INITIAL_CLUSTER_STATE
+   * reveals whether the values are quoted, because its valid values never contain quotes.
    */
   static Map<String, String> unquoted(Map<String, String> env) {
     if (!"\"existing\"".equals(env.get(STATE))) {

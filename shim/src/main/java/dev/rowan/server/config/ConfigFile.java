@@ -32,8 +32,8 @@ final class ConfigFile {
       Set.of("client-transport-security", "peer-transport-security", "socket-options");
 
   /**
-   * The flags that specify the store's location. Misspelling one is an error, because ignoring it
-   * would create an empty store in the wrong location.
+   * The flags that specify the store's location. A misspelling of one of these keys is an error. If
+   * the key were ignored, the server would create an empty store in the wrong location.
    */
   private static final Set<Flag> LOCATION_FLAGS = Set.of(Flag.ENDPOINT, Flag.DATA_DIR);
 
@@ -123,7 +123,9 @@ final class ConfigFile {
     throw file.error(": " + file.text() + " must contain flags, such as data-dir: /var/lib/rowan");
   }
 
-  /** Flattens etcd's sections, whose keys differ from the flags' names. */
+  /**
+   * Flattens the nested sections of etcd's configuration file, and maps their keys to flag names.
+   */
   private static Map<String, @Nullable Object> flat(Map<?, ?> mapping) {
     Map<String, @Nullable Object> flat = new LinkedHashMap<>();
     for (Map.Entry<?, ?> entry : mapping.entrySet()) {
@@ -174,7 +176,9 @@ final class ConfigFile {
     return String.valueOf(e.getMessage()).lines().findFirst().orElse("");
   }
 
-  /** Returns whether a value is a map or a collection. Such a value may even contain itself. */
+  /**
+   * Returns whether a YAML value is a map or a collection. Such a value may be self-referential.
+   */
   private static boolean nested(@Nullable Object value) {
     return value instanceof Map || value instanceof Collection;
   }

@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Quorum flags that aren't read until the server starts. They are deferred because the data
- * directory may have been restored by etcdutl. If such a directory is imported, its member list
- * overrides the flags, and the import is only decided at startup.
+ * Quorum flags that aren't read until the server starts. If Rowan imports a data directory that
+ * etcdutl restored, the directory's member list overrides these flags. Whether there will be such
+ * an import is only known at startup.
  */
 public final class DeferredQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(DeferredQuorum.class);
@@ -28,10 +28,10 @@ public final class DeferredQuorum {
   }
 
   /**
-   * Reads the flags, and logs any new warnings about them.
+   * Reads the deferred quorum flags, and logs any resulting warnings.
    *
-   * @param restoredMembers the number of members in the directory that is imported at startup, or 0
-   *     if there is no import
+   * @param restoredMembers the number of members listed in the data directory that is imported at
+   *     startup, or 0 if there is no import
    * @return the quorum configuration, or null if the server is not a member of a quorum
    */
   public @Nullable QuorumConfig read(int restoredMembers) throws StartException {

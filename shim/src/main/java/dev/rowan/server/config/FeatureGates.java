@@ -7,7 +7,10 @@ import java.util.Set;
  * Rowan's behavior.
  */
 final class FeatureGates {
-  /** Gates for etcd features that Rowan either doesn't have or always enables. */
+  /**
+   * Feature gates that are ignored, because Rowan either doesn't have the feature or always enables
+   * it.
+   */
   private static final Set<String> IGNORED_GATES =
       Set.of(
           "AllAlpha",
@@ -22,8 +25,8 @@ final class FeatureGates {
           "TxnModeWriteWithSharedBuffer");
 
   /**
-   * The gate that selects the source address for connections to other members. Rowan leaves that
-   * choice to the operating system.
+   * The feature gate that selects the source address for connections to other members. Rowan leaves
+   * that choice to the operating system.
    */
   private static final String LOCAL_ADDRESS = "SetMemberLocalAddr";
 

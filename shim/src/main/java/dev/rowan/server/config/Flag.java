@@ -338,7 +338,7 @@ public enum Flag {
   VERSION(OTHER, BOOL, "false", "Print the version and exit."),
   HELP(OTHER, BOOL, "false", "Print this help and exit."),
 
-  // Rowan ignores the following flags, because they tune parts of etcd that it doesn't have.
+  // The following flags are ignored, because they tune etcd components that Rowan doesn't have.
   BACKEND_BATCH_INTERVAL(Support.NO_MEANING),
   BACKEND_BATCH_LIMIT(Support.NO_MEANING),
   BACKEND_BBOLT_FREELIST_TYPE(Support.NO_MEANING),
@@ -362,7 +362,7 @@ public enum Flag {
   DISCOVERY_USER(Support.NO_MEANING),
   DOWNGRADE_CHECK_TIME(Support.NO_MEANING),
   ENABLE_PPROF(Support.NO_MEANING, BOOL, "false"),
-  /** Ignored, except that {@link FeatureGates} rejects some gates. */
+  /** This flag is ignored, except that {@link FeatureGates} rejects some feature gates. */
   FEATURE_GATES(Support.NO_MEANING),
   INITIAL_ELECTION_TICK_ADVANCE(Support.NO_MEANING, BOOL),
   LOGGER(Support.NO_MEANING),
@@ -434,8 +434,8 @@ public enum Flag {
   public final String help;
 
   /**
-   * The no-op values. They are accepted even if the flag is unsupported, or is a quorum flag on a
-   * single server.
+   * The values for which the flag has no effect. They are accepted even for an unsupported flag, or
+   * for a quorum flag on a single server.
    */
   // The checker doesn't know that List.of is immutable.
   @SuppressWarnings("ImmutableEnumChecker")

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Looks up the server's flags by name, and suggests the correct name for a misspelled flag. */
 final class FlagNames {
   /**
-   * The number of letters per tolerated typo. Names that differ more from the input aren't
+   * One typo is tolerated for this many letters of input. A flag name that differs by more isn't
    * suggested.
    */
   private static final int LETTERS_PER_MISTAKE = 4;
@@ -39,7 +39,7 @@ final class FlagNames {
   }
 
   /**
-   * Returns the type of a command-line flag, which may also be a flag of an older etcd version.
+   * Returns the type of a command-line flag. Flags of older etcd versions are also recognized.
    *
    * @throws UsageException if there is no such flag; the message suggests a similar name
    */

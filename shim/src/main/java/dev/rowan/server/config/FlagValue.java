@@ -90,7 +90,7 @@ public record FlagValue(FlagType type, String text, String label) {
     throw malformed();
   }
 
-  /** Returns the value, which must be one of the keywords in the type's placeholder. */
+  /** Returns the value, which must be one of the keywords that the flag's type allows. */
   public String word() throws UsageException {
     if (!List.of(type.placeholder.split("\\|", -1)).contains(text)) {
       throw malformed();

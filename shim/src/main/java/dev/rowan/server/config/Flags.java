@@ -127,8 +127,8 @@ public final class Flags {
   }
 
   /**
-   * Reads a subset of the server's flags for a command. A command-line flag overrides only its own
-   * environment variable.
+   * Reads a subset of the server's flags for a command. Each flag that isn't on the command line
+   * falls back to its environment variable.
    */
   public static Flags readSubsetPerFlag(
       Set<Flag> flags, Arguments arguments, Map<String, String> env) throws UsageException {
@@ -165,8 +165,8 @@ public final class Flags {
         // This variable isn't a server flag. It is meant for the start script or a subcommand.
         continue;
       }
-      // etcd clients also use ETCD_ENDPOINT. Ignore it if it contains an etcd server's address
-      // rather than a database URL.
+      // etcd clients also use ETCD_ENDPOINT, so ignore the variable if its value is an etcd
+      // server's address rather than a database URL.
       if (flag == null || (flag == Flag.ENDPOINT && !own && isClientAddress(value))) {
         notes.add(new Note("unrecognized environment variable", "variable", variable));
         continue;
@@ -259,9 +259,8 @@ public final class Flags {
   }
 
   /**
-   * Returns the boolean flags that are on. Also validates the numeric and duration flags, but skips
-   * those for the quorum and for tracing. Those flags are validated only when their feature is
-   * enabled.
+   * Returns the boolean flags that are on. Also validates the numeric and duration flags, except
+   * for the quorum and tracing flags, which are validated only when their feature is enabled.
    */
   Set<Flag> switches() throws UsageException {
     Set<Flag> on = EnumSet.noneOf(Flag.class);
@@ -280,7 +279,9 @@ public final class Flags {
     return on;
   }
 
-  /** Returns whether the flag's value, or its default if it isn't set, is non-empty. */
+  /**
+   * Returns whether the flag's effective value (the given value, or else the default) is non-empty.
+   */
   boolean has(Flag flag) {
     return !get(flag).isEmpty();
   }

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
  * for those versions still contain them.
  */
 final class FormerFlags {
-  /** Most flags with this prefix were renamed by dropping the prefix. */
+  /**
+   * The prefix of etcd's experimental flags. Most of these flags were renamed by dropping the
+   * prefix.
+   */
   private static final String EXPERIMENTAL = "experimental-";
 
   private static final String PROXY = "proxy";
@@ -19,7 +22,9 @@ final class FormerFlags {
           "enable-v2|(experimental-)?initial-corrupt-check|experimental-(compact-hash-check-enabled"
               + "|enable-lease-checkpoint(-persist)?|txn-mode-write-with-shared-buffer)");
 
-  /** Flags that take a value. Most of them belong to features that Rowan doesn't have. */
+  /**
+   * Removed etcd flags that take a value. Most of them belong to features that Rowan doesn't have.
+   */
   private static final Pattern VALUED =
       Pattern.compile(
           "(discovery-)?proxy|proxy-(failure-wait|refresh-interval|(dial|read|write)-timeout)"
@@ -44,8 +49,8 @@ final class FormerFlags {
   }
 
   /**
-   * Returns whether a removed flag is being ignored. The result is false only for --proxy=off,
-   * which matches Rowan's behavior.
+   * Returns whether Rowan ignores a flag that etcd has removed. The result is true except for
+   * --proxy=off, which Rowan honors because it never acts as a proxy.
    *
    * @throws UsageException if the flag requests proxy mode, because Rowan would start an empty
    *     store instead of a proxy

@@ -162,9 +162,9 @@ public final class Options {
   }
 
   /**
-   * Returns the location where kine would store its data, given the same --endpoint. Without that
-   * flag, kine's file is expected in --data-dir if it is set, because the operator may pass K3s's
-   * database directory there.
+   * Returns the location where kine would store its data, given the same --endpoint. If only
+   * --data-dir is set, kine's file is expected in that directory, because it may be K3s's database
+   * directory.
    */
   private Endpoint kine(Endpoint endpoint) throws UsageException {
     if (flags.given(Flag.ENDPOINT) != null) {
@@ -199,8 +199,8 @@ public final class Options {
   }
 
   /**
-   * Returns the directory for the last-served record, or null to use the directory of the SQLite
-   * file.
+   * Returns the directory for the file that records which store was last served. Null means the
+   * directory of the SQLite file.
    */
   public static @Nullable Path stateDir(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue given = flags.given(Flag.STATE_DIR);
@@ -281,8 +281,8 @@ public final class Options {
   }
 
   /**
-   * Returns the allowed CORS origins. If the console is enabled, other origins aren't allowed by
-   * default, because the user's browser then has credentials for the store.
+   * Returns the allowed CORS origins. If the console is enabled, cross-origin requests are denied
+   * by default, because a browser that has opened the console has credentials for the store.
    */
   private Set<String> origins() throws UsageException {
     Set<String> named = flags.given(Flag.CORS) == null ? Set.of() : names(Flag.CORS, ORIGIN);

@@ -33,9 +33,9 @@ public final class QuorumOptions {
   private static final int MIB = 1 << 20;
 
   /**
-   * The fixed part of a log entry's maximum size. Space for two requests is added to it. Each
-   * member reserves memory for one entry. A batch may fill half of an entry, and larger batches are
-   * split across several entries.
+   * The base size of a log entry. The maximum entry size is this value plus room for two requests.
+   * Each member reserves memory for one entry. A batch that is larger than half an entry is split
+   * across several entries.
    */
   private static final int ENTRY_BYTES_BASE = 2 * MIB;
 
@@ -96,8 +96,8 @@ public final class QuorumOptions {
   }
 
   /**
-   * Returns whether etcdutl restored the directory for a quorum member. A directory that lists
-   * several members always qualifies. A directory that lists one member qualifies only if the flags
+   * Returns whether etcdutl restored the data directory for a quorum member. This is always the
+   * case if the directory lists several members. If it lists only one, the flags must also
    * configure a quorum.
    */
   private static boolean isRestoredMember(Flags flags, int restoredMembers) throws UsageException {
@@ -145,9 +145,9 @@ public final class QuorumOptions {
   }
 
   /**
-   * Checks the flags of a server that isn't a quorum member. Member flags are ignored, because
-   * operators commonly pass them to a single etcd server too. However, flags that ask to join a
-   * cluster are rejected, because the server would create its own store instead.
+   * Checks the flags of a server that isn't a quorum member. Quorum flags are ignored, because
+   * operators commonly pass them to a single etcd server too. Flags for joining a cluster are the
+   * exception. They are rejected, because the server would create its own store instead of joining.
    */
   private static void checkStandalone(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
@@ -159,7 +159,8 @@ public final class QuorumOptions {
     }
     for (Flag flag : Flag.values()) {
       FlagValue given = flags.given(flag);
-      // This flag does have an effect on a single server, which shows the URLs in its member list.
+      // --initial-advertise-peer-urls does affect a single server, which shows these URLs in its
+      // member list.
       boolean listed =
           flag == Flag.INITIAL_ADVERTISE_PEER_URLS && endpoint instanceof Endpoint.Sqlite;
       if (given != null && flag.support == Flag.Support.QUORUM && !listed && !flags.isNoOp(flag)) {
@@ -237,8 +238,9 @@ public final class QuorumOptions {
   }
 
   /**
-   * Returns the members to use after a restart. The data directory has the authoritative list by
-   * then, so missing or inconsistent flags are tolerated and yield only this member.
+   * Returns the members to use after a restart. By then the data directory has the authoritative
+   * list, so missing or inconsistent flags are tolerated. In that case the result contains only
+   * this member.
    */
   private List<Member> membersAtRestart(List<PeerUrl> listen) throws UsageException {
     try {

@@ -131,7 +131,8 @@ final class TlsOptions {
   }
 
   /**
-   * Returns the index of the flag's TLS version. As in etcd, an empty value selects the fallback.
+   * Returns the index in {@link #VERSIONS} of the TLS version that the flag specifies. As in etcd,
+   * an empty value selects {@code fallback}.
    */
   private static int version(Flags flags, Flag flag, int fallback) throws UsageException {
     FlagValue value = flags.get(flag);

@@ -30,8 +30,8 @@ sealed interface Finding {
     }
 
     /**
-     * Returns whether both stores are copies of the same state. Tokens are random, so equal tokens
-     * imply equal state.
+     * Returns whether both stores are copies of the same state. Each commit has a random token, so
+     * equal tokens imply equal state.
      */
     boolean isCopyOf(RowanStore other) {
       return summary.position() == other.summary.position()
@@ -51,9 +51,9 @@ sealed interface Finding {
     }
 
     /**
-     * Returns whether this store appears to have been imported from the given kine table. Used when
-     * no origin is recorded, as in backups and in stores from version 0.1. An imported store can be
-     * recognized because its first key is kine's health key, and because it was compacted at kine's
+     * Returns whether this store appears to have been imported from the given kine table. This
+     * heuristic is for stores with no recorded origin, such as backups and stores from version 0.1.
+     * An imported store has kine's health key as its first key, and was compacted at kine's
      * revision.
      */
     boolean descendsFrom(KineData kine) {
@@ -62,9 +62,9 @@ sealed interface Finding {
     }
   }
 
-  /** Data that belongs to etcd or kine, which Rowan replaces. */
+  /** The data of an etcd or kine installation that Rowan replaces. */
   sealed interface Foreign extends Finding {
-    /** The value that represents a revision that cannot be read. */
+    /** The placeholder for an unreadable revision. */
     long UNKNOWN = -1;
 
     long revision();

@@ -38,8 +38,8 @@ final class ForeignDataMarker {
   private ForeignDataMarker() {}
 
   /**
-   * Returns the revision of each neighbour's latest put, keyed by {@link #name}, or null if this
-   * store has no marker.
+   * Returns the revision of the latest put in each neighbouring etcd or kine database, keyed by
+   * {@link #name}. Returns null if this store has no marker.
    */
   static @Nullable Map<String, Long> read(Endpoint store, RowanStore found) {
     String content = content(store);
@@ -58,8 +58,8 @@ final class ForeignDataMarker {
   }
 
   /**
-   * Returns whether the marker names a store, which means that a store has been served from this
-   * file.
+   * Returns whether the marker contains a cluster id, which means that a store has been served from
+   * this SQLite file.
    */
   static boolean namesStore(Endpoint store) {
     String content = content(store);
@@ -91,8 +91,8 @@ final class ForeignDataMarker {
   }
 
   /**
-   * Returns a neighbour's name in the marker. The name omits the directory, which may be mounted
-   * under a different path at the next startup.
+   * Returns the name under which the marker lists the given etcd or kine data. The name omits the
+   * directory, which may be mounted under a different path at the next startup.
    */
   static String name(Finding data) {
     Endpoint location =
@@ -131,9 +131,9 @@ final class ForeignDataMarker {
   }
 
   /**
-   * Returns the path of the marker. A quorum member keeps it in the Raft log directory, which a
-   * restore never reuses. The cluster id alone wouldn't reveal a stale marker, because a restored
-   * quorum may have the same id as before.
+   * Returns the path of the marker. A quorum member keeps the marker in its Raft log directory, so
+   * that the marker doesn't survive a restore. A stale marker couldn't be detected by its cluster
+   * id, because a restored quorum may keep the same id.
    */
   private static Path markerFile(Path store) {
     Path log = store.resolveSibling(QuorumConfig.DIRECTORY);

@@ -112,8 +112,8 @@ public record LastServed(
   }
 
   /**
-   * Raises the revision of a stopped store above both its current revision and the revision in the
-   * record. This method blocks.
+   * Raises the revision of a stopped store above both its current revision and the last revision
+   * that this host is known to have served. This method blocks.
    */
   public static RevisionSkip bump(Endpoint endpoint, Path file, long amount) throws LogException {
     try (var log = (RewindableLog) endpoint.openExisting()) {
@@ -156,9 +156,9 @@ public record LastServed(
   }
 
   /**
-   * Returns the updated record after startup has found the database unavailable. Unless the server
-   * shut down cleanly, the store is marked as vanished. The database may have crashed along with
-   * the server, and may be empty when it recovers.
+   * Returns an updated record for a database that was unavailable at startup. The store is marked
+   * as vanished unless the server had shut down cleanly. After an unclean shutdown, the database
+   * may have crashed too, and may be empty when it recovers.
    */
   LastServed withOutageOf(Endpoint endpoint) {
     return cleanShutdown || location != location(endpoint)
@@ -171,9 +171,9 @@ public record LastServed(
   }
 
   /**
-   * Returns the state that this record implies for the given store, or null if the record doesn't
-   * apply. The record also applies to a store that replaces a vanished one, because revisions that
-   * clients have seen must not be reused.
+   * Returns the state that the given store is known to have reached, or null if this record doesn't
+   * apply to that store. If the recorded store has vanished, the record also applies to its
+   * replacement, which must not reuse revisions that clients have seen.
    */
   public @Nullable KnownState knownStateFor(Endpoint endpoint, Head store, Path file) {
     String source = "the record in " + file;

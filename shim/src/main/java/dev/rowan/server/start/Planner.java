@@ -69,9 +69,9 @@ final class Planner {
   }
 
   /**
-   * Returns the origin to record for a store that is served next to kine's table, or null if the
-   * recorded origin is correct. The origin preserves the operator's decision to serve the store,
-   * until a client writes to kine's table again.
+   * Returns the origin to record for a store that is served even though kine's table also has data.
+   * Returns null if the recorded origin needs no update. The origin records that the operator chose
+   * the store, and this choice applies until a client writes to kine's table again.
    */
   static @Nullable Origin originToRecord(Survey survey, StartFlags flags, long revision) {
     KineData kine = survey.kineAt(survey.kineEndpoint());
@@ -122,9 +122,9 @@ final class Planner {
   }
 
   /**
-   * Returns the imported stores that have never been served and that the configured store would
-   * hide. The configured store hides them only if it has no writes, because it is then equivalent
-   * to a new store.
+   * Returns imported stores that have never been served and would be overlooked if the configured
+   * store were served instead. The list is empty unless the configured store has no writes, which
+   * makes it equivalent to a new store.
    */
   private List<Finding> hiddenImports() {
     boolean unwritten =
@@ -153,8 +153,8 @@ final class Planner {
     if (failure == null) {
       return new ReplaceKineFile(store);
     }
-    // An earlier version may have served this store from the staging file. If so, keep serving it
-    // there even though it can't be moved.
+    // An earlier version may have served this store directly from the staging file. If so, keep
+    // serving it from that file, since the file can't be moved.
     return store.wasServed() ? serve(store) : new Inaccessible(survey.endpoint(), failure);
   }
 
@@ -176,7 +176,8 @@ final class Planner {
   /** Returns the reason why the store must not be served, or null if it may be served. */
   private @Nullable Refuse reasonToRefuse(RowanStore store) {
     if (store.summary().memberFile() && !store.wasServed() && !flags.isMember()) {
-      // Without this check, each member of the quorum would serve a separate store.
+      // This store was restored for a quorum member. Without the quorum flags, each member would
+      // serve its own independent store.
       return new NotMember(store);
     }
     if (!store.owner() && flags.role() != Role.MIRROR) {
@@ -186,9 +187,9 @@ final class Planner {
       return null;
     }
     EtcdData restored = unimportedRestore(store);
-    // A restored directory conflicts with the store only if it is adjacent. The manual's rollback
-    // procedure restores into default.etcd, which is outside the store's directory and must not
-    // block startup.
+    // A directory restored by etcdutl conflicts with the store only if it is in the store's
+    // directory. The manual's rollback procedure restores into default.etcd, which is elsewhere and
+    // must not block startup.
     if (restored != null && survey.isAdjacent(restored)) {
       return new TwoCandidates(store, restored, Doubt.RESTORED);
     }
@@ -222,8 +223,8 @@ final class Planner {
     if (source.newestPut() > origin.revision()) {
       return new TwoCandidates(store, source, Doubt.SOURCE_NEWER);
     }
-    // With a quorum or a shared database, each host may have its own copy of the source. The local
-    // copy may then be older than the one that was imported.
+    // With a quorum or a shared database, each host may have its own copy of the etcd or kine data.
+    // This host's copy may then be older than the copy that was imported.
     boolean oneCopy =
         (store.location() instanceof Endpoint.Sqlite && !flags.isMember())
             || (source instanceof KineData kine && kine.location() instanceof Endpoint.Server);
@@ -240,7 +241,7 @@ final class Planner {
     if (store.location().equals(survey.endpoint()) && isUnrelated(inFile)) {
       return inFile;
     }
-    // A mirror is as up to date as its source, regardless of any other data.
+    // A mirror gets its data from its source, so other local data is irrelevant.
     if (flags.beginEmpty() || flags.role() == Role.MIRROR) {
       return null;
     }
@@ -319,8 +320,8 @@ final class Planner {
     if (flags.role() == Role.JOINING_MEMBER) {
       return new StartEmpty(target, "the member gets its data from the quorum");
     }
-    // Don't report a vanished store if its file contains a kine table with client data. Such a file
-    // can only be a backup that an operator put there.
+    // Don't report the store as vanished if its file contains a kine table with client data. In
+    // that case an operator must have replaced the file with a kine backup.
     if (survey.vanished() != null
         && !flags.beginEmpty()
         && (inFile == null || !inFile.hasClientData())) {
@@ -347,8 +348,8 @@ final class Planner {
   }
 
   /**
-   * Returns all data that an empty store would hide. A kine table is omitted if the result includes
-   * the store that replaced it.
+   * Returns all existing data that would be overlooked if the server started with an empty store. A
+   * kine table is omitted if the result includes the store that replaced it.
    */
   private List<Finding> otherData() {
     List<Finding> all =

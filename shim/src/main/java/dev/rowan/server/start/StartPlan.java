@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next step of startup. After a step that loads or moves a store, planning is repeated until a
- * plan either opens a store or refuses to start.
+ * The next step of startup. After a step that loads or moves a store, a new plan is computed. This
+ * repeats until a store is opened or startup is refused.
  */
 sealed interface StartPlan {
   /** Opens a store, and serves it. */
@@ -46,7 +46,7 @@ sealed interface StartPlan {
   record CopySource(Endpoint target) implements Fill {}
 
   /**
-   * Replaces kine's file with the staging file.
+   * Replaces kine's SQLite file with the staging file, into which kine's data was imported.
    *
    * @param store the store in the staging file, or null to start with an empty store
    */
@@ -83,11 +83,13 @@ sealed interface StartPlan {
 
   /** The reason why a store might not contain the current data. */
   enum Doubt {
-    /** Clients have written to the store's source since the import. */
+    /** Clients have written to the original etcd or kine data since it was imported. */
     SOURCE_NEWER,
-    /** The store's source was rolled back to an earlier state, for example by a restore. */
+    /**
+     * The original etcd or kine data was rolled back after the import, for example by a restore.
+     */
     SOURCE_OLDER,
-    /** {@code rowan kine} has replaced the store's source with another store. */
+    /** {@code rowan kine} has replaced the original kine data with a different store. */
     SOURCE_REPLACED,
     /** etcdutl has restored a snapshot into the store's directory. */
     RESTORED,

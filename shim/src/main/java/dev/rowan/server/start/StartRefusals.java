@@ -111,8 +111,8 @@ final class StartRefusals {
     boolean mayBeginEmpty =
         (flags.replacesKine() || survey.kineInFile() == null)
             && data.stream().noneMatch(each -> each instanceof EtcdData etcd && isDenied(etcd));
-    // An unreadable import target is reported on its own, because no import can succeed until it is
-    // usable.
+    // If the import target is unreadable, report only that problem, because no import can succeed
+    // until it is fixed.
     List<Finding> blocking = data.stream().filter(this::isUnreadableTarget).toList();
     String message =
         (blocking.isEmpty() ? data : blocking)
@@ -132,7 +132,10 @@ final class StartRefusals {
     return !Files.isExecutable(etcd.directory());
   }
 
-  /** Describes data that an empty store would hide, and explains how to use that data. */
+  /**
+   * Describes existing data that would be overlooked if the server started empty, and explains how
+   * to use that data.
+   */
   private String describeHiddenData(Finding data) {
     return switch (data) {
       case EtcdData etcd when isDenied(etcd) ->
@@ -246,7 +249,7 @@ final class StartRefusals {
 
   /**
    * Returns the advice to use a new backup prefix, because the existing archive belongs to the
-   * store that is set aside.
+   * store that is being replaced.
    */
   private String withNewArchive() {
     return backsUp ? ". Give the new store a new prefix in --backup-url" : "";
@@ -350,8 +353,8 @@ final class StartRefusals {
   }
 
   /**
-   * Returns instructions for restoring all members from a single copy. The files of etcd's members
-   * differ from each other, so stores restored from separate files would differ too.
+   * Returns instructions for restoring all members from the same etcd database file. Each etcd
+   * member's file is different, so stores restored from separate files would differ too.
    */
   private String restoreAllMembersAdvice(EtcdData etcd, String members) {
     return "copy the directory of ONE stopped etcd member, the one that was stopped last, to COPY on every machine, and run: "
@@ -419,7 +422,7 @@ final class StartRefusals {
   }
 
   /**
-   * Returns whether the quorum uses the default cluster token. This can be inferred from the
+   * Returns whether the quorum uses the default cluster token. The token can be checked against the
    * initial members' ids, which are derived from their URLs and the token.
    */
   private static boolean hasDefaultToken(QuorumConfig quorum) {
@@ -479,9 +482,9 @@ final class StartRefusals {
   }
 
   /**
-   * Explains why a database cannot be used, and names the file's owner if ownership may be the
-   * cause. A volume created by an etcd or kine container belongs to a different user than the one
-   * in Rowan's image.
+   * Explains why a database cannot be used. If file permissions may be the cause, the message
+   * includes the file's owner. This matters because etcd and kine containers create their volumes
+   * as a different user than Rowan's image runs as.
    */
   static String explain(LogException failure, Endpoint location) {
     String owner = location instanceof Endpoint.Sqlite(Path file) ? owner(file) : "";

@@ -268,7 +268,10 @@ public final class Startup {
     return null;
   }
 
-  /** Replays or skips the writes that the store may have lost since it was last served. */
+  /**
+   * Recovers from any writes that the store may have lost since it was last served, by replaying
+   * the writes or skipping their revisions.
+   */
   private void recover(Store store) throws LogException {
     LostWrites lostWrites = store.lostWrites();
     if (lostWrites != null) {
@@ -283,8 +286,8 @@ public final class Startup {
     try {
       return opener.open(plan.store());
     } catch (LogException.Corrupt e) {
-      // Opening a damaged kine file fails with a misleading error, which says that the file belongs
-      // to another program. Report the survey's error instead.
+      // Opening a damaged kine file fails with the misleading error that the file belongs to
+      // another program. Report the error from the earlier inspection of the file instead.
       if (flags.replacesKine()
           && survey.named()
               instanceof Unreadable(Endpoint.Sqlite _, LogException.Unavailable cause)) {
@@ -315,12 +318,13 @@ public final class Startup {
   }
 
   /**
-   * Prevents kine from using the store's file, and records the neighbouring data so that the next
-   * startup can detect new data.
+   * Prevents kine from using the store's file. Also records any etcd or kine data next to the
+   * store, so that the next startup can detect new writes to that data.
    */
   private void protect(Survey survey, Endpoint store, long clusterId) {
     if (store instanceof Endpoint.Sqlite(Path file)) {
-      // A mirror keeps no marker, because its source may be running in the same directory.
+      // A mirror doesn't record the etcd or kine data next to it, because its source may still be
+      // running in the same directory.
       if (flags.role() == StartFlags.Role.MIRROR) {
         ForeignDataMarker.clear(survey.endpoint());
       } else {
@@ -339,8 +343,8 @@ public final class Startup {
   }
 
   /**
-   * Records the store's origin if necessary. The row is committed when the store starts, before any
-   * client write.
+   * Records where the store was imported from, if necessary. The row is committed when the store
+   * starts, before any client write.
    */
   private void recordOrigin(Survey survey, Store store) {
     Origin origin = Planner.originToRecord(survey, flags, store.head().revision());
@@ -482,13 +486,13 @@ public final class Startup {
   }
 
   /**
-   * Restores the store from the archive. If the bucket is unreachable, waits instead of starting
-   * empty, because clients would conclude that all data was deleted.
+   * Restores the store from the archive. If the bucket is unreachable, this method waits. Starting
+   * with an empty store instead would make clients conclude that all data was deleted.
    */
   private void restore(Survey survey, Endpoint target) throws LogException, StartException {
     pages.reached(Stage.RESTORING);
-    // Write a marker without neighbours, so that any other data in the directory is treated as a
-    // conflict. The operator hasn't chosen the archive over that data.
+    // Write a marker that lists no etcd or kine data, so that any such data in the directory is
+    // treated as a conflict. The operator hasn't confirmed that the archive should take precedence.
     ForeignDataMarker.setForNewStore(survey.endpoint());
     var restore = new EmptyStoreRestore(requireNonNull(config.backup()), stopRequested::isDone);
     while (!restore.attempt(target)) {

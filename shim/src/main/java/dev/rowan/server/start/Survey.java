@@ -82,8 +82,8 @@ record Survey(
   }
 
   /**
-   * Returns the data that clients of etcd or kine have written to other files in the store's
-   * directory.
+   * Returns the etcd and kine data in the store's directory that contains client writes. The
+   * store's own file is excluded.
    */
   List<Foreign> adjacent() {
     List<Foreign> adjacent = new ArrayList<>();
@@ -96,7 +96,7 @@ record Survey(
   }
 
   /**
-   * Returns the data that a {@link ForeignDataMarker} tracks. This is the adjacent data, plus the
+   * Returns the data that a {@link ForeignDataMarker} tracks: the {@link #adjacent} data, plus the
    * directory NAME.etcd if an etcd server has run on it.
    */
   List<Foreign> watched() {
@@ -109,9 +109,10 @@ record Survey(
   }
 
   /**
-   * Returns the watched data that was written after the store was last served. Without a marker, an
-   * etcd directory is compared with the store's origin instead. That comparison is valid on every
-   * quorum member, because their etcd directories are replicas of the imported cluster.
+   * Returns the etcd or kine data that was written after the store was last served. If there is no
+   * {@link ForeignDataMarker}, an etcd directory is compared with the store's recorded origin
+   * instead. That comparison works on every quorum member, because all their etcd directories are
+   * replicas of the imported cluster.
    */
   List<Foreign> writtenSince(@Nullable Origin origin) {
     return watched().stream().filter(data -> isWritten(data, origin)).toList();
@@ -125,8 +126,8 @@ record Survey(
           && data.newestPut() > origin.revision();
     }
     Long before = lastNeighbours.get(ForeignDataMarker.name(data));
-    // Test the revision, not the latest put, to detect a restore. A compaction can remove the
-    // latest put, but never lowers the revision.
+    // A restore is detected by a lower current revision. The revision of the latest put is
+    // unsuitable, because a compaction can remove that put.
     return before == null
         || (before != Foreign.UNKNOWN
             && data.revision() != Foreign.UNKNOWN

@@ -83,8 +83,8 @@ final class Surveyor {
   }
 
   /**
-   * Returns the database that version 0.1 would have used, but only if access to it is denied.
-   * Otherwise returns null.
+   * Returns the database in which version 0.1 would have put the store, if access to that database
+   * is denied. Otherwise returns null.
    */
   @Nullable Endpoint deniedDatabase() {
     return formerDatabase != null && formerDatabase.deniesAccess() ? formerDatabase : null;
@@ -94,8 +94,8 @@ final class Surveyor {
    * Adds the store's default location to the survey. That location is used by a server without
    * --name, and is the default target of an import.
    *
-   * @param served whether to also report a previously served store in that location. Applies only
-   *     if this server has no store of its own
+   * @param served whether to report a store in that location even if it has been served before.
+   *     Applies only if this server has no store of its own
    */
   void lookForStoreIn(Endpoint location, boolean served) {
     defaultLocation = location;
@@ -124,8 +124,8 @@ final class Surveyor {
   }
 
   /**
-   * Repeats a survey after a store has been opened. For that store, the survey uses the loaded
-   * state instead of reading the database again.
+   * Repeats a survey after a store has been opened. The opened store's in-memory state is used, so
+   * its database isn't read again.
    */
   Survey survey(Survey before, Endpoint location, Store opened) throws LogException {
     if (location.equals(endpoint)) {
@@ -259,8 +259,8 @@ final class Surveyor {
   }
 
   /**
-   * Finds a store in the default file of the same directory, if it was imported from kine. Such an
-   * import was intended for a server that doesn't run as {@code rowan kine}.
+   * Looks in the same directory for a store that was imported from kine under the default file
+   * name. That name is used by imports for a regular server, rather than for {@code rowan kine}.
    */
   private void addImported(List<Finding> found, Path file) throws LogException {
     if (!file.endsWith(Endpoint.DEFAULT_FILE)
@@ -298,8 +298,8 @@ final class Surveyor {
   }
 
   /**
-   * Returns the files in which kine may have data: the store's own file, and the files that can be
-   * inferred from its name.
+   * Returns the files that may contain kine's data: the store's own file, kine's configured file,
+   * and a sibling file whose name is derived from the store's.
    */
   private Collection<Endpoint> kineFiles(Endpoint.Sqlite own) {
     Path file = own.file();
@@ -326,7 +326,8 @@ final class Surveyor {
     List<Finding> found = new ArrayList<>();
     if (empty || replacesKine || (origin != null && origin.location().isEmpty())) {
       Finding table = kine(kine);
-      // Rowan's user may have no access to a database that only kine would use.
+      // Ignore an unreadable database that only kine would use, because Rowan's database user may
+      // have no access to it.
       if (!(table instanceof Unreadable) || kine.equals(endpoint)) {
         add(found, table);
       }

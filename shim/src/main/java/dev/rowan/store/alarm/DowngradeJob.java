@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The target version of the downgrade in progress, if there is one (M-8). A downgrade affects only
- * what Rowan reports. Only the sequencer's thread may use this class, except for {@link
- * #committedTarget}.
+ * The target version of the downgrade in progress, if there is one (M-8). A downgrade changes what
+ * Rowan reports to clients, but not how it behaves. Only the sequencer's thread may use this class,
+ * except for {@link #committedTarget}.
  *
  * <p>{@link #rollback} undoes any change since the last {@link #commit}.
  */

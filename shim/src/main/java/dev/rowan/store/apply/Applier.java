@@ -81,7 +81,7 @@ public final class Applier {
     PRIVATE,
     /** The lease's row is written again. */
     ROW,
-    /** The batch carries a notice, which earlier versions ignore. */
+    /** The batch includes a renewal notice, which earlier versions of Rowan ignore. */
     NOTICE
   }
 
@@ -288,7 +288,8 @@ public final class Applier {
     }
     List<Lease> ended = leases.expired(expire.leasesMax(), expire.overdue());
     if (!mirror.owns()) {
-      // A mirror's leases expire at the source, and a frozen store's leases don't expire at all.
+      // Don't expire these leases. A mirror's leases expire at its source, and a frozen store's
+      // leases don't expire at all.
       ended.forEach(leases::renew);
       return 0;
     }
@@ -389,8 +390,8 @@ public final class Applier {
   }
 
   /**
-   * Lists, raises or disarms alarms (M-2). Even listing is ordered with the writes, so that the
-   * result reflects every earlier change.
+   * Lists, raises or disarms alarms (M-2). List requests are also ordered with the writes, so that
+   * the result reflects every earlier change.
    */
   private AlarmResponse alarm(AlarmRequest request) {
     AlarmResponse.Builder response = AlarmResponse.newBuilder().setHeader(header());

@@ -15,8 +15,8 @@ public interface CommitListener {
   void committed(KeyIndexView view, List<Change> changes);
 
   /**
-   * Called when a new view of the store has been published, but the changes that led to it have
-   * been pruned.
+   * Called when the store has been reloaded and a new view has been published. The individual
+   * changes are unavailable, because they have been pruned.
    */
   default void reloaded(KeyIndexView view) {
     committed(view, List.of());

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * see the state before any of the operations has run (KV-52).
  */
 final class Compares {
-  /** The number of values that a compare over a range reads in one query. */
+  /** The number of values to read per query when a compare covers a key range. */
   private static final int VALUES_PER_QUERY = 1_000;
 
   private final ReadView state;
@@ -103,8 +103,8 @@ final class Compares {
   }
 
   /**
-   * Evaluates a compare for one key (KV-50, KV-51). If the compare has no value for its target, the
-   * operand defaults to 0, as in the generated protobuf getters.
+   * Evaluates a compare for one key (KV-50, KV-51). If the request doesn't set the operand for the
+   * compare's target, the operand defaults to 0, as in the generated protobuf getters.
    */
   private boolean matchesEntry(Compare compare, @Nullable KeyEntry entry) throws LogException {
     int order;

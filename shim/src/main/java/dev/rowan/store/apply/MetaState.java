@@ -76,8 +76,8 @@ public record MetaState(
   }
 
   /**
-   * Applies one of the {@link MirrorRows}. When the store becomes the owner, each lease is reset to
-   * its full TTL, because the mirror didn't see the renewals.
+   * Applies one of the {@link MirrorRows}. When the mirror takes over from its source, each lease
+   * is reset to its full TTL, because the mirror didn't see the renewals.
    */
   private void applyFollow(MetaRow row) {
     ownership.apply(row);

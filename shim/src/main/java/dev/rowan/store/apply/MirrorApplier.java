@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Applies ownership changes, and the changes that a mirror copies from its source. Ownership is
- * stored in the log, so a command's position in the log determines whether the store applies it as
- * a mirror or as the owner. Runs on the sequencer's thread.
+ * Applies the changes that a mirror copies from its source, and changes of ownership (which of the
+ * two accepts writes). Ownership is stored in the log, so a command's log position determines
+ * whether the store was still a mirror when the command ran. Runs on the sequencer's thread.
  */
 public final class MirrorApplier {
   private static final int COMPARED_MAX = 500;
@@ -52,12 +52,15 @@ public final class MirrorApplier {
     this.ownership = pending.metaState().ownership();
   }
 
-  /** Returns whether this store is the owner and therefore accepts writes itself. */
+  /** Returns whether this store accepts writes itself, rather than mirroring a source. */
   boolean owns() {
     return MirrorRows.owns(ownership.current());
   }
 
-  /** Rejects a client command if it requires ownership and this store isn't the owner. */
+  /**
+   * Rejects a client command that requires a writable store, unless this store accepts writes
+   * itself.
+   */
   void checkOwner(Command<?> command) {
     if (owns()) {
       return;
@@ -159,9 +162,9 @@ public final class MirrorApplier {
   }
 
   /**
-   * Compares the source's events with a revision that the store already has. Only the last change
-   * of each key is compared. For a large revision only a sample is checked, because the comparison
-   * is repeated whenever another instance commits first.
+   * Verifies that the source's events match a revision that the store already has. Only the last
+   * change of each key is compared. To keep this cheap, only a sample of a large revision is
+   * checked, because the check is repeated whenever another instance commits first.
    */
   private void compare(long revision, List<Event> events) throws LogException {
     Set<ByteString> seen = new HashSet<>();

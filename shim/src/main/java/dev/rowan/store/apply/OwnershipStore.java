@@ -20,7 +20,10 @@ public final class OwnershipStore {
   private volatile Rows committed = NONE;
   private boolean ownerOnly;
 
-  /** The ownership, and the content of all rows keyed by id. */
+  /**
+   * The ownership state (whether this store or its source accepts writes), and the content of all
+   * mirror rows keyed by id.
+   */
   public record Rows(Ownership ownership, Map<ByteString, ByteString> all) {}
 
   /** Returns the ownership, including changes that are not durable yet. */
@@ -37,8 +40,9 @@ public final class OwnershipStore {
   }
 
   /**
-   * Makes the store fail if another instance turns it into a mirror or freezes it. This instance
-   * has no connection to a source, so it would otherwise serve stale reads.
+   * Requires this store to remain writable: it fails if another instance turns it into a mirror or
+   * freezes it. This instance has no connection to a source, so it would otherwise serve stale
+   * reads.
    */
   public void requireOwner() {
     ownerOnly = true;

@@ -179,8 +179,8 @@ public final class PendingBatch implements ReadView, FairQuota.Batch, AutoClosea
 
   private long nextId() {
     if (sub > RowId.SUB_MAX) {
-      // The number of changes was checked in advance. That check misses only one case: a
-      // transaction that deletes keys it has just put.
+      // The limit on changes per revision was checked in advance. Only a transaction that deletes
+      // keys it has just put can get past that check.
       throw new IllegalStateException("more changes than a revision can hold");
     }
     return RowId.of(nextRevision(), sub++);

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentValues {
   /**
-   * The time since its last write after which a chunk is reused. Reuse keeps the cache small when
-   * there are few writes.
+   * A chunk is reused once this much time has passed since it was last written. This keeps the
+   * cache small when there are few writes.
    */
   static final Duration RETENTION = Duration.ofSeconds(5);
 
@@ -43,7 +43,8 @@ final class RecentValues {
   private final long rowsMax;
   private final LongSupplier nanoTime;
 
-  // A position is an offset in the sequence of all bytes ever added.
+  // The chunks, oldest first. A row's position is its offset in the stream of all bytes ever added
+  // to the cache.
   @GuardedBy("this")
   private final List<Chunk> chunks = new ArrayList<>();
 

@@ -21,8 +21,8 @@ public final class ResponseRows implements AutoCloseable {
   private static final int PIECE_ROWS = 1_000;
 
   /**
-   * The maximum number of rows read in one piece from a local file. Extra queries are cheap there,
-   * and smaller pieces waste less work when one has to be read again.
+   * The maximum number of rows per read from a local file. Extra queries are cheap there, and a
+   * smaller read wastes less work if it has to be repeated.
    */
   static final int LOCAL_PIECE_ROWS = 128;
 
@@ -33,8 +33,8 @@ public final class ResponseRows implements AutoCloseable {
   private static final int ROW_BYTES_MAX = 2 << 20;
 
   /**
-   * Defines a small response, as one of at most 1/64 of the memory limit. Small responses are
-   * allowed even when large ones have used up the memory.
+   * A response is small if it uses at most 1/64 of the memory limit. Small responses are allowed
+   * even when large ones have used up the memory.
    */
   private static final int SMALL_RESPONSE_DIVISOR = 64;
 

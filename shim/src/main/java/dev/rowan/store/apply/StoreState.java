@@ -114,8 +114,8 @@ public final class StoreState {
   }
 
   /**
-   * Returns the head that corresponds to the published index, or to the view that is being
-   * published.
+   * Returns the log head for the published index. While a new view is being published, the result
+   * may already be the head for that view.
    */
   public Head head() {
     return head;

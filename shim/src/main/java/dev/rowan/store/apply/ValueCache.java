@@ -35,7 +35,7 @@ public final class ValueCache {
    */
   private static final int REGION_BYTES = 1 << 20;
 
-  /** The divisor for the recent rows' share of the cache: 4 reserves a quarter. */
+  /** Recent rows get 1/RECENT_SHARE of the cache's memory. */
   private static final int RECENT_SHARE = 4;
 
   /**
@@ -103,8 +103,9 @@ public final class ValueCache {
   }
 
   /**
-   * Returns the number of bytes that a reader fetches at a time. Fetched bytes count towards the
-   * response memory limit only afterwards, so each fetch must be a small fraction of that limit.
+   * Returns the number of bytes that a reader fetches at a time. This is a small fraction of the
+   * response memory limit, because bytes count towards that limit only after they have been
+   * fetched.
    */
   public long pieceBytes() {
     return Math.min(PIECE_BYTES_MAX, responseBytesMax / 16);
@@ -181,8 +182,8 @@ public final class ValueCache {
   }
 
   /**
-   * Reads the rows of watch events. They go only into the cache of recent rows, because other
-   * watchers need them only for a short time.
+   * Reads the rows for watch events. The rows are cached only as recent rows, because other
+   * watchers will need them for only a short time.
    */
   public boolean readEvents(long[] ids, @Nullable KeyValue[] found, long bytesMax)
       throws LogException {

@@ -39,9 +39,9 @@ public final class AuthStore {
   }
 
   /**
-   * Returns whether the permissions may be stale. This happens while this instance reads a large
-   * number of another instance's rows page by page. Those rows become visible before any permission
-   * change that preceded them. May be called from any thread.
+   * Returns whether the permissions may be stale. This happens while this instance catches up on
+   * the log page by page, because key changes become visible with each page but permission changes
+   * arrive last. May be called from any thread.
    */
   public boolean behind() {
     return behind;

@@ -79,8 +79,8 @@ public final class SimpleTokens {
     }
 
     /**
-     * Extends the token's lifetime. If two threads race, either expiry time is acceptable, because
-     * they are only nanoseconds apart.
+     * Extends the token's lifetime. A race between two threads is harmless, because their expiry
+     * times differ by only nanoseconds.
      */
     void extendUntil(long nanos) {
       if (nanos - expiryNanos > 0) {

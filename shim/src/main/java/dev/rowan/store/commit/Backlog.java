@@ -42,18 +42,21 @@ final class Backlog {
   private static final int BATCH_COMMANDS_MAX = 1_000;
 
   /**
-   * The maximum size of a batch in bytes while several key owners (such as namespaces) are writing.
-   * A batch of this size commits in a few milliseconds.
+   * The maximum size of a batch in bytes while writes are arriving for several key prefixes (such
+   * as namespaces). A batch of this size commits in a few milliseconds.
    */
   private static final long CONTENDED_BATCH_BYTES_MAX = 512 << 10;
 
   private static final Duration DELAY_MAX = Duration.ofMillis(4);
   private static final long DELAY_STEP_NANOS = 100_000;
 
-  /** The fraction of the previous batch's clients that the next batch waits for. */
+  /**
+   * The next batch waits until this fraction of the previous batch's clients have sent another
+   * request.
+   */
   private static final double RETURNING_CLIENT_FRACTION = 0.9;
 
-  /** The number of batches for which the delay is skipped after it has proved ineffective. */
+  /** If delaying a batch gains nothing, this many subsequent batches are not delayed. */
   private static final int UNDELAYED_BATCHES = 32;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -81,8 +84,8 @@ final class Backlog {
   }
 
   /**
-   * Adds work to the queue. Returns the items evicted for lack of room, which don't necessarily
-   * include the new item.
+   * Adds work to the queue. Returns the items that were evicted because the queue is full, which
+   * may include the new item.
    */
   List<QueuedWork> offer(QueuedWork queued) {
     return locked(queue -> {
@@ -163,7 +166,8 @@ final class Backlog {
   }
 
   /**
-   * Computes the next delay. Called after the responses for a batch have been sent.
+   * Computes how long to delay the next batch. Called after the responses for a batch have been
+   * sent.
    *
    * @param nanos the duration of the commit
    */

@@ -220,8 +220,8 @@ final class BatchCommit {
   }
 
   /**
-   * Pauses after an unanswered query, and drops the commands whose clients have stopped waiting.
-   * Appends with an unknown outcome are handled separately, by {@link #appendUntilKnown}.
+   * Pauses after a failed query, and drops the commands whose clients have stopped waiting. Appends
+   * with an unknown outcome are handled separately, by {@link #appendUntilKnown}.
    */
   private void awaitLog(List<QueuedCommand<?>> batch, LogException e) throws InterruptedException {
     state.rollback();
@@ -250,8 +250,8 @@ final class BatchCommit {
       List<QueuedCommand<?>> applied = batch.subList(0, responses.size());
       LeaseExpiries expired = expiries.plus(applier.expiries());
       if (!expired.equals(expiries) && !state.backupNotes().isEmpty()) {
-        // Persist the range of lease expiries, so that the backup can tell them from client writes
-        // even after a crash.
+        // Persist which revisions came from lease expiry, so that the backup can distinguish them
+        // from client writes even after a crash.
         pending.addMeta(expired.row(StoreState.BACKUP_BUCKET));
       }
       if (pending.isEmpty()) {
@@ -399,9 +399,9 @@ final class BatchCommit {
   }
 
   /**
-   * Retries a batch that was sent to the previous database server. The batch may already be in the
-   * log, through replication or another instance's replay. If it isn't, the append succeeds only if
-   * the head hasn't moved.
+   * Retries a batch that was sent to the database server before a failover. The batch may already
+   * be in the log, because it was replicated or another instance replayed it. Otherwise the append
+   * succeeds only if the head hasn't moved.
    */
   private void appendAfterRecovery(Batch batch) throws LogException, InterruptedException {
     reader.recoverIfDue();
@@ -427,8 +427,8 @@ final class BatchCommit {
   }
 
   /**
-   * Fails the commands of a batch whose outcome can't be determined. Other instances have written
-   * in the meantime, so the token no longer reveals the outcome (T-9).
+   * Fails the commands of a batch whose outcome can't be determined. Other instances have appended
+   * since, so the token in the log's head doesn't show whether this batch was committed (T-9).
    */
   private static void outcomeLost(List<QueuedCommand<?>> waiting) {
     log.atWarn()
@@ -492,8 +492,8 @@ final class BatchCommit {
   }
 
   /**
-   * Checks that this instance's view is current, because the responses for a batch without changes
-   * are computed from that view.
+   * Checks that this instance's view is current. A batch without changes appends nothing, so a
+   * stale view would otherwise go undetected and produce stale responses.
    */
   private void requireCurrentView(List<QueuedCommand<?>> batch) throws LogException {
     boolean answersClients =

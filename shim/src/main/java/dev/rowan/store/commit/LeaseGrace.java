@@ -55,8 +55,9 @@ final class LeaseGrace {
   }
 
   /**
-   * Returns whether an outage is in progress that will last until an append succeeds. An unanswered
-   * query doesn't count, because any response from the log ends that condition.
+   * Returns whether appends are failing or hanging. Such an outage lasts until an append succeeds.
+   * An unanswered query for the head doesn't count as one, because any response from the log
+   * resolves it.
    */
   boolean inOutage() {
     return outageStartNanos != 0;
@@ -76,9 +77,9 @@ final class LeaseGrace {
   }
 
   /**
-   * Discards the current outage because another instance has become the writer, so this instance
-   * won't see the outage end. No extension is needed: if this instance becomes the writer again, it
-   * first resets every lease to its full TTL.
+   * Forgets the current outage, because another instance has become the writer and this instance
+   * won't see the outage end. Leases need no extension, because this instance resets them to their
+   * full TTL if it becomes the writer again.
    */
   void notAppending() {
     outageStartNanos = 0;

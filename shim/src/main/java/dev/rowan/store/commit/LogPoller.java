@@ -18,10 +18,10 @@ import org.slf4j.LoggerFactory;
  * receives notifications from the database, and also polls the head periodically.
  *
  * <p>The polling interval is one second if the database sends notifications or the store is idle.
- * When a poll finds an append that wasn't notified, polling speeds up: the interval becomes one
- * twentieth of the time since that poll. For example, MySQL has no notifications. A change is then
- * detected within 10 ms if it immediately follows another change, and within 150 ms if it comes
- * three seconds later.
+ * Polling speeds up when it finds an append for which no notification arrived. The interval is then
+ * one twentieth of the time since that append was found. For example, MySQL has no notifications. A
+ * change is then detected within 10 ms if it immediately follows another change, and within 150 ms
+ * if it comes three seconds later.
  */
 public final class LogPoller implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(LogPoller.class);
@@ -123,9 +123,9 @@ public final class LogPoller implements AutoCloseable {
   }
 
   /**
-   * Starts a catch-up unless one is already running. If a notification arrives during a catch-up,
-   * another catch-up starts afterwards. Any database client can send a notification, so its
-   * position is only a hint.
+   * Starts catching up with the log. If a catch-up is already running, another one starts after it.
+   * The position in a notification is only a hint, because any database client can send
+   * notifications.
    */
   private void startCatchUp() {
     long position = notified;

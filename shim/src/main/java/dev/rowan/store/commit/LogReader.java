@@ -50,10 +50,13 @@ final class LogReader {
   /** The failover handler, or null if the log cannot lose writes. */
   private final @Nullable Failover failover;
 
-  /** Whether the log has been bound to another database server, or has lost writes. */
+  /** Whether the database server has changed, or the log has lost writes. */
   private boolean disrupted;
 
-  /** Rows whose lease hasn't been read yet, because it is on a later page. */
+  /**
+   * Rows that can't be attached to their lease yet, because the lease is on a later page of the
+   * log.
+   */
   private final List<LogRow> unattached = new ArrayList<>();
 
   /** When an append by another instance was last detected. */
@@ -139,7 +142,7 @@ final class LogReader {
     if (shared != null) {
       releaseWriteLock();
     }
-    // A switch in progress counts as ownership, because its final step may be among the lost
+    // Treat a takeover in progress as complete, because its final step may be among the lost
     // writes.
     Phase phase = state.ownership().committed().ownership().getPhase();
     failover.recover(state.head(), phase == Phase.OWN || phase == Phase.SWITCHING);
@@ -210,7 +213,7 @@ final class LogReader {
     log.atInfo().addKeyValue("revision", read.revision()).log("reloaded the store from the log");
   }
 
-  /** Applies a page and reads the following ones. */
+  /** Applies the first page of changes, and then reads and applies the remaining pages. */
   private void applyFrom(CommitLog.Changes first) throws LogException {
     apply(first);
     CommitLog.Changes read = first;
@@ -248,7 +251,8 @@ final class LogReader {
   }
 
   /**
-   * Attaches the keys that were read before their leases. Leases are meta rows, which arrive last.
+   * Attaches keys to their leases if the keys were read first. This happens because leases are meta
+   * rows, which arrive on the last page.
    */
   private void attach() {
     for (LogRow row : unattached) {

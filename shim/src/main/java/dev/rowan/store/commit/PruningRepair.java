@@ -35,7 +35,7 @@ public final class PruningRepair {
   private final Steps steps;
   private final Host host;
 
-  /** The value of the server change counter at the last completed repair. */
+  /** The number of database server changes as of the last completed repair. */
   private volatile int repaired;
 
   private volatile CompletableFuture<?> running = CompletableFuture.completedFuture(null);
@@ -81,7 +81,8 @@ public final class PruningRepair {
       var done = new CompletableFuture<Void>();
       running = done;
       Thread started = host.named("rowan-repair", () -> run(done));
-      started.setDaemon(true); // The thread may be blocked on an unresponsive database.
+      // Use a daemon thread, because it may be blocked on an unresponsive database.
+      started.setDaemon(true);
       thread = started;
       started.start();
     }

@@ -37,14 +37,15 @@ public final class ReadGate implements AutoCloseable {
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 
   /**
-   * How long a query is delayed so that more concurrent reads can share it. The delay is about as
-   * long as a query, which doubles the number of reads per query. A lone read isn't delayed.
+   * How long a query for the log's head is delayed, so that more concurrent reads can share it. The
+   * delay is about as long as a query, which doubles the number of reads per query. A lone read
+   * isn't delayed.
    */
   private static final long GATHER_NANOS = 300_000;
 
   /**
-   * The number of reads per query at which batching starts. The next query then waits for a
-   * slightly larger group of reads.
+   * Once this many reads have shared one query, the next query waits for a slightly larger group of
+   * reads.
    */
   private static final int GATHER_MIN_READS = 4;
 

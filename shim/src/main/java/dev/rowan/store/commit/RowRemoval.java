@@ -44,8 +44,8 @@ final class RowRemoval {
   }
 
   /**
-   * Removes some or all of the given rows, starting with the first, and returns how many were
-   * removed.
+   * Removes rows from the front of the given array, and returns how many were removed. Some rows
+   * may remain.
    */
   int remove(long[] ids, long @Nullable [] ends) throws LogException {
     History kept = history;

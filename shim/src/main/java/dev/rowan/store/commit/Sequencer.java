@@ -104,8 +104,8 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   /**
    * The result of {@link #prune}.
    *
-   * @param to the index just past the last unit of garbage that was removed. Large rows need
-   *     several steps
+   * @param to the index just past the last unit of garbage that was removed. If the rows are large,
+   *     this may be less than requested
    */
   public record Pruned(int to, Duration took) {
     /**
@@ -168,8 +168,9 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
   }
 
   /**
-   * Probes whether an outage has ended, because a server that isn't ready gets no client writes to
-   * test the log with. The probe is a no-op command, which forces an append during an outage.
+   * Submits a no-op command to test whether an outage has ended. During an outage, even a no-op
+   * forces an append. The probe is needed because a server that isn't ready receives no client
+   * writes.
    */
   private void probeFailingFile() {
     if (commits.failingFor() != null && inFlight.isEmpty() && backlog.size() == 0) {
@@ -571,7 +572,7 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
       }
     } while (doMaintenance() && !stopping);
     if (stopping) {
-      // The log may have consumed the interrupt.
+      // Throw explicitly, because the log's maintenance may have swallowed the interrupt.
       throw new InterruptedException();
     }
     return backlog.take();

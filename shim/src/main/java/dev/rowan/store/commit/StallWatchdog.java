@@ -18,8 +18,7 @@ final class StallWatchdog {
   static final Duration PERIOD = Duration.ofSeconds(1);
 
   /**
-   * The sequencer counts as computing, rather than stalled, if it uses at least this much CPU time
-   * per period.
+   * The minimum CPU time per period at which the sequencer is considered busy rather than stalled.
    */
   private static final Duration COMPUTING_MIN = PERIOD.dividedBy(20);
 
@@ -37,7 +36,9 @@ final class StallWatchdog {
    */
   private long seenCpuNanos = -1;
 
-  /** The round in which the sequencer stalled, or negative if it hasn't stalled. */
+  /**
+   * The number of the work round in which the sequencer stalled, or negative if it hasn't stalled.
+   */
   private volatile long stalledRound = -1;
 
   /**

@@ -137,8 +137,8 @@ public final class Pruner {
   }
 
   /**
-   * Starts a run, ignoring duplicate requests from waiting clients. A duplicate run would overlap
-   * with later runs, and the index would then drop rows that are still stored.
+   * Starts a pruning run, unless one has already been started for this revision. A duplicate run
+   * would overlap with later runs, and the index would then drop rows that are still in the log.
    */
   private synchronized void begin(long to) {
     if (to > startedTo) {
@@ -165,7 +165,7 @@ public final class Pruner {
   }
 
   /**
-   * Protects all rows that are readable in the current or any later view of the index from pruning.
+   * Prevents pruning of the rows that the current view of the index, or any later view, can read.
    */
   public synchronized PruningHold hold(String holder, Duration atMost) {
     return hold(holder, index.view().compactRevision(), atMost);
@@ -389,8 +389,8 @@ public final class Pruner {
   }
 
   /**
-   * Responds to a waiting client. An exception must not propagate to the step, because retrying the
-   * step would start a second run.
+   * Responds to a waiting client. Exceptions are caught here, because they would cause the pruning
+   * step to be retried, which would start a second run.
    */
   private static void respond(Waiting client) {
     try {

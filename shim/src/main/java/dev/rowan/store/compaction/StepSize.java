@@ -17,8 +17,9 @@ final class StepSize {
   private static final int ROWS_MIN = 50;
 
   /**
-   * If steps take longer than this, they may shrink below the minimum number of rows. Such steps
-   * spend their time moving large values into the history, not committing.
+   * A pruning step that takes longer than this may shrink below the minimum number of rows. Its
+   * time is then dominated by moving large values into the history, rather than by the fixed cost
+   * of a commit.
    */
   private static final Duration LONG_STEP = Duration.ofMillis(500);
 

@@ -39,8 +39,8 @@ public final class Failover {
   private static final Logger LOG = LoggerFactory.getLogger(Failover.class);
 
   /**
-   * The age at which the stored timestamp is refreshed. A stale timestamp is harmless, because it
-   * only increases the number of skipped revisions.
+   * How often the timestamp in the failover rows is refreshed. A stale timestamp is harmless,
+   * because it only makes a recovery skip more revisions.
    */
   private static final Duration TIMESTAMP_REFRESH_PERIOD = Duration.ofMinutes(10);
 
@@ -48,8 +48,9 @@ public final class Failover {
   private static final int LOGGED_KEYS = 20;
 
   /**
-   * The number of epochs that {@link #bump} skips. The server chosen by the operator must end up
-   * with a higher epoch than the abandoned servers, whose epochs are unknown.
+   * The number of epochs that {@link #bump} skips. The database server that the operator keeps must
+   * end up with a higher epoch than any abandoned server. The epochs of those servers are unknown,
+   * so the margin is large.
    */
   private static final long BUMPED_EPOCHS = 1_000_000;
 
@@ -67,7 +68,7 @@ public final class Failover {
   /** The failover rows, which are at least as recent as this instance's published head. */
   private volatile FailoverRows rows;
 
-  /** The server that the log was last bound to. */
+  /** The database server that the log was last bound to. */
   private Primary primary;
 
   private final AtomicInteger serverChanges = new AtomicInteger();
@@ -75,14 +76,17 @@ public final class Failover {
   /** The latest epoch that this instance has used. */
   private volatile long epoch;
 
-  /** The server that received this instance's report. Cleared when the recovery finishes. */
+  /**
+   * The database server to which this instance reported its latest head. Cleared when the recovery
+   * finishes.
+   */
   private @Nullable Primary reportedTo;
 
   private long reportedEpoch;
   private @Nullable KnownState recorded;
   private boolean due = true;
 
-  /** When the server last responded. Accessed from any thread. */
+  /** When the database server last responded. Accessed from any thread. */
   private volatile long lastResponseNanos;
 
   private volatile Runnable recovered = () -> {};
@@ -108,7 +112,8 @@ public final class Failover {
   }
 
   /**
-   * Binds the log to its current server. Must be called before the log is loaded, and blocks.
+   * Records which database server currently stores the log. Must be called before the log is
+   * loaded, and blocks.
    *
    * @param bufferBytes the memory budget for batches that may have to be replayed
    */
@@ -213,7 +218,10 @@ public final class Failover {
     return added;
   }
 
-  /** Returns whether lease renewals may be written as notices. */
+  /**
+   * Returns whether lease renewals may be written as renewal notices, instead of rewriting each
+   * lease's row.
+   */
   public boolean renewsByNotice() {
     return isShared() && peers.readNotices();
   }
@@ -259,8 +267,8 @@ public final class Failover {
 
   /** Records a failure of the log. May be called from any thread that is allowed to block. */
   public void failed(LogException failure) {
-    // Treat an unavailable database as missing, because it may come back empty, possibly after this
-    // process has restarted.
+    // Treat the store as missing while its database is unavailable. The database may be empty when
+    // it recovers, which may be after this process has restarted.
     if (Outages.isStoreMissing(failure) || (isShared() && Outages.isTransient(failure))) {
       setMissing(true);
     }
@@ -428,7 +436,7 @@ public final class Failover {
     return recorded;
   }
 
-  /** Records that this instance is about to send its report to the given server. */
+  /** Records that this instance is about to report its latest head to the given database server. */
   void reporting(Primary server, FailoverRows stored) {
     if (!server.timeline().equals(primary.timeline())) {
       reportedTo = server;
@@ -437,8 +445,9 @@ public final class Failover {
   }
 
   /**
-   * Returns whether this instance reported to a different server and then returned to its previous
-   * server. The other server may issue revisions after the reported head.
+   * Returns whether this instance reported its head to another database server before returning to
+   * the original one. That other server may be issuing new revisions from the reported head
+   * onwards.
    */
   boolean hasReportedElsewhere(Primary server, FailoverRows stored) {
     return reportedTo != null
@@ -463,9 +472,9 @@ public final class Failover {
   }
 
   /**
-   * Returns whether the span starts an epoch on the given server. Two independently promoted
-   * standbys can get the same timeline ID. Replaying one standby's epoch on the other would then
-   * end the recovery prematurely.
+   * Returns whether the given batches start an epoch on the given server. The check is needed
+   * because two independently promoted standbys can get the same timeline ID. Replaying one
+   * standby's epoch on the other would then end the recovery prematurely.
    */
   private static boolean startsEpochOn(BatchRange span, Primary server) {
     Epoch started =

@@ -54,7 +54,10 @@ final class Recovery {
   /** How many times the log is inspected while waiting for the other instances to report. */
   private static final long PAUSES_PER_WAIT = 100;
 
-  /** The maximum time to wait for a replica that is still applying unreported batches. */
+  /**
+   * The maximum time to wait for a promoted replica that is still applying batches beyond the heads
+   * that the instances reported.
+   */
   private static final Duration APPLYING_MAX = Duration.ofMinutes(30);
 
   private static final CommitLog.LoadVisitor IGNORED =
@@ -80,7 +83,10 @@ final class Recovery {
 
   private FailoverRows rows;
 
-  /** When the log last advanced towards a reported head, or a new report arrived. */
+  /**
+   * The time of the last progress: either the log advanced towards a head that an instance had
+   * reported, or another instance reported its head.
+   */
   private long progressNanos;
 
   private boolean replaying;
@@ -106,8 +112,8 @@ final class Recovery {
   }
 
   /**
-   * Returns whether the log has lost the takeover, even though this store has since issued
-   * revisions of its own.
+   * Returns whether the log has lost the mirror's takeover, although the store has already issued
+   * revisions of its own since that takeover.
    */
   private boolean hasLostOwnership() throws LogException {
     KnownState recorded = failover.recorded();
@@ -236,8 +242,9 @@ final class Recovery {
   }
 
   /**
-   * Returns this instance's report, which normally contains its head. If the log is missing the
-   * externally recorded state, reports that state instead.
+   * Returns the state that this instance reports for the recovery. This is normally its head. If
+   * the log doesn't contain the state recorded outside the database, that state is reported
+   * instead.
    */
   private Report ownReport() throws LogException {
     KnownState recorded = failover.recorded();
@@ -277,7 +284,7 @@ final class Recovery {
     }
   }
 
-  /** Returns the registered instances that have not reported to this server. */
+  /** Returns the registered instances that have not reported their head to this database server. */
   private List<Long> unreportedInstances() {
     Map<Long, Report> reports = rows.reports();
     return rows.registered().stream()
@@ -291,9 +298,9 @@ final class Recovery {
   }
 
   /**
-   * Returns whether every write is known to some registered instance. This can't be assumed if no
-   * instance is registered, because one may have started and stopped in the meantime. Nor can it be
-   * assumed while an earlier version is running, because it never registers.
+   * Returns whether every write is known to some registered instance. The result is false if no
+   * instance is registered, because an instance may have started, written and stopped unnoticed. It
+   * is also false while an earlier Rowan version is running, because such instances never register.
    */
   private boolean hasWitnesses() {
     return !rows.registered().isEmpty() && !failover.sharesWithEarlierVersion();
@@ -366,9 +373,9 @@ final class Recovery {
   }
 
   /**
-   * Reads the whole log to verify that a restore is complete. MySQL restores a dump table by table,
-   * so it would partly overwrite a batch appended during the restore. The check is skipped if a
-   * standby was promoted.
+   * Reads the whole log to verify that a database restore has finished. MySQL restores a dump table
+   * by table, so a batch appended during the restore would be partly overwritten. The check is
+   * skipped if a standby was promoted.
    */
   private void checkRestoreIsComplete(Timeline before) throws LogException {
     if (isPromotion(before)) {
@@ -411,8 +418,8 @@ final class Recovery {
     for (Report report : missing) {
       newest = Math.max(newest, report.revision());
     }
-    // The amount is capped so that a clock that was wrong by decades can't exhaust the revision
-    // numbers.
+    // Cap the number of skipped revisions, so that a clock that is wrong by decades can't exhaust
+    // the revision numbers.
     long amount = Math.min(RevisionSkip.amount(age()), (RowId.REVISION_MAX - newest) / 16);
     Cause cause = changed && isPromotion(before) ? Cause.FAILOVER : Cause.RESTORE;
     var _ =
@@ -426,7 +433,7 @@ final class Recovery {
     LOG.atWarn().addKeyValue("reason", evidence).log("raised the revision and compacted the store");
   }
 
-  /** Returns an upper bound on the time span of the lost revisions. */
+  /** Returns an upper bound on the length of the period whose writes were lost. */
   private Duration age() {
     KnownState recorded = failover.recorded();
     long since =

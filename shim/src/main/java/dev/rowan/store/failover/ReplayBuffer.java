@@ -110,8 +110,8 @@ final class ReplayBuffer {
   }
 
   /**
-   * Called after a reload. Clears the buffer if a read was abandoned, or if the buffered batches
-   * don't end at the loaded head.
+   * Called after the log has been reloaded. Clears the buffer if a multi-page read was left
+   * unfinished, or if the buffered batches don't end at the loaded head.
    */
   void reloaded(Head head) {
     if (pagedFrom != null || (!entries.isEmpty() && !entries.getLast().span.to().isSameAs(head))) {
@@ -153,7 +153,9 @@ final class ReplayBuffer {
         : new Entry(BatchRange.join(spans), size, first.nanos, first.millis);
   }
 
-  /** Returns the first keys that changed after the given revision, among the buffered batches. */
+  /**
+   * Returns up to {@code keysMax} keys that the buffered batches changed after the given revision.
+   */
   List<String> keysAfter(long revision, int keysMax) {
     return entries.stream()
         .flatMap(entry -> entry.span.rows().stream())

@@ -12,7 +12,10 @@ import dev.rowan.store.index.KeyIndexView;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Adds explanations to a page of changes. Blocks on the database. Not thread-safe. */
+/**
+ * Annotates each change in a page with an {@code Explanation}, which gives context such as whether
+ * the key still exists. Blocks on the database. Not thread-safe.
+ */
 final class ChangeExplainer {
   private final HistoryStore store;
   private final NamespaceDeletions namespaces;

@@ -62,7 +62,8 @@ final class ChangeReader {
       throws LogException, HistoryRows.RowDeletedException {
     History history = log.history();
     NavigableMap<Long, Change> found = changesInIndex(view, query, rowsMax + 1);
-    // If the index alone overfills the page, older history rows needn't be read.
+    // If the index has already supplied more than a page of changes, older history rows needn't be
+    // read.
     long after = found.size() > rowsMax ? found.firstKey() : query.afterId;
     History.Cursor last =
         history == null
@@ -80,7 +81,7 @@ final class ChangeReader {
   }
 
   /**
-   * Adds changes from the history, newest first, until there are enough to overfill a page.
+   * Adds changes from the history, newest first, until there is more than a page of them.
    *
    * @param found the changes found so far, by row ID
    * @return the last row that was scanned, or null if there are no more rows

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the state to which a deleted object is restored, which is normally its last state. The
- * exception is a deleted namespace that the request includes: its objects are restored as of the
- * start of its deletion. Objects deleted before then stay deleted. Blocks on the database. Used by
- * one thread at a time.
+ * Chooses the state to which a deleted object is restored, which is normally its last state. If the
+ * request includes a deleted namespace, its objects are instead restored to their state just before
+ * the namespace's deletion began. Objects that were deleted earlier stay deleted. Blocks on the
+ * database. Used by one thread at a time.
  */
 final class DeletedObjects {
   private final HistoryStore store;
@@ -44,9 +44,9 @@ final class DeletedObjects {
   }
 
   /**
-   * Returns the revision after which to search for deletions. This is the requested revision,
-   * unless that is found to fall within a namespace's deletion. The search then extends back to the
-   * start of that deletion.
+   * Returns the revision after which to search for deletions. This is normally the requested
+   * revision. If a namespace was being deleted at that revision, the search goes back to when that
+   * deletion began.
    */
   long earliest() {
     return earliest;

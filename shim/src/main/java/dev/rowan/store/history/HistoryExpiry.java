@@ -37,8 +37,8 @@ public final class HistoryExpiry {
   private static final Logger log = LoggerFactory.getLogger(HistoryExpiry.class);
 
   /**
-   * The limits for an existing history when this instance was started without the history option.
-   * They give the operator one day to restart with the option.
+   * The limits that apply to an existing history if this instance was started with history
+   * disabled. The history is retained for one day, so that the operator can enable it again.
    */
   private static final HistoryConfig DISABLED_LIMITS =
       new HistoryConfig(Duration.ofDays(1), Long.MAX_VALUE, new HistoryExclusions(List.of()));
@@ -194,7 +194,8 @@ public final class HistoryExpiry {
   }
 
   private boolean isTooLarge(History history, HistoryConfig limits) throws LogException {
-    // On a database server, the log can't reuse the space that the history frees.
+    // With a database server, shrinking the history wouldn't help, because the log can't reuse the
+    // freed space.
     boolean found = sequencer.foundNoSpace() && !(revisionLog instanceof SharedLog);
     if (found && shrinkTargetBytes == Long.MAX_VALUE) {
       shrinkTargetBytes = bytes - (bytes + 9) / 10;
@@ -213,7 +214,7 @@ public final class HistoryExpiry {
 
   /**
    * Returns whether the latest timestamp came from a clock that was set too far ahead. Such
-   * timestamps are cleared at the end of an expiry run.
+   * timestamps are cleared after the expired rows have been deleted.
    */
   private boolean timesAreWrong(History history, Instant now) throws LogException {
     long newest = history.times(new long[] {sequencer.head().revision()})[0];

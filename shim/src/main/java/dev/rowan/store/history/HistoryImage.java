@@ -148,13 +148,16 @@ public final class HistoryImage {
     return leases;
   }
 
-  /** Forwards the current head and the meta rows that belong in the image. */
+  /**
+   * A scan visitor that passes on only the current head and those meta rows that belong in the
+   * image.
+   */
   private final class Settings implements LogScans.ScanVisitor {
     private final LogScans.ScanVisitor visitor;
 
     /**
-     * The leases of the image's keys. The scan forwards each live lease and removes it from this
-     * set.
+     * The leases that the image's keys are attached to. Each lease is removed from this set when
+     * the scan finds that it still exists.
      */
     private final Set<Long> leases;
 

@@ -36,16 +36,16 @@ import org.jspecify.annotations.Nullable;
  * in key order, so the values stay in memory until all manifests have been written. Used by one
  * thread at a time, which blocks on the database.
  *
- * <p>An object keeps an owner reference only if the owner exists. Later pages therefore look for
- * the owners by name, among all live keys that the caller may read.
+ * <p>An object keeps an owner reference only if the owner exists. After the objects have been read,
+ * their owners are therefore looked up by name among all live keys that the caller may read.
  *
- * <p>A request for missing objects omits those that an existing controller will recreate. It also
- * compares each recreated object with its former state, in order to restore owner references whose
- * targets were also restored.
+ * <p>A request for missing objects omits those that an existing controller will recreate. Objects
+ * that have already been recreated are compared with their former state, so that their references
+ * to restored owners can be restored too.
  *
  * <p>A namespace may have thousands of pods, so an object's value isn't kept in memory if the
- * object has a controller. If it turns out that no controller will recreate the object, the final
- * pages reread its value.
+ * object has a controller. If it turns out that no controller will recreate the object, its value
+ * is read again at the end.
  */
 public final class HistoryManifests {
 
@@ -75,8 +75,8 @@ public final class HistoryManifests {
   private final Set<ByteString> seen = new HashSet<>();
 
   /**
-   * The names of the owners and Services of the collected objects. These owners and Services don't
-   * necessarily exist.
+   * The names of the Kubernetes owners and Services that the objects read so far are associated
+   * with. These owners and Services don't necessarily exist.
    */
   private final Set<String> related = new HashSet<>();
 
@@ -231,8 +231,8 @@ public final class HistoryManifests {
   }
 
   /**
-   * Returns whether the key may belong to a related object. Kubernetes keys end with the object's
-   * name.
+   * Returns whether the key may belong to one of the owners or Services in {@link #related}.
+   * Kubernetes keys end with the object's name.
    */
   private boolean mayBeRelated(byte[] key) {
     int name = key.length;
@@ -243,7 +243,7 @@ public final class HistoryManifests {
     return related.contains(whole.substring(name).toStringUtf8()) && readable.test(whole);
   }
 
-  /** Maps each row of a page to the row to read, or to null if it should be skipped. */
+  /** Chooses which row to read for each entry of a page, or returns null to skip the entry. */
   private interface Chooser {
     DeletedObjects.@Nullable Choice choose(HistoryPage.Found row, KeyIndexView now)
         throws LogException, HistoryRows.RowDeletedException;
@@ -286,8 +286,8 @@ public final class HistoryManifests {
   }
 
   private void add(LogRow row, @Nullable Omission omission) {
-    // Mark the key as seen now, because the page is read again if a later row turns out to be
-    // deleted.
+    // Mark the key as seen immediately, so that it isn't added twice. The whole page is read again
+    // if a later row turns out to have been deleted.
     seen.add(row.key());
     KubernetesObject object = KubernetesObject.of(row.key(), row.value());
     if (object == null) {

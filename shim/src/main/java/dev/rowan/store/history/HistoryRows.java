@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class HistoryRows {
   /**
-   * The maximum number of moved rows per read. It is small because the read must fetch each value
-   * to determine its size.
+   * The maximum number of rows per read, for rows that have moved from the log to the history. The
+   * limit is small because each value must be fetched to determine its size.
    */
   private static final int MOVED_MAX = 16;
 

@@ -53,8 +53,8 @@ public final class HistoryStore {
   private static final int ATTEMPTS_MAX = 10;
 
   /**
-   * The time limit for finding rows that match a filter. The client continues the search with its
-   * next request, which scans the whole index again.
+   * The time limit for finding rows that match a filter. After that, the client must send another
+   * request to continue, and each request scans the whole index again.
    */
   private static final Duration SEARCH_MAX = Duration.ofMillis(250);
 
@@ -151,7 +151,10 @@ public final class HistoryStore {
     completeness = awaited;
   }
 
-  /** Returns the gaps that overlap the revisions in ({@code after}, {@code through}]. */
+  /**
+   * Returns the ranges of revisions that a mirror missed and that overlap ({@code after}, {@code
+   * through}].
+   */
   private List<CopyGap> gapsBetween(long after, long through) {
     return gaps.get().stream()
         .filter(gap -> gap.getAfterRevision() < through && after + 1 < gap.getUntilRevision())
@@ -348,8 +351,8 @@ public final class HistoryStore {
   }
 
   /**
-   * Returns the exclusive upper bound of the row IDs, which is the end of revision {@code until} or
-   * the end of the previous page.
+   * Returns the exclusive upper bound of the row IDs to read. The first page starts at the end of
+   * revision {@code until}, and later pages start where the previous page ended.
    */
   private long before(KeyIndexView view, HistoryChangesRequest request, KeyRange range, long until)
       throws LogException {
@@ -375,8 +378,9 @@ public final class HistoryStore {
   }
 
   /**
-   * Returns manifests for the Kubernetes objects in a range as of a point in time, or for the
-   * range's deleted objects. The caller must be allowed to read all keys.
+   * Returns manifests for the Kubernetes objects in a range. The request selects either the objects
+   * that existed at a point in time, or the objects that were deleted. The caller must be allowed
+   * to read all keys.
    */
   public ManifestFile manifests(HistoryManifestsRequest request) throws LogException {
     HistoryManifests manifests = manifests(request, _ -> true);

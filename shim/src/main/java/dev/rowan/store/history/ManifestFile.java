@@ -41,7 +41,10 @@ public final class ManifestFile {
 
   private int sent;
 
-  /** The entries for the rendered text, which are sent with its first part. */
+  /**
+   * The entries that describe the objects in the rendered text. They are sent with the first part
+   * of that text.
+   */
   private final List<ManifestEntry> entries = new ArrayList<>();
 
   private long chars;

@@ -50,7 +50,7 @@ final class NamespaceDeletions {
   record Deletion(long before, long end) {}
 
   /**
-   * Creates the search.
+   * Creates a search for namespace deletions.
    *
    * @param searched selects the namespace keys to consider
    */
@@ -87,9 +87,9 @@ final class NamespaceDeletions {
   }
 
   /**
-   * Returns the candidate keys for an object's namespace. The object's resource is named by either
-   * one path segment or two, as in /registry/example.com/widgets/shop/a and
-   * /registry/services/specs/shop/a.
+   * Returns the possible keys of the namespace that contains an object. There can be more than one,
+   * because a resource name has either one or two path segments. Examples with two are
+   * /registry/example.com/widgets/shop/a and /registry/services/specs/shop/a.
    */
   private static List<ByteString> namespaceKeys(ByteString key) {
     List<String> parts = List.of(key.toString(StandardCharsets.ISO_8859_1).split("/", -1));

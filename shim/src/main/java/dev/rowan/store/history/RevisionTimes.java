@@ -77,7 +77,8 @@ final class RevisionTimes {
       return resolveBeforeFirstTimestamp(asked.getTimeMs(), view);
     }
     if (found < view.revision() && times(new long[] {found + 1})[0] == 0) {
-      // The next revision has no timestamp, so it may also precede the requested time.
+      // The next revision has no timestamp, so it is unknown whether it came before or after the
+      // requested time.
       throw unknown(asked.getTimeMs(), found);
     }
     if (behind && asked.getTimeMs() > times(new long[] {view.revision()})[0]) {
@@ -124,8 +125,9 @@ final class RevisionTimes {
   }
 
   /**
-   * Resolves a time that precedes all known timestamps to the revision of the empty store. This
-   * requires the time of the first write, which is unknown if the store is older than its history.
+   * Resolves a time that precedes all known timestamps. The result is the revision of the empty
+   * store, provided that the time of the first write is known. That time is unknown if history was
+   * enabled later.
    */
   private long resolveBeforeFirstTimestamp(long timeMillis, KeyIndexView view) throws LogException {
     long oldest = oldest(view);
@@ -161,8 +163,8 @@ final class RevisionTimes {
   }
 
   /**
-   * Returns the error for a store that is older than its first known timestamp. The message
-   * includes that timestamp.
+   * Returns the error for a time before the first known timestamp, in a store that already had data
+   * by then. The message includes that timestamp.
    */
   private HistoryRejection beforeTimestampsError(long timeMillis, long oldest, long newest)
       throws LogException {
@@ -226,8 +228,8 @@ final class RevisionTimes {
 
   /**
    * Returns the timestamps of the given revisions in milliseconds since 1970, with 0 for unknown.
-   * Timestamps in the future are treated as unknown, because they were stored by a clock that was
-   * ahead after a boot. {@link HistoryExpiry} clears them once it trusts the clock again.
+   * Timestamps in the future are treated as unknown, because they come from a clock that was wrong
+   * after a boot. {@link HistoryExpiry} clears them once the clock is reliable again.
    */
   long[] times(long[] revisions) throws LogException {
     History history = log.history();

@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds rows in the requested form, reading their values only if the form requires them. Blocks on
- * the database. Thread-safe.
+ * Builds the rows of a history response in the requested format. Values are read only if the format
+ * needs them. Blocks on the database. Thread-safe.
  */
 final class RowFormatter {
   /**
@@ -29,7 +29,7 @@ final class RowFormatter {
     this.decoding = decoding;
   }
 
-  /** The requested form of the values. */
+  /** The requested output format for values. */
   record Form(ValueForm form, boolean showSecrets) {}
 
   /**
@@ -77,7 +77,10 @@ final class RowFormatter {
     return found.subList(from, to);
   }
 
-  /** Reads the values. An element is null if the row has no value, or if the form needs none. */
+  /**
+   * Reads the rows' values. An element is null if the row has no value, or if the output format
+   * doesn't need it.
+   */
   private List<@Nullable LogRow> values(List<HistoryPage.Found> part, Form form)
       throws LogException, HistoryRows.RowDeletedException {
     List<@Nullable LogRow> values = new ArrayList<>(part.size());

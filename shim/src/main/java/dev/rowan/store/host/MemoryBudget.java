@@ -22,13 +22,15 @@ public record MemoryBudget(
 
   private static final long MANIFEST_BYTES_MAX = 128L << 20;
 
-  /** The maximum cache size in the small profile, which applies even if the heap is large. */
+  /** The maximum cache size in the small memory profile, regardless of the heap size. */
   private static final long SMALL_CACHE_BYTES_MAX = 16L << 20;
 
-  /** The heap that a small store needs in addition to its responses. */
+  /**
+   * The heap that is reserved for everything other than responses. It is enough for a small store.
+   */
   private static final long RESERVED_BYTES = 18L << 20;
 
-  /** Returns whether the launcher has chosen the small profile. */
+  /** Returns whether the launcher has chosen the small memory profile. */
   public static boolean isSmallProfile() {
     return "small".equals(System.getProperty("rowan.profile"));
   }

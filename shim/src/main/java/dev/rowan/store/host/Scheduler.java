@@ -59,7 +59,7 @@ public final class Scheduler {
     return threads.readsOn(threads.history, timeout);
   }
 
-  /** Periodically gives pending calls the chance to reject those that have timed out. */
+  /** Periodically rejects those of the given pending calls that have timed out. */
   public void enforceDeadlines(Deadlines.WaitingCalls calls) {
     threads.deadlines.add(calls);
   }

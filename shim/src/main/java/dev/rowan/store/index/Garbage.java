@@ -37,7 +37,7 @@ public final class Garbage {
     return keys;
   }
 
-  /** Returns the last key if more garbage follows it, or null otherwise. */
+  /** Returns the key after which the next collection must resume, or null if no garbage remains. */
   public byte @Nullable [] next() {
     return next;
   }

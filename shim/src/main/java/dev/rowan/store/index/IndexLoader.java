@@ -43,9 +43,9 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   private static final int QUEUED_CHUNKS_MAX = 4;
 
   /**
-   * The minimum ratio between the lengths of two consecutive runs. Because a key may appear in
-   * every run, the runs need extra memory. This ratio limits that overhead to a third of the
-   * finished index.
+   * Each sorted run must be at least this many times as long as the next, or the two are merged.
+   * Unmerged runs need extra memory, because a key may appear in each of them. This ratio limits
+   * that overhead to a third of the finished index.
    */
   private static final int RUN_RATIO = 4;
 
@@ -140,8 +140,8 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
   }
 
   /**
-   * Sorts a slice of the rows with a simple merge sort. JIT-compiling the JDK's sort would take
-   * longer than running this one.
+   * Sorts a slice of the rows with a simple merge sort. The JDK's sort isn't used, because
+   * JIT-compiling it would take longer than this whole sort.
    */
   private static KeyEntry[] sort(KeyEntry[] rows, int from, int to) {
     if (to - from <= 1) {

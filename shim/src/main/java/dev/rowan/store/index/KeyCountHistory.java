@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The most recent key creations and deletions, in id order. They are used to compute the number of
- * keys at an older revision. Readers can treat an instance as immutable, because newer instances
- * share its chunks but only append to them.
+ * keys at an older revision. An instance is effectively immutable: newer instances share its
+ * chunks, but only append to them.
  */
 final class KeyCountHistory {
   private static final int CHUNK = 1024;

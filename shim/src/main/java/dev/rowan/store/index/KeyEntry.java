@@ -7,9 +7,9 @@ import java.util.Arrays;
  * A key and all of its retained changes, up to its latest change. Immutable and thread-safe.
  *
  * <p>All entries for the same key share one array of older rows. When an entry is superseded, its
- * latest row is appended to the array at index {@code count}. An entry never reads that far, and
- * always appends the same row there. Published entries therefore stay intact when a batch is rolled
- * back and the key is changed again.
+ * latest row is written to the array at index {@code count}. The entry itself only reads below that
+ * index, and any repeated write stores the same row. Published entries therefore stay intact when a
+ * batch is rolled back and the key is changed again.
  */
 public final class KeyEntry {
   /** The approximate size of a row in the database, in bytes, excluding its key and value. */
@@ -238,8 +238,8 @@ public final class KeyEntry {
   }
 
   /**
-   * Returns the row id of the key's value at the revision before a change. Returns 0 if the key had
-   * no value, or if it was deleted earlier in the change's own revision.
+   * Returns the row id of the value that the key had one revision before the given change. Returns
+   * 0 if the key had no value, or if it was deleted and recreated within the same revision.
    */
   private long previousOf(int index) {
     int previous = index - 1;
@@ -272,8 +272,7 @@ public final class KeyEntry {
 
   /**
    * Copies the end revisions of the oldest changes. A put ends at the revision of the next change,
-   * and a deletion ends at its own revision. Every put among these changes is followed by another
-   * change.
+   * which must exist. A deletion ends at its own revision.
    */
   void copyEnds(int changes, long[] target, int offset) {
     for (int i = 0; i < changes; i++) {

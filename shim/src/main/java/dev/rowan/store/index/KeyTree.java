@@ -194,8 +194,8 @@ final class KeyTree {
   }
 
   /**
-   * Recomputes {@code garbageFrom} along the path after an entry was shortened or removed. Nodes
-   * whose bound didn't come from that entry are skipped.
+   * Recomputes {@code garbageFrom} along the path after an entry was shortened or removed. A node
+   * is skipped if a different entry determines its value.
    */
   private void recomputeGarbageBounds(long before) {
     if (leaf.garbageFrom < before) {

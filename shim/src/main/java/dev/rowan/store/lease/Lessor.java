@@ -154,8 +154,8 @@ public final class Lessor {
   }
 
   /**
-   * Resets the lease clock, so that the time spent loading the store doesn't count against any
-   * lease (L-8).
+   * Restarts the countdown of all leases, so that the time spent loading the store doesn't count
+   * against their TTLs (L-8).
    */
   public void resetClock() {
     originNanos = nanoTime.getAsLong();

@@ -84,8 +84,8 @@ public final class CompactionHashes {
     }
     compactRevision = view.compactRevision();
     if (view.compactRevision() <= 0 || size.bytesInUse() > BYTES_MAX) {
-      // A compaction at revision 0 is not hashed, because a request for revision 0 means the latest
-      // revision.
+      // A compaction at revision 0 is not hashed. Clients couldn't request that hash, because
+      // revision 0 means the latest revision in HashKV.
       allowPruning(view);
       return;
     }

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 /** Serves Hash and HashKV requests (M-4, M-5) one at a time, on a reader thread. */
 public final class HashCalls {
   /**
-   * The delay before a retry when the log contains a compaction that the index hasn't applied yet.
+   * The delay before retrying a hash if the index hasn't yet applied the log's latest compaction.
    */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);
 

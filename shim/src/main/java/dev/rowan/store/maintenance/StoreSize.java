@@ -27,9 +27,9 @@ public final class StoreSize {
   private static final Duration IDLE_PERIOD = Duration.ofSeconds(5);
 
   /**
-   * The largest normal ratio of page size to content, because SQLite merges pages that are less
-   * than one third full. The fair policy ignores unused space up to this ratio, because that space
-   * has no owner and compaction doesn't free it.
+   * The highest normal ratio of a SQLite page's size to its content. SQLite merges pages that are
+   * less than one third full. The fair quota policy ignores unused space up to this ratio, because
+   * it can't be attributed to any key and compaction doesn't free it.
    */
   public static final int PAGE_OVERHEAD_FACTOR_MAX = 3;
 

@@ -21,17 +21,18 @@ public final class LeaseRows {
   public static final String BUCKET = "lease";
 
   /**
-   * The maximum number of leases in one renewal notice. PostgreSQL can only index ids of up to
-   * 2,700 bytes.
+   * The maximum number of leases in one renewal notice. The notice's row id contains the lease ids,
+   * and PostgreSQL can only index values of up to 2,700 bytes.
    */
   private static final int RENEWALS_MAX = 256;
 
   private LeaseRows() {}
 
   /**
-   * Encodes a batch's lease renewals as notice rows. Their ids contain the batch's position and the
-   * lease ids. Updating the lease rows in place would get slower as dead row versions accumulate,
-   * and PostgreSQL can't vacuum them while a transaction stays open.
+   * Encodes a batch's lease renewals as notice rows. Each row id contains the batch's position and
+   * the renewed lease ids. The lease rows aren't updated in place, because updates slow down as
+   * dead tuples accumulate. PostgreSQL can't vacuum those tuples while any older transaction is
+   * open.
    */
   public static List<MetaRow> renewals(long position, Collection<Long> leaseIds) {
     List<MetaRow> rows = new ArrayList<>();

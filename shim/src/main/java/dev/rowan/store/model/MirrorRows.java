@@ -77,7 +77,10 @@ public final class MirrorRows {
     return follows(ownership) && ownership.getOvertakenAt() != 0;
   }
 
-  /** Returns whether an alarm on the source is a write fence left over from an abandoned switch. */
+  /**
+   * Returns whether an alarm on the source was raised to block writes during a takeover that was
+   * later abandoned.
+   */
   public static boolean isAbandoned(AlarmMember alarm, Ownership ownership) {
     return alarm.getAlarm() == AlarmType.CORRUPT
         && ownership.getAbandonedList().contains(alarm.getMemberID());

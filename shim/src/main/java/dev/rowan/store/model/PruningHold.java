@@ -23,8 +23,8 @@ public interface PruningHold extends AutoCloseable {
   void yieldTo(Runnable requestAdvance);
 
   /**
-   * Makes the hold expire in two seconds. Has no effect unless the hold {@linkplain #yieldTo
-   * yields} and is delaying the pruning of compacted rows.
+   * Makes the hold expire in two seconds. Has no effect unless {@link #yieldTo} has been called and
+   * the hold is currently delaying pruning.
    */
   void shorten();
 

@@ -22,8 +22,8 @@ public final class ResourceName {
   private static final ByteString SERVICES = ByteString.copyFromUtf8("services/");
 
   /**
-   * Once the limit on parts (such as namespaces) is reached, new keys are counted per resource.
-   * This is the maximum number of such additional resources.
+   * The maximum number of additional prefixes for whole resources. Keys are counted per resource
+   * once the limit on finer prefixes (such as namespaces) is reached.
    */
   static final int EXTRA_RESOURCES_MAX = 1_000;
 
@@ -51,16 +51,17 @@ public final class ResourceName {
   }
 
   /**
-   * Returns the length of a key's prefix up to and including its part, such as a namespace. If the
-   * key has no part, returns the length of the resource prefix.
+   * Returns the length of a key's prefix through the path segment after the resource, such as the
+   * namespace. If there is no such segment, returns the length of the resource prefix.
    */
   public static int partLength(ByteString key, int resource) {
     return resource == 0 ? 0 : Math.max(resource, afterSlash(key, resource));
   }
 
   /**
-   * Returns the prefix under which a key is counted. This is the key's part (such as its namespace)
-   * if the limit allows, otherwise its resource, and as a last resort the empty prefix.
+   * Returns the prefix under which a key is counted. The key's namespace (or equivalent path
+   * segment) is preferred. If there are too many prefixes, its resource is used instead, and as a
+   * last resort the empty prefix.
    *
    * @param known the prefixes that are already being counted
    * @param max the maximum number of prefixes; whole resources may add {@link #EXTRA_RESOURCES_MAX}

@@ -39,8 +39,9 @@ public record RevisionSkip(long from, long to, long timeMillis, Cause cause) {
 
   /**
    * Returns the number of revisions to skip. The skip must cover every revision that the store
-   * could have reached in the elapsed time, because clients may have seen any of them. A fixed skip
-   * of one billion isn't used, because it would exhaust the revision numbers after 2,200 skips.
+   * could have reached since its state was saved, because clients may have seen any of them. A
+   * fixed skip of one billion isn't used, because it would exhaust the revision numbers after 2,200
+   * skips.
    *
    * @param age the age of the state from which the store continues
    */

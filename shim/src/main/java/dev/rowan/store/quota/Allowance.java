@@ -4,29 +4,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines, for each kind of write, how full the store may get before that write is refused. An
- * offender's growth is stopped below {@link QuotaLevel#WRITES_END}, so that the reserve remains
- * available to the other owners.
+ * offender is a key owner whose growth has filled the store. Its growth is stopped below {@link
+ * QuotaLevel#WRITES_END}, so that the quota's reserve remains available to other key owners.
  */
 enum Allowance {
-  /** A non-exempt write by an owner that isn't being restricted. */
+  /** A regular write, without a quota exemption, to a key prefix that isn't being restricted. */
   ORDINARY(QuotaLevel.WRITES_END, QuotaLevel.WRITES_END),
 
-  /** A non-exempt write by an offender whose excess will be freed by the next compaction. */
+  /**
+   * A non-exempt write to a key prefix that has grown too much, but only through old revisions that
+   * the next compaction will free.
+   */
   CHURN(QuotaLevel.CROWDED, QuotaLevel.WRITES_END),
 
   /**
-   * An exempt update by an owner that already has too much live data. The update may permanently
-   * use more space.
+   * An exempt update to a key prefix that already has too much live data. The update may
+   * permanently use more space.
    */
   OFFENDER_GROWS(QuotaLevel.CROWDED, QuotaLevel.OFFENDER_GROWTH_ENDS),
 
-  /** Any other exempt update. */
+  /** An exempt update that is part of a cleanup and isn't covered by {@link #OFFENDER_GROWS}. */
   CLEANUP(QuotaLevel.CROWDED, QuotaLevel.CLEANUP_ENDS),
 
   /** A Kubernetes Lease renewal that is part of a flood of renewals. */
   OFFENDER_RENEWS(QuotaLevel.CROWDED, QuotaLevel.FULL),
 
-  /** Any other write to a Kubernetes Lease object. */
+  /** A write to a Kubernetes Lease object that isn't part of a flood of renewals. */
   LEASE(QuotaLevel.FULL, QuotaLevel.FULL);
 
   private final QuotaLevel whileCompacting;
@@ -41,8 +44,8 @@ enum Allowance {
    * Returns the allowance that applies to a write.
    *
    * @param blame the reason to refuse a non-exempt write, or null if there is none
-   * @param offence non-null if the owner has filled the store; the owner may also be over a prefix
-   *     limit
+   * @param offence non-null if the key's owner has filled the store, whether or not it also exceeds
+   *     a prefix limit
    */
   static Allowance of(
       Exemption exemption,

@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The size of each owner at the time when the store approached its quota. The sizes are stored in a
- * meta row, so that all instances measure growth from the same baseline, even after a restart. Only
- * the sequencer thread uses this class, except for {@link #committed}.
+ * The size of each key owner at the time when the store approached its quota. The sizes are stored
+ * in a meta row, so that all instances measure growth from the same baseline, even after a restart.
+ * Only the sequencer thread uses this class, except for {@link #committed}.
  *
  * <p>{@link #rollback} undoes any change since the last {@link #commit}.
  */

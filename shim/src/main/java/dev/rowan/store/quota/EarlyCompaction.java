@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts a store that is near its quota, without waiting for kube-apiserver or an operator to do
- * so. Deleting an object that has a finalizer rewrites the object. Without early compaction, the
- * cleanup after a flood of writes would therefore exhaust any reserve. The timer thread calls
- * {@link #step}.
+ * so. Cleaning up after a flood of writes needs space, because deleting an object that has a
+ * finalizer rewrites the object. Without early compaction, those rewrites would exhaust the quota's
+ * reserve. The timer thread calls {@link #step}.
  */
 public final class EarlyCompaction {
   /**

@@ -11,10 +11,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason why a put is exempt. An exempt put may use the quota's reserve, and is admitted even
- * if its owner's other writes are refused. Kubernetes needs such puts to delete most objects, and
- * to renew the leases of nodes and controllers. A runaway loop sends the same kinds of update, so
- * an exemption stops applying once the key has too many revisions.
+ * The reason why a put is exempt from the normal quota rules. An exempt put may use the quota's
+ * reserve, even if other writes to the same key prefix are refused. Kubernetes needs such puts to
+ * delete most objects, and to renew the leases of nodes and controllers. A key with too many
+ * revisions loses its exemption, because a runaway client can send the same kinds of update.
  */
 enum Exemption {
   NONE,
@@ -29,8 +29,7 @@ enum Exemption {
   DELETES,
 
   /**
-   * Any other update that sets an object's deletion timestamp, or modifies an object that already
-   * has one.
+   * The update starts or continues an object's deletion, and isn't covered by the exemptions above.
    */
   TERMINATES,
 
@@ -53,7 +52,7 @@ enum Exemption {
 
   /**
    * The maximum number of revisions of an exempt Lease object. Leader election writes 300 revisions
-   * in ten minutes, which is how long kube-apiserver retains them.
+   * within kube-apiserver's ten-minute retention period.
    */
   private static final int LEASE_REVISIONS_MAX = 1_000;
 
@@ -90,7 +89,10 @@ enum Exemption {
         && LEASES.matcher(put.getKey().toStringUtf8()).find();
   }
 
-  /** Returns the lease resource that a put writes to. {@link #isLease} must be true for the put. */
+  /**
+   * Returns the key prefix of the Lease resource that a put writes to. {@link #isLease} must be
+   * true for the put.
+   */
   static KeyOwner leasesOf(PutRequest put) {
     Matcher resource = LEASES.matcher(put.getKey().toString(StandardCharsets.ISO_8859_1));
     return new KeyOwner(put.getKey().substring(0, resource.find() ? resource.end() : 0), false);

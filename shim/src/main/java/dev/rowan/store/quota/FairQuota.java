@@ -21,12 +21,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which writes to refuse under {@code --quota-policy fair}. The applier consults it for
- * each command, so each decision takes into account all earlier writes from every instance. Methods
- * run on the sequencer thread unless documented otherwise.
+ * Decides which writes to refuse under {@code --quota-policy fair}. The applier consults this class
+ * for each command, so each decision takes into account all earlier writes from every instance.
+ * Methods run on the sequencer thread unless documented otherwise.
  *
- * <p>The size of each owner comes from the key index. The size of the store determines its {@link
- * QuotaLevel}, and also comes from the index unless the database compresses values.
+ * <p>The store's size determines its {@link QuotaLevel}. The key index supplies the size of each
+ * key owner. It also supplies the store's size, unless the database compresses values.
  */
 public final class FairQuota {
   /** The key that kube-apiserver must write before it can compact. */
@@ -36,26 +36,26 @@ public final class FairQuota {
   private static final int COMPACTOR_VALUE_BYTES_MAX = 20;
 
   /**
-   * The offenders are recomputed each time 1/{@code RESOLUTION} of the quota has been written or
-   * freed.
+   * Controls how often the offending key owners are recomputed: whenever 1/{@code RESOLUTION} of
+   * the quota has been written or freed.
    */
   private static final int RESOLUTION = 512;
 
   /**
-   * A new baseline is recorded when the store shrinks below this fraction of its baseline size, so
-   * that an owner can't regrow into the freed space unnoticed.
+   * A new baseline is recorded when the store shrinks below this fraction of its baseline size.
+   * Otherwise, a key prefix could grow back into the freed space unnoticed.
    */
   private static final double BASELINE_RESET_FRACTION = 0.97;
 
   /**
-   * An owner is considered to be flooding the store if it causes more than one urgent compaction
+   * A key owner is considered to be flooding the store if it causes more than one urgent compaction
    * within this interval.
    */
   private static final Duration URGENT_INTERVAL = Duration.ofMinutes(1);
 
   /**
    * Leases are considered to be flooding the store once they use more than {@code quota /
-   * LEASE_FLOOD_DIVISOR} bytes. That amount equals the reserve.
+   * LEASE_FLOOD_DIVISOR} bytes, which is the size of the quota's reserve.
    */
   private static final int LEASE_FLOOD_DIVISOR = 20;
 
@@ -77,7 +77,7 @@ public final class FairQuota {
   /** The time at which pruning finished after the last urgent compaction. */
   private volatile long urgentNanos;
 
-  /** The cached offenders, or null if they must be recomputed. */
+  /** The key owners whose growth has filled the store, or null if they must be recomputed. */
   private @Nullable CachedOffenders cachedOffenders;
 
   private long admittedBytes;
@@ -94,7 +94,10 @@ public final class FairQuota {
     void setMeta(String bucket, ByteString id, @Nullable ByteString blob);
   }
 
-  /** The offenders, and the state from which they were computed. */
+  /**
+   * The key owners whose growth has filled the store, and the sizes from which that result was
+   * computed.
+   */
   private record CachedOffenders(
       Map<KeyOwner, Long> offenders, Usage baseline, long usedBytes, long keptBytes) {}
 
@@ -162,8 +165,8 @@ public final class FairQuota {
   }
 
   /**
-   * Admits a new etcd lease, or throws an exception to refuse it. kube-apiserver needs a new lease
-   * every ten seconds.
+   * Admits a new etcd lease, or throws an exception to refuse it. Leases are refused only as a last
+   * resort, because kube-apiserver needs a new one every ten seconds.
    *
    * @param leases the number of existing leases
    */
@@ -240,8 +243,9 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a put is a Lease update that may exceed a prefix limit. A tenant needs working
-   * nodes and controllers in order to clean up, even if the cleanup has pushed it over its limit.
+   * Returns whether a put is a Lease update that is allowed to exceed a prefix limit. Cleanup can
+   * push a tenant over its limit, and the tenant's nodes and controllers must keep working for the
+   * cleanup to finish.
    */
   private static boolean isNeededLease(PutRequest put, long excess, long limit, KeyIndexView view) {
     return Exemption.isLease(put)
@@ -310,7 +314,7 @@ public final class FairQuota {
    * Refuses a put unless it is exempt. Called for puts that the quota would not normally admit.
    *
    * @param reason the reason for the refusal, or null if the store as a whole is out of space
-   * @param offence non-null if the owner has filled the store, regardless of {@code reason}
+   * @param offence non-null if the key's owner has filled the store, regardless of {@code reason}
    * @param usedBytes the size of the store after the put
    */
   private void requireExemption(
@@ -352,8 +356,8 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether an offence was caused only by normal lease renewals. This can happen when
-   * another owner has used up most of the free space.
+   * Returns whether a key prefix's excess growth comes only from normal lease renewals. Even these
+   * can exceed the remaining space if another prefix has used up most of it.
    */
   private boolean isMinor(QuotaRefusals.@Nullable Reason reason, @Nullable KeyEntry before) {
     Usage since = baseline.current();
@@ -364,9 +368,9 @@ public final class FairQuota {
   }
 
   /**
-   * Returns whether a write may be ordinary churn, such as pod updates in a store that a slow leak
-   * has filled. Such a write is admitted, and an urgent compaction then frees its owner's old
-   * revisions.
+   * Returns whether a write may be ordinary churn, such as a pod update in a store that is already
+   * nearly full because of a slow leak. Such a write is admitted, and an urgent compaction then
+   * frees the old revisions.
    */
   private boolean isChurn(@Nullable KeyEntry before) {
     return (before == null || before.changesKept() <= Exemption.REVISIONS_MAX)
@@ -408,8 +412,8 @@ public final class FairQuota {
   }
 
   /**
-   * Adds the prefix limits and the restricted owners to a report, based on the published state. May
-   * be called from any thread.
+   * Adds the prefix limits to a quota report, along with the key owners whose writes are refused.
+   * Uses only published state, and may be called from any thread.
    */
   void report(Usage now, QuotaState.Builder state) {
     KeyIndexView view = index.view();
@@ -419,8 +423,8 @@ public final class FairQuota {
       offenders(now, since)
           .forEach((owner, excess) -> {
             KeyIndexView.Bytes bytes = owner.bytes(view);
-            // Owners with only ordinary churn are not reported, because their writes are admitted
-            // or merely wait for a compaction.
+            // A key prefix with only ordinary churn isn't reported, because its writes are at most
+            // delayed until the next compaction.
             if (bytes.reclaimable() <= excess || owner.singleKey() || refusals.wasRefused(owner)) {
               state.addRefused(owner.message(bytes.kept()));
             }

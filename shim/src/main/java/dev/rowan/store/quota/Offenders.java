@@ -23,8 +23,8 @@ import java.util.Map;
  */
 final class Offenders {
   /**
-   * If growth is spread over more namespaces or keys than this, it is charged to their parent
-   * owner.
+   * If growth is spread over more than this many namespaces or keys, it is attributed to the
+   * enclosing prefix instead.
    */
   private static final int CULPRITS_MAX = 4;
 
@@ -38,8 +38,8 @@ final class Offenders {
   }
 
   /**
-   * Returns the offenders, each mapped to its resource's excess: the growth minus the remaining
-   * space, in bytes.
+   * Returns the key owners whose growth has filled the store. Each is mapped to the number of bytes
+   * by which its resource's growth exceeds the remaining space.
    *
    * @param roomBytes the remaining space, in bytes as the index counts them
    * @param crowded whether resources are also charged for their combined growth
@@ -66,12 +66,12 @@ final class Offenders {
   }
 
   /**
-   * Charges the resources whose growth exceeds the remaining space only in combination. A resource
-   * is charged if it meets both of these conditions:
+   * Marks resources as offenders when their combined growth exceeds the remaining space, although
+   * no single resource's growth does. A resource is marked if it meets both of these conditions:
    *
    * <ul>
-   *   <li>Its growth is at least half of the median growth, weighted by bytes.
-   *   <li>Its share of the growth is at least half of its share of the store.
+   * <li>Its growth is at least half of the median growth, weighted by bytes.
+   * <li>Its share of the growth is at least half of its share of the store.
    * </ul>
    */
   private void chargeTogether(List<KeyOwner> resources, Usage now) {
@@ -107,9 +107,9 @@ final class Offenders {
   }
 
   /**
-   * Charges an owner's growth to the few children that account for it. Widely spread growth is
-   * charged to the owner itself. This repeats while the uncharged growth exceeds the remaining
-   * space.
+   * Attributes a key prefix's growth to its fastest-growing children, until the rest of the growth
+   * fits in the remaining space. If the growth is spread over many children, it is attributed to
+   * the prefix itself.
    */
   private void charge(KeyOwner owner, long excess) {
     List<KeyOwner> others = new ArrayList<>(childrenOf(owner));

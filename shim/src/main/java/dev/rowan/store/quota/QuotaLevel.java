@@ -11,7 +11,7 @@ enum QuotaLevel {
    */
   RELAXED(0.68),
 
-  /** At this level, the size of each owner is recorded as the baseline. */
+  /** At this level, the size of each key owner is recorded as a baseline for measuring growth. */
   BASELINE(0.7),
 
   /**
@@ -21,27 +21,27 @@ enum QuotaLevel {
   BASELINE_STAYS(0.75),
 
   /**
-   * At this level, writes by offenders are refused, and revisions older than five minutes are
-   * compacted.
+   * At this level, writes to key prefixes that have grown too much are refused, and revisions older
+   * than five minutes are compacted.
    */
   NEAR(0.8),
 
   /**
-   * At this level, all but the most recent revisions are compacted. A flood from a single owner is
-   * stopped before this level, at 82% to 85%.
+   * At this level, all but the most recent revisions are compacted. A flood of writes to a single
+   * key prefix is stopped earlier, at 82% to 85% of the quota.
    */
   URGENT(0.875),
 
   /**
-   * At this level, writes are also refused when many resources are growing together. Cleanup writes
-   * wait if a compaction can free space, so that the remaining space is left for other writes.
+   * At this level, resources can also be refused writes because of their combined growth. Cleanup
+   * writes wait if a compaction can free space, which leaves the remaining space for other writes.
    */
   CROWDED(0.9),
 
   /**
-   * At this level, an offender can't start deleting more objects that have finalizers until some
-   * earlier deletions have completed. The gap to the next level leaves room for enough old
-   * revisions to trigger a compaction.
+   * At this level, a key owner that has filled the store must finish some pending deletions before
+   * it deletes more objects with finalizers. The gap to the next level lets enough old revisions
+   * accumulate to trigger a compaction.
    */
   OFFENDER_GROWTH_ENDS(0.93),
 

@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds the error messages for writes that the fair policy refuses, and logs and counts those
- * refusals. An error only names an owner of the refused key, so it reveals nothing about other
- * clients' keys. Thread-safe.
+ * refusals. An error mentions only the refused key or one of its prefixes, so it reveals nothing
+ * about other clients' keys. Thread-safe.
  */
 final class QuotaRefusals {
   private static final Duration LOG_INTERVAL = Duration.ofMinutes(1);
@@ -31,14 +31,14 @@ final class QuotaRefusals {
   private final Throttle logThrottle = new Throttle(LOG_INTERVAL);
   private final AtomicLong count = new AtomicLong();
 
-  /** The latest refusal for each owner that has been refused recently. */
+  /** The latest refusal for each key owner whose writes were recently refused. */
   private final Map<KeyOwner, LastRefusal> recent = new ConcurrentHashMap<>();
 
   /** The reason why a write is refused. */
   sealed interface Reason {}
 
   /**
-   * The owner's growth has filled the store.
+   * The key owner's growth has filled the store.
    *
    * @param inOldRevisions whether the excess is in old revisions, so that a compaction would free
    *     it
@@ -49,10 +49,10 @@ final class QuotaRefusals {
   /** The write would exceed a limit set by {@code --quota-limits}. */
   record OverLimit(KeyOwner owner, long bytes, long limitBytes) implements Reason {}
 
-  /** An offender's exempt updates have used up their allowance. */
+  /** A key owner that filled the store has also used up the extra space allowed for its cleanup. */
   record Cleanup(KeyOwner owner) implements Reason {}
 
-  /** The store has been filled by etcd leases, which have no owner. */
+  /** The store has been filled by etcd leases, which don't belong to any key prefix. */
   record Leases(int count) implements Reason {}
 
   /** The store has no room for this kind of write. */
@@ -141,8 +141,8 @@ final class QuotaRefusals {
   }
 
   /**
-   * Returns a limited prefix's size at its latest refused write, or {@code Long.MAX_VALUE} if no
-   * write was refused in the last minute.
+   * Returns the size that a limited prefix had when a write to it was last refused. Returns {@code
+   * Long.MAX_VALUE} if no write was refused in the last minute.
    */
   long refusedAtBytes(KeyOwner limited) {
     LastRefusal last = recent.get(limited);

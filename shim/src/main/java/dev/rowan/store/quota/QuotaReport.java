@@ -20,8 +20,8 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the fastest-growing owner and the owners whose writes are being refused, for the metrics
- * and the console. Thread-safe.
+ * Reports which key owner is growing fastest, and which owners' writes are being refused. The
+ * metrics and the console show this report. Thread-safe.
  *
  * <p>A busy owner grows after each compaction and shrinks again at the next one. Growth is
  * therefore measured relative to the owner's peak size in the last ten minutes, a period that spans
@@ -78,7 +78,7 @@ public final class QuotaReport {
     }
   }
 
-  /** Returns the quota state, including all owners. */
+  /** Returns the quota state, including all key owners. */
   public QuotaState state() {
     QuotaState.Builder state = QuotaState.newBuilder();
     Usage now = usage();
@@ -93,7 +93,7 @@ public final class QuotaReport {
   }
 
   /**
-   * Returns the quota state, omitting the owners that the caller is not allowed to see.
+   * Returns the quota state, omitting the key prefixes that the caller is not allowed to read.
    *
    * @param readable tests whether the caller may read all keys with a given prefix
    */
@@ -138,8 +138,8 @@ public final class QuotaReport {
   }
 
   /**
-   * Returns the fastest-growing owner. The search starts at the resource that has grown most, and
-   * descends as long as a single child accounts for most of the growth.
+   * Returns the fastest-growing key owner. The search starts at the resource that has grown most,
+   * and descends as long as a single child accounts for most of the growth.
    */
   private static KeyOwner fastest(Usage now, ToLongFunction<KeyOwner> growth) {
     KeyOwner found = KeyOwner.STORE;

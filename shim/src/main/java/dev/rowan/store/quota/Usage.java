@@ -11,12 +11,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sizes of the store and of its large owners at one point in time. Immutable.
+ * The sizes of the store and of its large key owners at one point in time. Immutable.
  *
- * <p>If all rows were laid out in key order, each owner would occupy one contiguous range of bytes.
- * An owner that uses at least 1/256 of the store must therefore contain one of 256 evenly spaced
- * offsets. The index can look up those offsets in about a millisecond, regardless of the number of
- * owners.
+ * <p>Large owners are found by sampling. If all rows were laid out in key order, each owner would
+ * occupy one contiguous range of bytes. An owner that uses at least 1/256 of the store must
+ * therefore contain one of 256 evenly spaced offsets. The index can look up those offsets in about
+ * a millisecond, regardless of the number of owners.
  *
  * @param usedBytes the size that counts towards the quota
  */

@@ -1,6 +1,6 @@
 /**
- * The fair quota policy, which attributes storage to owners, decides which writes to refuse, and
- * frees space by compacting early.
+ * The fair quota policy, which attributes storage to key prefixes, decides which writes to refuse,
+ * and frees space by compacting early.
  */
 @NullMarked
 package dev.rowan.store.quota;

@@ -184,10 +184,10 @@ public sealed interface Command<R> {
    * Applies changes from the source to the mirror, in the order of the parameters below. If the
    * events refer to leases that the store doesn't have, copies nothing and returns those leases.
    *
-   * <p>The command is rejected with OWNER_CHANGED if the store has stopped following its source,
-   * and with CORRUPT if the events don't follow on from the store's current state.
+   * <p>The command is rejected with OWNER_CHANGED if the store has stopped following its source. It
+   * is rejected with CORRUPT if the events are inconsistent with the store's current state.
    *
-   * @param takeovers the ownership's takeover count at the time when the changes were read
+   * @param takeovers the number of takeovers that had occurred when the changes were read
    * @param granted the TTLs of the granted leases in seconds, by lease id
    * @param events the events of complete revisions. Revisions that the store already has are
    *     skipped, except that the first is compared with the stored data
@@ -212,8 +212,9 @@ public sealed interface Command<R> {
   record ListLeases() implements OfMirror<Map<Long, Long>> {}
 
   /**
-   * Replaces the ownership if it still equals {@code from}, and returns the stored ownership.
-   * Otherwise the command is rejected with OWNER_CHANGED.
+   * Updates the record of whether the source or the mirror accepts writes, and returns the stored
+   * record. The command is rejected with OWNER_CHANGED if the current record differs from {@code
+   * from}.
    *
    * @param leases the leases that atomically replace the store's leases, or null to keep the
    *     existing leases

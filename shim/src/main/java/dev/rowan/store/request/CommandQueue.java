@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The sequencer's interface for the store's cluster layer. All methods are thread-safe and
- * non-blocking.
+ * The interface through which the store's cluster layer uses the sequencer. All methods are
+ * thread-safe and non-blocking.
  */
 public interface CommandQueue {
   /** Returns the clock that the deadlines of queued commands refer to. */
@@ -51,7 +51,7 @@ public interface CommandQueue {
   /** Returns whether commands have been queued for a full request timeout without any progress. */
   boolean isStalled();
 
-  /** Returns whether the queue schedules commands fairly among owners. */
+  /** Returns whether the queue schedules commands fairly among key prefixes. */
   boolean isFair();
 
   /** Returns the latest log head that has been published or is being published. */

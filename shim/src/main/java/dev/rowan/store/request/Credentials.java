@@ -52,8 +52,8 @@ public final class Credentials {
   }
 
   /**
-   * Returns a context in which in-process calls run as the server itself. The server uses it to
-   * undo the changes of a client whose token may have expired.
+   * Returns a context in which in-process calls run with the server's own permissions. This lets
+   * the server clean up after a client even if the client's token has expired.
    */
   public static Context ofServer(Context context) {
     return context.withValue(KEY, SERVER);

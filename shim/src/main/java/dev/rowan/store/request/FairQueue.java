@@ -36,7 +36,7 @@ public final class FairQueue<T extends QueuedWork> {
   private static final int ITEM_BYTES = 1024;
 
   /**
-   * The queue is considered contended until this many consecutive writes have come from a single
+   * The queue is considered contended until this many consecutive writes have gone to the same key
    * owner.
    */
   private static final int CONTENDED_WRITES = 1024;
@@ -174,7 +174,7 @@ public final class FairQueue<T extends QueuedWork> {
     return rejected;
   }
 
-  /** Requeues an item ahead of the other items of the same owner, even if the queue is full. */
+  /** Requeues an item ahead of the other items in its flow, even if the queue is full. */
   public void putBack(T item) {
     flowOf(item).items.addFirst(item);
   }
@@ -196,9 +196,9 @@ public final class FairQueue<T extends QueuedWork> {
       lastOwner = namespace;
     }
     if (fair && item.isForwarded()) {
-      // Forwarded commands share one flow. The follower has already ordered them, and it gets one
-      // response for all of them. A single command stuck behind a flood would therefore delay the
-      // rest.
+      // Forwarded commands share one flow, because the follower has already ordered them. The
+      // follower also gets a single response for all of them, so one command stuck behind a flood
+      // would delay the rest.
       resource = FORWARDED;
       namespace = FORWARDED;
     }
@@ -235,7 +235,7 @@ public final class FairQueue<T extends QueuedWork> {
     return size < before;
   }
 
-  /** Removes and returns all items. The items of each owner stay in order. */
+  /** Removes and returns all items. Items in the same flow stay in order. */
   public List<T> drain() {
     List<T> all = toList();
     removeIf(_ -> true);
@@ -249,8 +249,8 @@ public final class FairQueue<T extends QueuedWork> {
   }
 
   /**
-   * Returns whether several owners have written recently, in which case a large batch from one
-   * owner would delay the rest.
+   * Returns whether recent writes have gone to several key owners. If so, a large batch for one
+   * owner would delay the others.
    */
   public boolean isContended() {
     return contended > 0;

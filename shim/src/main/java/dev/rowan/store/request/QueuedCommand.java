@@ -42,7 +42,7 @@ public final class QueuedCommand<R> extends QueuedWork {
     /**
      * The command came from a client of this instance, or from the instance itself.
      *
-     * @param refused receives the fair quota policy's refusals, once they are final
+     * @param refused called when the fair quota policy refuses the command and it won't be retried
      */
     record Local(PostponedCommands postponed, Consumer<EtcdException> refused) implements Sender {}
   }

@@ -15,8 +15,8 @@ public abstract class QueuedWork extends TimedCall {
   public abstract int sizeBytes();
 
   /**
-   * Returns the first key that this item modifies, or null if there is none. The key determines the
-   * item's owner.
+   * Returns the first key that this item modifies, or null if there is none. Fair queueing groups
+   * items by this key's prefix.
    */
   @Nullable ByteString key() {
     return null;

@@ -10,16 +10,17 @@ import java.util.List;
  */
 public interface Upstream {
   /**
-   * Executes a client's command either on the source or locally, depending on which of the two has
-   * ownership.
+   * Executes a client's command either on the source or locally, depending on which of the two
+   * currently accepts writes.
    */
   <R> void submit(Command.OfClient<R> command, Caller caller, StreamObserver<R> reply);
 
   /**
    * Runs a read once the mirror has every write that its source has acknowledged. Called after the
-   * mirror has caught up with its own log. If the source is available but has been compacted past
-   * the mirror's revision, the source must serve the read instead. The read is then rejected with
-   * OWNER_CHANGED.
+   * mirror has caught up with its own log.
+   *
+   * <p>If the source is available but has been compacted past the mirror's revision, the read is
+   * rejected with OWNER_CHANGED, so that the source serves it instead.
    */
   void whenCurrent(LinearizableRead read);
 

@@ -11,9 +11,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Totals the keys and bytes in a range by group, for example by resource. A group that covers a
- * contiguous range of keys costs only two index searches, regardless of how many keys it has. Not
- * thread-safe.
+ * Adds up the key counts and sizes in a range, grouped by a prefix such as the resource. A group
+ * that covers a contiguous range of keys costs only two index searches, regardless of how many keys
+ * it has. Not thread-safe.
  */
 final class ResourceSizes {
   /**
@@ -22,7 +22,7 @@ final class ResourceSizes {
    */
   private static final int GROUPS_MAX = 10_000;
 
-  /** A suffix that makes any prefix at least as deep as the deepest possible group. */
+  /** A dummy suffix that extends a prefix into a key with enough path elements for any group. */
   private static final ByteString DEEPEST_SUFFIX = ByteString.copyFromUtf8("a/a/a/a");
 
   private final KeyIndexView view;
@@ -76,8 +76,8 @@ final class ResourceSizes {
   }
 
   /**
-   * Adds keys one by one until it reaches a contiguous group, and then adds that whole group.
-   * Returns the first key after the group.
+   * Adds keys to the totals one by one, up to the first group whose keys are contiguous. Adds that
+   * group in a single step, and returns the first key after it.
    */
   private byte @Nullable [] addNext(byte[] from, byte @Nullable [] to) {
     contiguousGroup = null;
@@ -91,8 +91,8 @@ final class ResourceSizes {
   }
 
   /**
-   * Adds a single key if its group is interleaved with other groups. If the group is contiguous,
-   * returns false so that the caller adds it as a whole.
+   * Adds a single key to the totals if its group is interleaved with other groups. If the group is
+   * contiguous, returns false so that the caller adds the whole group in one step.
    */
   private boolean addSingle(KeyEntry entry) {
     ByteString group = groupOf.apply(UnsafeByteOperations.unsafeWrap(entry.key()));

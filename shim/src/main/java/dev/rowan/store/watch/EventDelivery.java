@@ -75,7 +75,10 @@ final class EventDelivery {
     }
   }
 
-  /** Advances to a view whose changes are not in memory, so that all watchers have to catch up. */
+  /**
+   * Advances to a view without delivering its changes, which aren't in memory. All watchers then
+   * have to catch up from the log.
+   */
   void skip(KeyIndexView view) {
     unsynced.unsyncAll(synced.view().revision() + 1);
     synced.setView(view);

@@ -70,8 +70,8 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   private final Clock clock;
 
   /**
-   * True if a task has run since the last check, or if any watcher was still unsynced at that
-   * check.
+   * Whether the unsynced watchers need to be checked again. This is the case if a task has run
+   * since the last check, or if that check left any watcher unsynced.
    */
   private boolean checkDue;
 
@@ -131,7 +131,8 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * Returns the number of streams and watchers as of the last check. May be called from any thread.
+   * Returns the number of streams and watchers as of the hub's last periodic check. May be called
+   * from any thread.
    */
   public WatcherCounts counts() {
     return counts;
@@ -153,9 +154,9 @@ public final class WatchHub implements CommitListener, AutoCloseable {
   }
 
   /**
-   * A queued commit. A commit with several revisions, which indicates concurrent writers, is merged
-   * with the commits queued behind it, so that each watcher gets fewer responses. The revisions of
-   * a single writer are delivered one at a time, as in etcd.
+   * A queued commit. If it contains several revisions, clients are writing concurrently. It is then
+   * merged with the commits queued behind it, so that each watcher gets fewer responses. The
+   * revisions of a single writer are delivered one at a time, as in etcd.
    */
   private final class Commit implements Runnable {
     private final KeyIndexView view;
@@ -205,7 +206,10 @@ public final class WatchHub implements CommitListener, AutoCloseable {
     execute(open -> open.skipTo(compactRevision));
   }
 
-  /** Sets a future revision after which new watches start, unless they specify a start revision. */
+  /**
+   * Makes new watches without a start revision begin after the given revision, which the store
+   * hasn't reached yet.
+   */
   public void beginAfter(long revision) {
     execute(open -> open.beginAfter(revision));
   }

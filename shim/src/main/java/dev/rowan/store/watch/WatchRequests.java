@@ -38,7 +38,9 @@ public final class WatchRequests implements StreamObserver<WatchRequest> {
    * watcher is created.
    */
   public interface Access {
-    /** Runs a check as soon as this instance has the current permissions. */
+    /**
+     * Runs a permission check as soon as this instance has applied the latest permission changes.
+     */
     void whenPermissionsCurrent(LinearizableRead check);
 
     /** Throws an exception unless the client may read the given range. */

@@ -25,8 +25,9 @@ final class WatchStream {
   static final int BURST_BYTES = 512 << 10;
 
   /**
-   * The maximum size of the events in a multi-revision response. It must stay far below any
-   * client's message size limit, because etcd sends a synced watcher one revision per response.
+   * The maximum size of the events in a multi-revision response. It is far below any client's
+   * message size limit, because clients don't expect large responses: etcd sends a synced watcher
+   * only one revision at a time.
    */
   static final int MERGED_BYTES_MAX = 32 << 10;
 

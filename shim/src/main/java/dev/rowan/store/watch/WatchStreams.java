@@ -18,7 +18,10 @@ final class WatchStreams {
   /** The compact revision that the store is about to skip to, or 0 if there is none. */
   private long skippedTo;
 
-  /** The latest revision that clients may have seen before the store reaches it. */
+  /**
+   * The latest revision that clients may already have seen, for example from a mirror's source. It
+   * can be ahead of the store's own revision.
+   */
   private long announced;
 
   WatchStreams(

@@ -44,8 +44,8 @@ public final class Logging {
           "org.postgresql");
 
   /**
-   * Noisy loggers. Their warnings either can be triggered by any client or duplicate other log
-   * messages.
+   * The loggers whose warnings are noise, either because any client can trigger them or because
+   * they duplicate other log messages.
    */
   private static final List<String> NOISY_LOGGERS =
       List.of(

@@ -43,8 +43,8 @@ public final class OutageLog {
     long lastLogged = lastLoggedNanos.get();
     boolean due = lastLogged == NONE || now - lastLogged >= INTERVAL.toNanos();
     boolean full = e instanceof LogException.Full;
-    // Small writes occasionally succeed on a full disk. Each of them ends the outage, so full-disk
-    // errors need their own rate limit.
+    // Full-disk errors need their own rate limit. Small writes occasionally succeed on a full disk,
+    // so the next error would be logged as a new outage.
     boolean repeated =
         full && lastDiskFullNanos != NONE && now - lastDiskFullNanos < INTERVAL.toNanos();
     if (!due || repeated || !lastLoggedNanos.compareAndSet(lastLogged, now)) {

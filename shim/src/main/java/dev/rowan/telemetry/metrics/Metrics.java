@@ -51,7 +51,7 @@ public final class Metrics {
   private final SlowWork slow;
   private final RpcMetrics rpc;
 
-  /** Reports false until the store is loaded. */
+  /** Reports whether a leader is known. It returns false until the store is loaded. */
   private volatile BooleanSupplier leaderKnown = () -> false;
 
   // Commits.

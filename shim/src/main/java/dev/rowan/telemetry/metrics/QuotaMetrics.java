@@ -57,8 +57,9 @@ public record QuotaMetrics(Supplier<QuotaState> state, Predicate<String> shown)
   }
 
   /**
-   * Returns, for each label, the owner that is closest to its limit. Several owners can share the
-   * label "other", and summing their limits would hide an owner that has reached its limit.
+   * Returns, for each label, the key prefix that is closest to its limit. Several prefixes can
+   * share the label "other", and summing their limits would hide a prefix that has reached its own
+   * limit.
    */
   private List<QuotaOwner> fullestOfEachLabel(List<QuotaOwner> limited) {
     BinaryOperator<QuotaOwner> fuller =

@@ -123,7 +123,7 @@ class JwtOptionsTest {
         .isEqualTo(new Caller.AuthenticatedUser("alice", 3, Caller.Proof.SIGNED));
   }
 
-  /** PKCS#8 is a wrapper around PKCS#1, so the test unwraps a PKCS#8 key. */
+  /** The test obtains a PKCS#1 key by unwrapping a PKCS#8 key, which contains one. */
   @Test
   void rsaKeysInPkcs1FormatAreAccepted() throws Exception {
     KeyPair pair = pair("RS256");
@@ -199,7 +199,7 @@ class JwtOptionsTest {
   }
 
   @Test
-  void expiredTamperedOrForeignTokenIsRejected() throws Exception {
+  void expiredTamperedOrWronglySignedTokenIsRejected() throws Exception {
     KeyPair pair = pair("ES256");
     Map<String, String> options =
         Map.of("sign-method", "ES256", "priv-key", privatePem(pair), "pub-key", publicPem(pair));

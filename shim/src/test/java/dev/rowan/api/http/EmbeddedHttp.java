@@ -168,8 +168,8 @@ final class EmbeddedHttp implements AutoCloseable {
     final List<Long> received = new ArrayList<>();
 
     /**
-     * Whether keepalives are accepted as they arrive. If false, the test must request each
-     * keepalive from the call.
+     * Whether the service accepts keepalives as they arrive. If false, the test must ask for each
+     * one through gRPC's flow control.
      */
     boolean autoRequest = true;
 

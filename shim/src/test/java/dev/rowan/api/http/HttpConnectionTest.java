@@ -129,7 +129,7 @@ class HttpConnectionTest {
   }
 
   @Test
-  void connectionClosesImmediatelyIfRejectedBodyIsComplete() {
+  void connectionClosesImmediatelyIfRejectedRequestWasFullyRead() {
     String head = "POST /v3/lease/keepalive HTTP/1.1\r\nHost: a\r\nContent-Length: 3\r\n\r\n";
 
     assertThat(http.send(head + "xyz")).startsWith("HTTP/1.1 400 ");

@@ -93,8 +93,9 @@ class JsonFuzzTest extends FuzzContract {
   }
 
   /**
-   * Returns the objects in a body, followed by one extra element. That element is the status code
-   * if the body was rejected, and otherwise a flag that is true if the body is incomplete.
+   * Returns the JSON objects in a body, followed by one element for the outcome. If the body was
+   * rejected, the outcome is the status code. Otherwise it is a boolean that is true for an
+   * incomplete body.
    */
   private static List<Object> objects(byte[] body, Choices cuts) {
     List<Object> found = new ArrayList<>();

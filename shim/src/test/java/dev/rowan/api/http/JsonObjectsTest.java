@@ -58,7 +58,7 @@ class JsonObjectsTest {
    * authenticated.
    */
   @Test
-  void sharedBudgetIsEnforcedAndReleasedOnClear() throws StatusException {
+  void bodyIsRejectedWhileSharedMemoryBudgetIsExhausted() throws StatusException {
     var budget = new BodyBudget(10_000);
     var first = new JsonObjects(20_000, budget);
     var second = new JsonObjects(20_000, budget);

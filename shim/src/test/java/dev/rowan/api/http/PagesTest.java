@@ -230,7 +230,7 @@ class PagesTest {
   }
 
   @Test
-  void otherPathsAndMethodsAreRejected() throws Exception {
+  void unknownPathsAndUnsupportedMethodsAreRejected() throws Exception {
     assertThat(send("GET", "/").body()).isEqualTo("404 page not found\n");
     assertThat(send("GET", "/metrics/x").statusCode()).isEqualTo(404);
     assertThat(send("GET", "/version").statusCode()).isEqualTo(404);

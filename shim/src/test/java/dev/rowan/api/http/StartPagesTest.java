@@ -82,7 +82,7 @@ final class StartPagesTest {
   }
 
   @Test
-  void openConnectionSwitchesToRegularPagesAfterStartup() throws Exception {
+  void connectionOpenedDuringStartupGetsRegularPagesAfterwards() throws Exception {
     try (RawConnection connection = new RawConnection(address)) {
       String request = "GET /readyz HTTP/1.1\r\nHost: a\r\n\r\n";
       assertThat(connection.send(request).readUntil("[-]non_learner failed: loading the store\n"))

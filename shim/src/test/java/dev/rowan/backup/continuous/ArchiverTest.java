@@ -212,7 +212,7 @@ final class ArchiverTest extends BackedUpStores {
   }
 
   @Test
-  void oldGenerationContinuesUntilTheNewOneIsReady() throws Exception {
+  void writesGoToPreviousGenerationUntilNewSnapshotIsUploaded() throws Exception {
     Machine machine = start("a");
     machine.bucket.refused = call -> call.matches("put .*/snapshot");
     advanceClock(Duration.ofDays(1));

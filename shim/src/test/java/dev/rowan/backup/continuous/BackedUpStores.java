@@ -126,8 +126,8 @@ abstract class BackedUpStores {
   }
 
   /**
-   * Opens a store that replaces a writer on another disk. Runs the store's archiver until the old
-   * writer's heartbeat has timed out.
+   * Opens a store that replaces the archive's previous writer, which used another disk. Runs the
+   * store's archiver until the previous writer's heartbeat has timed out.
    */
   Machine startAsSuccessor(String disk) throws LogException {
     Machine machine = open(disk);

@@ -63,7 +63,7 @@ final class BackupPromises {
   /** Whether an object of the latest generation has been lost. */
   private boolean damaged;
 
-  /** Whether the writer might still be unaware of the lost object. */
+  /** Whether the archive's writer might not have noticed yet that an archived object is missing. */
   private boolean unnoticed;
 
   /** Whether the archive still contains evidence that an object was lost. */
@@ -124,7 +124,9 @@ final class BackupPromises {
     archived = states.size() - 1;
   }
 
-  /** Records that a restored store has replaced the old one, and checks the restored state. */
+  /**
+   * Records that a restored store has replaced the previous store, and checks the restored state.
+   */
   void replaced(SimulatedServer server, boolean newest) throws LogException {
     Map<String, String> keys = keys(server);
     assertThat(past).as("2: a restore gives a state of the store").contains(keys);
@@ -163,14 +165,18 @@ final class BackupPromises {
     unnoticed = damaged;
     lossDetectable = world.bucket.objects.containsKey("alive");
     if (world.bucket.names("claims/.*").isEmpty()) {
-      // Once all claim objects have been deleted, generation numbers may be reused.
+      // Each generation number is reserved by an object in the bucket. Once all of these objects
+      // have been deleted, the numbers may be reused.
       readyMillis
           .keySet()
           .removeIf(number -> world.bucket.names("%06d-.*".formatted(number)).isEmpty());
     }
   }
 
-  /** Records that the writer has had enough time to notice a lost object. */
+  /**
+   * Records that the archive's writer has had enough time to notice that an archived object is
+   * missing.
+   */
   void mustBeNoticed() {
     unnoticed = false;
   }

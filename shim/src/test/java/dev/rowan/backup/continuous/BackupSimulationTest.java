@@ -35,7 +35,10 @@ final class BackupSimulationTest {
     check(Integer.getInteger("rowan.backup.histories", 500));
   }
 
-  /** In the scenario with this seed, the bucket rejects one listing during the first audit. */
+  /**
+   * In the scenario with this seed, the bucket rejects one list request during the first audit of
+   * the archive.
+   */
   @Test
   void auditInterruptedByBucketErrorIsRetriedSoon() throws Exception {
     SimulatedBackup.run(2257, directory);

@@ -33,7 +33,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void drillRunsOnceADayAndLeavesNoScratchFiles() throws Exception {
+  void restoreDrillRunsOnceADayAndLeavesNoTemporaryFiles() throws Exception {
     Machine machine = withChanges();
 
     machine.tick(6);
@@ -50,7 +50,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void recentDrillIsNotRepeatedAfterRestart() throws Exception {
+  void recentRestoreDrillIsNotRepeatedAfterRestart() throws Exception {
     Machine machine = withChanges();
     machine.tick(6);
     machine.kill();
@@ -62,7 +62,7 @@ final class DrillTest extends BackedUpStores {
   }
 
   @Test
-  void missingSegmentFailsDrillAndStartsNewGeneration() throws Exception {
+  void missingSegmentFailsRestoreDrillAndTriggersNewGeneration() throws Exception {
     Machine machine = withChanges();
     Files.delete(root().resolve(segments().getFirst()));
 

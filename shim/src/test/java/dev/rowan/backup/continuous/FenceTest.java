@@ -117,7 +117,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredStoreContinuesTheArchiveAndTheOldOneIsRefused() throws Exception {
+  void restoredStoreReplacesOriginalStoreAsArchiveWriter() throws Exception {
     var _ = archiveSome("old");
     restoreInto("new", revision(2));
 
@@ -133,7 +133,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredCopyCannotClaimArchiveOfActiveStore() throws Exception {
+  void restoredCopyCannotWriteToArchiveOfActiveStore() throws Exception {
     Machine live = start("live");
     restoreInto("copy", null);
     live.put("a", "1");
@@ -164,7 +164,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoredCopyCannotClaimArchiveOfIdleRunningStore() throws Exception {
+  void restoredCopyCannotWriteToArchiveOfIdleRunningStore() throws Exception {
     Machine live = start("live");
     restoreInto("copy", null);
     Machine copy = open("copy");
@@ -181,10 +181,10 @@ final class FenceTest extends BackedUpStores {
     assertThat(restored(null)).isEqualTo(copy.content());
   }
 
-  /** The surviving member may have reached the archive's revision with different writes. */
+  /** The surviving member may have the same revision as the archive, but different data. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void forceNewClusterContinuesArchiveThatIsAheadOfTheMember(boolean sameRevision)
+  void forcedNewClusterResumesBackupEvenIfArchiveIsAhead(boolean sameRevision)
       throws Exception {
     roles = _ -> new WriterRole(() -> true, true, 0);
     var _ = archiveSome("leader");
@@ -231,7 +231,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void formerLeaderWritesNoSegmentAfterNewLeaderClaimsArchive() throws Exception {
+  void formerLeaderUploadsNoSegmentOnceNewLeaderStartsArchiving() throws Exception {
     start("a").kill();
     copyDisk("a", "b");
     var leads = new AtomicBoolean(true);
@@ -270,7 +270,7 @@ final class FenceTest extends BackedUpStores {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void originalStoreReclaimsArchiveUnlessReplacementHasClientWrites(boolean written)
+  void originalStoreResumesBackupUnlessClientsWroteToItsReplacement(boolean written)
       throws Exception {
     archiveLeases("live");
     assertThat(restoreIfEmpty("spare")).isTrue();
@@ -294,7 +294,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void leaseExpiryDoesNotLetReplacedStoreReclaimArchive() throws Exception {
+  void replacedStoreDoesNotResumeBackupWhenItsLeaseExpires() throws Exception {
     archiveLeases("replaced");
     assertThat(restoreIfEmpty("new")).isTrue();
     Machine replacement = start("new");
@@ -324,11 +324,11 @@ final class FenceTest extends BackedUpStores {
   }
 
   /**
-   * The older version (commit 937e1c2c) wrote fewer fields and no heartbeat, and didn't save an
-   * archive note in the store.
+   * The older version (commit 937e1c2c) wrote fewer fields and no heartbeat. It also kept no record
+   * of the archive in the store.
    */
   @Test
-  void archiveWrittenByOlderVersionIsContinuedImmediately() throws Exception {
+  void backupResumesImmediatelyOnArchiveFromOlderVersion() throws Exception {
     Content archived = archiveSome("a");
     Files.delete(root().resolve("alive"));
     for (String name : objects("claims/.*|.*/ready")) {
@@ -359,7 +359,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void unreadableHeartbeatDoesNotBlockRestartOnSameFile() throws Exception {
+  void backupResumesAfterRestartDespiteUnreadableHeartbeat() throws Exception {
     Content archived = archiveSome("a");
     Machine again = open("a");
     again.bucket.refused = call -> call.equals("get alive");
@@ -371,7 +371,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void restoreKeepsWaitingForLiveWriterWhenBucketIsFull() throws Exception {
+  void restoreWaitsWhileOriginalStoreRunsEvenIfBucketIsFull() throws Exception {
     Machine live = start("a");
     var restore =
         new EmptyStoreRestore(
@@ -392,7 +392,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void unreadableGenerationReceivesSegmentsUntilItIsReplaced() throws Exception {
+  void backupContinuesUntilUnreadableGenerationIsReplaced() throws Exception {
     Machine live = start("a");
     live.bucket.refused = call -> call.matches("get 000001-.*/ready");
     live.tick(7);
@@ -405,7 +405,7 @@ final class FenceTest extends BackedUpStores {
   }
 
   @Test
-  void unreadableSegmentIsReportedButDoesNotBlockDrills() throws Exception {
+  void unreadableSegmentIsReportedButDoesNotBlockRestoreDrills() throws Exception {
     var _ = archiveSome("a");
     Machine again = open("a");
     again.bucket.refused = call -> call.matches("get 000001-.*/00000001-.*");

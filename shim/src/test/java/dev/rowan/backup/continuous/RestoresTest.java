@@ -280,7 +280,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void newerFormatIsRefused() throws Exception {
+  void archiveInNewerFormatIsRefused() throws Exception {
     var _ = threeSegments();
     Path ready = root().resolve(objects(".*/ready").getFirst());
     Files.writeString(ready, Files.readString(ready).replace("\"version\": 1", "\"version\": 2"));
@@ -330,7 +330,7 @@ final class RestoresTest extends BackedUpStores {
   }
 
   @Test
-  void oldKeysStillDecryptAndMissingKeyIsNamedInError() throws Exception {
+  void oldEncryptionKeysStillWorkAndMissingKeyIsReported() throws Exception {
     useKeys(OLD_KEY);
     String old = keys.current();
     threeSegments().kill();

@@ -144,7 +144,7 @@ final class S3DialectsTest extends BackedUpStores {
   @Test
   void restoreSucceedsDespiteThrottling() throws Exception {
     Machine machine = start("a");
-    // The S3 client's built-in retries give up before five refusals.
+    // Refuse five requests, which is more than the S3 client's built-in retries can absorb.
     var refused = new AtomicInteger(5);
     s3.refusals =
         call ->

@@ -309,7 +309,7 @@ final class SimulatedBackup {
   }
 
   /**
-   * Starts a server on a copy of the store's file. Once the copy is stale, it must not claim the
+   * Starts a server on a copy of the store's file. Once the copy is stale, it must not write to the
    * archive, even if no other writer is running.
    */
   private void startCopy() throws Exception {
@@ -353,8 +353,8 @@ final class SimulatedBackup {
   }
 
   /**
-   * Simulates an operator who decides to keep the copy that was refused, and moves the old archive
-   * elsewhere.
+   * Simulates an operator who moves the old archive away, so that a stale copy of the store can
+   * start a new backup.
    */
   private void promoteCopy(Endpoint.Sqlite copy) throws Exception {
     steps.add("move the archive away");
@@ -469,7 +469,10 @@ final class SimulatedBackup {
     promises.mustBeNoticed();
   }
 
-  /** Corrupts an object without changing its size, so that only a drill can detect the damage. */
+  /**
+   * Corrupts an archived object without changing its size, so that only a restore drill can detect
+   * the damage.
+   */
   private void damageObject() throws Exception {
     ticks(7);
     settle();

@@ -189,8 +189,8 @@ final class SimulatedServer {
 
   /** Expires all leases, so that the store deletes the leased key without a client request. */
   void expireLeases() {
-    // Two rounds are needed, because for leases loaded from the store's file, the first round only
-    // starts their timers.
+    // Run lease expiry twice. The first round only starts the timers of the leases that were loaded
+    // from the store's file.
     for (int i = 0; i < 2; i++) {
       run(new Command.ExpireLeases(Integer.MAX_VALUE, Duration.ZERO));
       skippedNanos.addAndGet(LEASE_TTL.multipliedBy(2).toNanos());

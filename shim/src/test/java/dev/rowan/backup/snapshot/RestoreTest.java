@@ -191,7 +191,10 @@ class RestoreTest {
         .hasMessageContaining("--bump-revision is too large");
   }
 
-  /** T-4: this can happen if the latest rows were all tombstones, which the compaction removed. */
+  /**
+   * T-4: the compact revision can exceed every row's revision if the latest rows were tombstones,
+   * which the compaction removed.
+   */
   @Test
   void compactRevisionAboveEveryRowBecomesTheStoreRevision() throws Exception {
     put(5, 0, A);
@@ -204,7 +207,7 @@ class RestoreTest {
   }
 
   @Test
-  void bumpedRevisionIsRestoredWithoutItsPlaceholderRow() throws Exception {
+  void restoreKeepsBumpedRevisionButDropsPlaceholderRow() throws Exception {
     put(2, 0, A);
     keys.put(new RevisionKey(1_000_000, 0, false).encode(), ByteString.EMPTY);
     compacted(1_000_000);

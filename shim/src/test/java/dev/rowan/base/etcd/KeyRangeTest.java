@@ -73,7 +73,7 @@ class KeyRangeTest {
   }
 
   @Test
-  void emptyOrAllOnesPrefixHasNoUpperBound() {
+  void prefixThatIsEmptyOrAllFfBytesHasNoUpperBound() {
     assertThat(endOf("")).isEqualTo("\0");
     assertThat(endOf("\u00ff\u00ff")).isEqualTo("\0");
   }

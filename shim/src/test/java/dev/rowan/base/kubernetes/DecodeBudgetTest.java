@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class DecodeBudgetTest {
   private static final String YAML = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\n";
 
-  static Stream<Arguments> valueBeyondLimitIsShownUndecodedWithReason() {
+  static Stream<Arguments> valueExceedingDecodingLimitIsShownAsBytesWithExplanation() {
     String levels = "it is nested deeper than 320 levels";
     String memory = "its fields need more than 32 MiB of memory";
     return Stream.of(
@@ -41,7 +41,7 @@ class DecodeBudgetTest {
 
   @ParameterizedTest
   @MethodSource
-  void valueBeyondLimitIsShownUndecodedWithReason(ByteString value, String reason)
+  void valueExceedingDecodingLimitIsShownAsBytesWithExplanation(ByteString value, String reason)
       throws Exception {
     KubernetesObject object = stored(value);
 

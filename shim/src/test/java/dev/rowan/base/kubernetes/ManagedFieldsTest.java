@@ -15,7 +15,7 @@ final class ManagedFieldsTest {
   }
 
   @Test
-  void changeIsNotAttributedToManagerWhoseOldEntryWasRestored() {
+  void changeIsNotAttributedToFieldManagerWithOlderTimestamp() {
     ManagedFields created = managed("kubectl-create", "2026-01-01T10:00:00Z");
     ManagedFields restored = managed("kubectl", "2026-01-01T11:00:00Z");
 

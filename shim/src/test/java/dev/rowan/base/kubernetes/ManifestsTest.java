@@ -142,7 +142,7 @@ class ManifestsTest {
   }
 
   @Test
-  void podWithoutItsControllerIsKept() {
+  void podIsRestoredIfItsControllerIsNotRestored() {
     Manifests manifests = new Manifests(true);
     manifests.add(StoredObjects.objects(SHOP).get(3), 0);
 
@@ -167,7 +167,7 @@ class ManifestsTest {
   }
 
   @Test
-  void claimStaysBoundToVolumeThatIsAlsoRestored() {
+  void pvcStaysBoundToVolumeThatIsAlsoRestored() {
     assertThat(StoredObjects.manifests(CLAIM + "---\n" + VOLUME.formatted("Retain")))
         .hasSize(2)
         .last()
@@ -176,7 +176,7 @@ class ManifestsTest {
   }
 
   @Test
-  void claimIsUnboundFromVolumeWhoseDiskWasDeleted() {
+  void pvcIsUnboundFromVolumeWhoseDiskWasDeleted() {
     assertThat(
             String.join("", StoredObjects.manifests(CLAIM + "---\n" + VOLUME.formatted("Delete"))))
         .contains("a new, empty one", "its disk was deleted with it: PersistentVolume disk")
@@ -184,7 +184,7 @@ class ManifestsTest {
   }
 
   @Test
-  void claimKeepsAVolumeThatWasRetained() {
+  void pvcStaysBoundToRetainedVolume() {
     Manifests manifests = new Manifests(true);
     StoredObjects.objects(CLAIM).forEach(each -> manifests.add(each, 0));
     StoredObjects.objects(
@@ -311,8 +311,8 @@ class ManifestsTest {
   }
 
   /**
-   * Kubernetes generates a new token. The long annotation is removed because it may contain the old
-   * token.
+   * The token is omitted because Kubernetes generates a new one. Long annotations are omitted too,
+   * because they may contain the old token.
    */
   @Test
   void serviceAccountTokenIsOmittedFromManifest() {

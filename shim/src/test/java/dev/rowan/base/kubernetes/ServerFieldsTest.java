@@ -144,7 +144,7 @@ class ServerFieldsTest {
   }
 
   @Test
-  void statusWithoutSubresourceIsKept() {
+  void statusIsKeptIfItIsNotASubresource() {
     assertThat(manifest(object("example.com/v1 Widget", "status: {note: kept}")))
         .contains("note: kept");
   }

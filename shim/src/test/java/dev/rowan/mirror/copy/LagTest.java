@@ -26,7 +26,7 @@ class LagTest {
   }
 
   @Test
-  void timeLagIsMeasuredFromOldestPollThatIsAheadOfMirror() {
+  void timeLagIsAgeOfOldestRevisionNotYetCopied() {
     answerAt(1, 20);
     answerAt(2, 30);
     answerAt(5, 40);

@@ -178,7 +178,8 @@ class RenewalsTest {
       var _ = renewals.connections.reserve();
       failing.add(renewals.connections.areFailing());
       if (i == 1) {
-        // The failure of a connection that has passed a probe isn't counted.
+        // A connection that has passed a probe doesn't count as a failed new connection if it fails
+        // later.
         renewals.connections.check(probe);
       }
     }

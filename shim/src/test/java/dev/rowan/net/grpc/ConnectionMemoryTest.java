@@ -87,7 +87,7 @@ class ConnectionMemoryTest {
   }
 
   @Test
-  void pendingResponseBytesAreReleasedOnceEventLoopRuns() {
+  void memoryOfPendingResponsesIsReleasedOnceEventLoopRuns() {
     ConnectionMemory memory = limit.of(large);
     memory.countPendingResponse(6 << 20);
     run();

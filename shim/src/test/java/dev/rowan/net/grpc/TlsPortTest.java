@@ -122,8 +122,8 @@ class TlsPortTest {
   }
 
   /**
-   * Session resumption doesn't require the certificate, so a client could otherwise keep connecting
-   * for a day after it has expired.
+   * TLS session resumption doesn't check the certificate. Without an extra check, a client could
+   * keep connecting for a day after its certificate has expired.
    */
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})

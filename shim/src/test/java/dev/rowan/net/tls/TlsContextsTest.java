@@ -82,7 +82,7 @@ class TlsContextsTest {
   }
 
   @Test
-  void selfSignedCertificateIsGeneratedOnceWithOwnerOnlyKeyFile() throws Exception {
+  void selfSignedCertificateIsReusedAndOnlyOwnerCanReadItsKey() throws Exception {
     Path certFile = directory.resolve("made/client/cert.pem");
     Path keyFile = directory.resolve("made/client/key.pem");
     var config =

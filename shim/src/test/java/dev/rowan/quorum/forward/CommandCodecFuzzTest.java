@@ -30,7 +30,8 @@ class CommandCodecFuzzTest extends FuzzContract {
     try {
       var sent = dev.rowan.proto.rowanpb.Command.parseFrom(input);
       if (sent.getDowngrade().getAction() == DowngradeAction.UNRECOGNIZED) {
-        return; // The service rejects such a request, so it is never forwarded.
+        // The service rejects an unknown downgrade action, so this command is never forwarded.
+        return;
       }
       Command<?> command = CommandCodec.decode(sent);
       Caller caller = CommandCodec.caller(sent);

@@ -68,7 +68,7 @@ final class CommandCodecTest {
   }
 
   @Test
-  void encodingMemberLocalCommandFails() {
+  void commandThatIsNeverForwardedCannotBeEncoded() {
     for (Command<?> command :
         List.of(
             new Command.ExpireLeases(1, Duration.ZERO),

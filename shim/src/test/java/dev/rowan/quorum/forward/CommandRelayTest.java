@@ -35,7 +35,7 @@ final class CommandRelayTest {
 
   /** A member that isn't serving yet or isn't the leader replies that it has executed nothing. */
   @Test
-  void callReachesRunningMemberAndFailsAsUnsentOnceItStops() throws Exception {
+  void callReachesRunningMemberButIsNotSentToStoppedMember() throws Exception {
     List<Peer> peers = UnreplicatedMembers.peers(1, 2);
     RaftMember one = UnreplicatedMembers.open(1, peers, relay(1), directory);
     RaftMember other = UnreplicatedMembers.open(2, peers, relay(2), directory);

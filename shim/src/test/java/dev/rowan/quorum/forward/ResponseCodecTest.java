@@ -102,7 +102,7 @@ final class ResponseCodecTest {
   }
 
   @Test
-  void stoppedErrorBecomesTimeoutAndOtherErrorsSurviveRoundTrip() throws Exception {
+  void errorsSurviveRoundTripExceptThatShutdownBecomesTimeout() throws Exception {
     for (EtcdError error : EtcdError.values()) {
       EtcdException read = (EtcdException) decode(ResponseCodec.encode(error.exception()), PUT);
 

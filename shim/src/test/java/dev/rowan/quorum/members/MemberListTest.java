@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the parts of CL-1 and CL-3 to CL-6 that depend only on the member list. */
 class MemberListTest {
-  /** The list of a cluster that has just applied its initial members. */
+  /** The member list of a newly initialized cluster. */
   private MemberList members =
       MemberList.first(List.of())
           .decide(
@@ -214,7 +214,10 @@ class MemberListTest {
     assertThat(member.getName()).isEmpty();
   }
 
-  /** etcd rejects the second addition with "member not found". */
+  /**
+   * etcd would reuse the removed member's id, and reject the second addition with "member not
+   * found".
+   */
   @Test
   void memberReaddedWithinSameSecondGetsDifferentId() {
     Instant now = Instant.ofEpochSecond(1_700_000_000);

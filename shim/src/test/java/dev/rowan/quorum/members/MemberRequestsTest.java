@@ -72,7 +72,10 @@ class MemberRequestsTest {
         .request(REMOVAL);
   }
 
-  /** This can happen on a busy host, where a follower may respond to the leader late. */
+  /**
+   * A quorum can appear unhealthy for a moment on a busy host, where a follower may respond to the
+   * leader late.
+   */
   @Test
   void changeSucceedsOnRetryIfQuorumIsBrieflyUnhealthy() {
     var answer = ask(LONG, attempt -> attempt == 1 ? rejection(EtcdError.UNHEALTHY) : DONE);

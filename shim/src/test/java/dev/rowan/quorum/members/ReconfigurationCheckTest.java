@@ -173,7 +173,7 @@ class ReconfigurationCheckTest {
   }
 
   @Test
-  void updateAndPublishAreAllowedInUnhealthyQuorum() {
+  void memberAttributesCanBeUpdatedInUnhealthyQuorum() {
     voter(1).down(2).down(3);
 
     assertThat(rejection(true, MemberChange.newBuilder().setUpdate(Member.newBuilder().setId(2))))

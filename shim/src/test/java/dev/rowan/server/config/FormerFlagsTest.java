@@ -33,7 +33,7 @@ class FormerFlagsTest {
   }
 
   @Test
-  void flagsWithoutASuccessorAreLogged() throws Exception {
+  void obsoleteEtcdFlagsAreLoggedAsHavingNoEffect() throws Exception {
     Invocation.Serve serve =
         serve(
             "--experimental-initial-corrupt-check=true --enable-v2 --proxy off"

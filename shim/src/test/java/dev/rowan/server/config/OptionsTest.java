@@ -224,8 +224,8 @@ class OptionsTest {
   }
 
   /**
-   * If the variable were ignored, the server would start a new, empty store instead of serving
-   * kine's data.
+   * If kine's environment variable were ignored, the server would start a new, empty store instead
+   * of serving kine's data.
    */
   @ParameterizedTest
   @ValueSource(strings = {"KINE_ENDPOINT", "KINE_LISTEN_ADDRESS"})

@@ -150,7 +150,7 @@ class QuorumOptionsTest {
    * its advertised URLs.
    */
   @Test
-  void joiningMemberMayAdvertiseOtherUrls() throws UsageException {
+  void joiningMemberMayAdvertiseUrlsNotListedInInitialCluster() throws UsageException {
     String line = "--initial-cluster-state=existing --initial-advertise-peer-urls=http://h:1";
 
     assertThat(quorum(THREE + line).self()).isEqualTo(quorum(THREE).self());
@@ -244,7 +244,7 @@ class QuorumOptionsTest {
 
   /** A single server reports its peer URLs in the member list, unless it uses a shared database. */
   @Test
-  void peerUrlsHaveAnEffectOnASingleServer() throws UsageException {
+  void singleServerUsesPeerUrlsUnlessDatabaseIsShared() throws UsageException {
     String line = "--initial-advertise-peer-urls=http://10.0.0.1:2380";
 
     assertThat(serve(line).notes()).isEmpty();

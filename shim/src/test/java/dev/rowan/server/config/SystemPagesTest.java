@@ -71,8 +71,8 @@ class SystemPagesTest {
   }
 
   /**
-   * The command and the environment variables come from Milvus' own Compose file. The manual's page
-   * overrides the image in that file.
+   * The command and the environment variables come from Milvus' own Compose file. Rowan's manual
+   * tells users to override the etcd image in that file.
    */
   @Test
   void milvusCommandAndEnvironmentVariablesAreAccepted() throws Exception {

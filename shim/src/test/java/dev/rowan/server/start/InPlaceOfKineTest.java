@@ -66,7 +66,7 @@ class InPlaceOfKineTest {
     return copy;
   }
 
-  /** Creates the files that an earlier release left behind after replacing kine. */
+  /** Creates the files that an earlier Rowan release left behind after it replaced kine. */
   private void serveInTheLegacyFile() throws Exception {
     Fixtures.kine(file, 2);
     var _ =
@@ -75,7 +75,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void backupOfEndpointFileContainsWritesMadeAfterTheImport() throws Exception {
+  void backupOfKineFilePathIncludesWritesMadeAfterImport() throws Exception {
     Fixtures.kine(file, 1);
     Path beforeImport = backUp(file);
 
@@ -95,7 +95,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void backupOfTheLegacyFileStaysCurrentAfterAnUpgrade() throws Exception {
+  void backupOfLegacyStorePathIncludesWritesMadeAfterUpgrade() throws Exception {
     serveInTheLegacyFile();
 
     try (Running rowan = start(file)) {
@@ -206,7 +206,7 @@ class InPlaceOfKineTest {
   }
 
   @Test
-  void startupIsRefusedIfStoreIsMissingButRetainedKineFileExists() throws Exception {
+  void startupIsRefusedIfOnlyPreImportKineFileRemains() throws Exception {
     Fixtures.kine(directory.resolve("state.db.kine"), 1);
 
     assertThatThrownBy(() -> served(file))

@@ -87,7 +87,7 @@ class LastServedTest {
   }
 
   @Test
-  void stopPolicyRefusesAnOlderFileUntilItsRevisionIsBumped() throws Exception {
+  void olderFileRequiresRevisionBumpIfConfiguredToStopOnLostWrites() throws Exception {
     long lost = restoreOlderFile();
 
     for (int attempt = 0; attempt < 2; attempt++) {
@@ -99,7 +99,7 @@ class LastServedTest {
   }
 
   @Test
-  void newerArchiveRaisesTheRevisionEvenWithoutLocalRecord() throws Exception {
+  void revisionIsBumpedIfOnlyBackupRevealsLostWrites() throws Exception {
     String backup = "--backup-url=file://" + Files.createDirectory(directory.resolve("bucket"));
     long lost = restoreOlderFile(backup);
     Files.delete(Path.of(file() + "-served"));
@@ -118,7 +118,7 @@ class LastServedTest {
   }
 
   @Test
-  void restartRequiresBeginEmptyFlagIfStoreWasDeletedWhileRunning() throws Exception {
+  void restartRequiresExplicitFlagIfStoreWasDeletedWhileRunning() throws Exception {
     long lost;
     try (Running running = start()) {
       lost = running.put("old", "");
@@ -156,7 +156,7 @@ class LastServedTest {
   }
 
   @Test
-  void unrecognizedRecordFileIsIgnoredAndNotOverwritten() throws Exception {
+  void unrecognizedRevisionFileIsIgnoredAndNotOverwritten() throws Exception {
     long first = put("a");
     Path record = Files.writeString(Path.of(file() + "-served"), "another program's");
 

@@ -111,8 +111,8 @@ class StartRefusalsTest {
   }
 
   /**
-   * The members of a quorum are all restored from one copy. The copy never changes, so new writes
-   * appear only in etcd's own directory.
+   * The members of a quorum are all restored from one copy of etcd's data. The copy never changes,
+   * so new writes appear only in etcd's own directory.
    */
   @Test
   void laterEtcdWritesAreDetectedEvenIfStoreWasImportedFromACopy() throws Exception {
@@ -164,7 +164,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void rowanKineRefusesTableAlreadyImportedIntoTheDefaultFile() throws Exception {
+  void kineModeIsRefusedIfKineDataWasAlreadyImported() throws Exception {
     Fixtures.kine(kine, 1);
     runSuggestedCommands(refusal(single(data)), "run: ");
 
@@ -233,7 +233,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void suggestedCommandForSeveralMembersRestoresFromASingleCopy() throws Exception {
+  void errorAdvisesRestoringAllMembersFromOneCopy() throws Exception {
     Fixtures.etcd(data, 1);
     String cluster = "--initial-cluster=a=http://127.0.0.1:2380,b=http://127.0.0.1:2381";
 
@@ -295,7 +295,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void unusedMemberCanBeRestoredAgainAfterLaterEtcdWrites() throws Exception {
+  void memberWithoutOwnWritesCanBeRestoredAgainFromNewerEtcdData() throws Exception {
     String peer = "http://127.0.0.1:" + Ports.free();
     String restore =
         "run: rowan restore %1$s/member/snap/db --data-dir %1$s --name a --initial-cluster a=%2$s --skip-hash-check"
@@ -311,8 +311,9 @@ class StartRefusalsTest {
     runSuggestedCommands(message, "To use the other data, on every member, run: ");
     runSuggestedCommands(restore, "run: ");
     try (Stream<Path> files = Files.walk(data)) {
-      // The old marker file must have been moved. Otherwise a member that catches up during its
-      // first startup would treat the old marker as its own.
+      // The marker file that records the state of etcd's data must have been moved aside.
+      // Otherwise, a member that catches up during its first startup would treat the stale marker
+      // as its own.
       assertThat(files.filter(file -> file.toString().endsWith("neighbours")))
           .containsExactly(data.resolve("unused-1/raft/neighbours"));
     }
@@ -320,7 +321,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void adviceForReimportAsksForANewBackupPrefix() throws Exception {
+  void reimportInstructionsRecommendNewBackupPrefix() throws Exception {
     importEtcd();
     Fixtures.etcd(data, 3);
 
@@ -340,7 +341,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void startupInKineFileIsRefusedEvenWithBeginEmptyOrInitialCluster() throws Exception {
+  void kineFileIsRefusedAsStoreDespiteEmptyStoreOrClusterFlags() throws Exception {
     Fixtures.kine(kine, 1);
     String peer = "http://127.0.0.1:2380";
     String message =
@@ -355,7 +356,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void newerSourceErrorSuggestsWorkingCommandsToKeepStoreOrReimport() throws Exception {
+  void suggestedCommandsWorkIfSourceChangedAfterImport() throws Exception {
     importEtcd();
     Fixtures.store(store, "store");
     Fixtures.etcd(data, 2);
@@ -380,7 +381,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void deletionsAtTheSourceDoNotCountAsNewerData() throws Exception {
+  void deletionsInImportSourceDoNotCountAsNewerData() throws Exception {
     importEtcd();
     Path written = dir.resolve("written");
     try (SmallStore etcd = new SmallStore(written)) {
@@ -395,7 +396,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void damagedOrDeletedSourceIsIgnored() throws Exception {
+  void damagedOrDeletedImportSourceIsIgnored() throws Exception {
     importEtcd();
 
     Files.writeString(data.resolve("member/snap/db"), "damaged");
@@ -405,7 +406,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void sourceWhosePathIsInvalidOnThisMachineIsIgnored() throws Exception {
+  void importSourceWithPathInvalidOnThisMachineIsIgnored() throws Exception {
     try (RestoreTarget target = RestoreTarget.open(new Endpoint.Sqlite(store))) {
       target.add(new Origin(Origin.Program.ETCD, 1, 1, "\0").row());
       var _ = target.finish(1, -1);
@@ -415,7 +416,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void originInUnknownFormatIsIgnored() {
+  void importRecordInUnknownFormatIsIgnored() {
     Origin origin = new Origin(Origin.Program.KINE, 7, 8, "/a file");
 
     assertThat(Origin.decode(requireNonNull(origin.row().blob()))).isEqualTo(origin);
@@ -458,7 +459,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void importedStoreIsRefusedOnceRowanKineHasReplacedItsSource() throws Exception {
+  void importedStoreIsRefusedIfItsSourceBecameAnotherRowanStore() throws Exception {
     Fixtures.kine(kine, 1);
     runSuggestedCommands(refusal(single(data)), "run: ");
     Path aside = Files.move(store, dir.resolve("aside"));
@@ -471,7 +472,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void refusalSuggestsTheStoreInTheLegacyFileInsteadOfAnImport() throws Exception {
+  void errorSuggestsUsingExistingLegacyStoreInsteadOfImporting() throws Exception {
     Fixtures.kine(kine, 1);
     Fixtures.store(data.resolve("state.db.rowan"), "legacy");
 
@@ -480,11 +481,11 @@ class StartRefusalsTest {
   }
 
   /**
-   * A mirror doesn't record the state of neighbouring data in a marker file, because a source in
-   * the same directory keeps changing until the takeover.
+   * A marker file records the state of any etcd or kine data next to the store. A mirror keeps no
+   * such file, because a source in the same directory keeps changing until the takeover.
    */
   @Test
-  void mirrorDeletesTheNeighbourMarker() throws Exception {
+  void startingAsMirrorDeletesMarkerFile() throws Exception {
     assertThat(served(single(data))).isEqualTo("empty");
     Path mark = data.resolve("rowan.db-neighbours");
     assertThat(mark).exists();
@@ -500,7 +501,7 @@ class StartRefusalsTest {
   }
 
   @Test
-  void markerOfDeletedStoreDoesNotBlockARestoredStore() throws Exception {
+  void leftoverMarkerFileDoesNotPreventRestoredStoreFromStarting() throws Exception {
     assertThat(served(single(data))).isEqualTo("empty");
     Files.delete(store);
     Fixtures.etcd(data, 1);

@@ -80,7 +80,7 @@ class RecentValuesTest {
   }
 
   @Test
-  void laterBurstsReuseExpiredChunks() {
+  void newRowsReuseMemoryOfExpiredRows() {
     for (long id = 1; id <= 10; id++) {
       KeyValue last = put(id, 4_000);
       assertThat(recent.get(id)).isEqualTo(last);

@@ -168,7 +168,7 @@ class ValueCacheTest {
   }
 
   @Test
-  void nonBlockingLookupStopsAtTheCopyLimit() {
+  void nonBlockingLookupLimitsNumberOfBytesCopied() {
     values = new ValueCache(log, 16 << 20);
     long[] ids = {put(1, 0, 600 << 10), put(2, 0, 600 << 10)};
 

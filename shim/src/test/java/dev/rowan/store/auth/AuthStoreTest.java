@@ -130,7 +130,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void onlyEffectiveChangesIncrementAuthRevision() {
+  void repeatedGrantDoesNotIncrementAuthRevision() {
     assertThat(authStore.current().revision()).isEqualTo(8);
 
     grantRole("alice", "part");
@@ -184,7 +184,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void requireRootReportsWhyCallerIsRejected() {
+  void rootCheckReportsWhyCallerIsRejected() {
     AuthState state = authStore.current();
 
     state.requireRoot(named("root", 1));
@@ -197,7 +197,7 @@ class AuthStoreTest {
   }
 
   @Test
-  void requireUserRejectsAnonymousAndUnknownUsers() {
+  void userCheckRejectsAnonymousAndUnknownUsers() {
     AuthState state = authStore.current();
 
     state.requireUser(alice());

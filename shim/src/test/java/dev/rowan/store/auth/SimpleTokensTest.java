@@ -80,7 +80,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void sharedTokenIsValidForOneAndAHalfTtls() {
+  void tokenInSharedDatabaseIsValidForOneAndAHalfTimesItsTtl() {
     shared.add(TOKEN, "alice");
 
     pass(14.9);
@@ -93,7 +93,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void usingSharedTokenDoesNotShortenItsLifetime() {
+  void usingTokenInSharedDatabaseDoesNotShortenItsLifetime() {
     shared.add(TOKEN, "alice");
     assertThat(shared.use(TOKEN)).isEqualTo("alice");
 
@@ -153,7 +153,7 @@ class SimpleTokensTest {
   }
 
   @Test
-  void unsharedTokenRowIsNeverRenewed() {
+  void tokenIsNotRenewedInDatabaseOnSingleServer() {
     tokens.add(TOKEN, "alice");
     pass(9);
 

@@ -54,7 +54,7 @@ final class BacklogTest {
   }
 
   @Test
-  void batchDelayIsSuspendedAfterCollectingNoExtraCommands() {
+  void batchDelayIsSuspendedIfWaitingYieldedNoMoreCommands() {
     queue(1);
     backlog.committed(32, MILLISECOND);
 

@@ -84,7 +84,7 @@ final class LeaseExpiryTest {
   }
 
   @Test
-  void onlyNewLeaderSubmitsExpiryCommandIfNoLeasesExist() {
+  void storeWithoutLeasesRunsLeaseExpiryOnlyAfterElection() {
     LeaseExpiry elected = new LeaseExpiry(new FakeLeadership(), () -> term, submitted::add);
 
     new LeaseExpiry(new FakeLeadership(), null, submitted::add).expire(false);

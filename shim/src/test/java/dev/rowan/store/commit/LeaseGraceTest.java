@@ -94,7 +94,7 @@ final class LeaseGraceTest {
    * be re-elected days later.
    */
   @Test
-  void outageIsDiscardedWhenInstanceStopsAppending() {
+  void outageNoLongerExtendsLeasesOnceInstanceLosesLeadership() {
     Lease lease = lease();
     grace.workBegins();
     advancePastTtl();

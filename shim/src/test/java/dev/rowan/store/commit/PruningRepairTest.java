@@ -26,8 +26,8 @@ class PruningRepairTest {
   private final AtomicBoolean losesPruning = new AtomicBoolean(true);
 
   /**
-   * Returns a store whose database has lost the result of pruning. Revisions 2 to 6 are: put a, put
-   * a, put b, delete b, put c.
+   * Returns a store whose database again contains rows that were already pruned. Revisions 2 to 6
+   * are: put a, put a, put b, delete b, put c.
    */
   private SmallStore storeWithLostPruning() throws LogException {
     RevisionLog file = Endpoint.parse("", directory).open(true);
@@ -48,7 +48,7 @@ class PruningRepairTest {
     return store;
   }
 
-  /** Returns a repair whose steps block until they are released. */
+  /** Returns a {@code PruningRepair} whose steps block until {@code released} completes. */
   private PruningRepair repair(SmallStore store, CompletableFuture<Boolean> released) {
     Host host = SmallStore.host();
     return new PruningRepair(
@@ -65,7 +65,7 @@ class PruningRepairTest {
 
   @Test
   @Suite.Ci
-  void historyReadIsRefusedWhileTheRepairIsBlocked() throws LogException {
+  void historyReadIsRefusedUntilPruningIsRedoneAfterFailover() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       var released = new CompletableFuture<Boolean>();
       PruningRepair repair = repair(store, released);
@@ -79,7 +79,7 @@ class PruningRepairTest {
   }
 
   @Test
-  void unprunedRowEndsAtRevisionThatSupersededIt() throws LogException {
+  void endRevisionOfUnprunedRowIsRevisionThatSupersededIt() throws LogException {
     try (SmallStore store = storeWithLostPruning()) {
       var rows = new UnindexedRows(store.view(), _ -> true);
 

@@ -79,7 +79,7 @@ final class RejectedRequestTest {
   }
 
   @Test
-  void onlyWritesInBatchFailWhenDiskIsFull() throws Exception {
+  void fullDiskFailsWritesButNotReadsInSameBatch() throws Exception {
     try (RevisionLog log = Endpoint.parse("", directory).open(true);
         Sequencer sequencer = sequencer(rejecting(log))) {
       CompletableFuture<PutResponse> first = put(sequencer, "first");

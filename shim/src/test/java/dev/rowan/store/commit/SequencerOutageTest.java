@@ -124,9 +124,9 @@ final class SequencerOutageTest {
   }
 
   /**
-   * Another instance has written, so the sequencer can't tell whether its own batch was committed.
-   * It may catch up with that instance before the next batch, so it must not assume that unread
-   * changes remain.
+   * The sequencer can't tell whether its batch was committed, because another instance has written
+   * since. It may already have read that instance's changes by the next batch, so it must not
+   * assume that any are still unread.
    */
   @Test
   void writesContinueAfterCommitWithUnknownOutcome() throws Exception {

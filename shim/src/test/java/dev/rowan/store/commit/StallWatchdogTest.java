@@ -29,7 +29,7 @@ class StallWatchdogTest {
   }
 
   @Test
-  void stallIsReportedAfterTimeoutAndClearedByCompletedRound() {
+  void stallIsReportedAfterTimeoutAndClearedOnProgress() {
     pass(LIMIT_SECONDS - 1, () -> {});
     assertThat(watch.isStalled()).isFalse();
 

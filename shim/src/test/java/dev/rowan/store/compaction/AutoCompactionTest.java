@@ -33,7 +33,7 @@ class AutoCompactionTest {
   }
 
   @Test
-  void stepIsOneTenthOfPeriodButAtMostSixMinutes() {
+  void checkIntervalIsOneTenthOfPeriodButAtMostSixMinutes() {
     assertThat(periodic(Duration.ofHours(24)).period()).isEqualTo(Duration.ofMinutes(6));
     assertThat(periodic(Duration.ofHours(1)).period()).isEqualTo(Duration.ofMinutes(6));
     assertThat(periodic(Duration.ofMinutes(59)).period()).isEqualTo(Duration.ofSeconds(354));

@@ -35,7 +35,7 @@ class PeriodicScheduleTest {
 
   @ParameterizedTest
   @CsvSource({"PT24H,PT6M", "PT1H,PT6M", "PT10M,PT1M", "PT5S,PT0.5S"})
-  void stepIsOneTenthOfPeriodButAtMostSixMinutes(Duration period, Duration step) {
+  void checkIntervalIsOneTenthOfPeriodButAtMostSixMinutes(Duration period, Duration step) {
     assertThat(new PeriodicSchedule(period, 1, 0).step()).isEqualTo(step);
   }
 

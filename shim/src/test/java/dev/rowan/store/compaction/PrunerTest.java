@@ -139,7 +139,7 @@ class PrunerTest {
    * index while they are still in the database.
    */
   @Test
-  void clientArrivingDuringFirstStepDoesNotStartSecondRun() throws Exception {
+  void clientRequestDuringPruningDoesNotStartSecondPruningRun() throws Exception {
     try (SmallStore store = SmallStore.withHistory(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       store.put("a", "1");
@@ -250,7 +250,7 @@ class PrunerTest {
   }
 
   @Test
-  void holdPreventsPruningOfCompactedRowsUntilReleased() throws Exception {
+  void compactedRowsAreRetainedUntilPruningHoldIsReleased() throws Exception {
     try (SmallStore store = new SmallStore(directory);
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1)) {
       Pruner pruner = pruner(store, timer, 100);

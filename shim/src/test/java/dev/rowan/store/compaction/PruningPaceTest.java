@@ -19,7 +19,9 @@ class PruningPaceTest {
   private Duration sequencerWait = Duration.ZERO;
   private final PruningPace pace = new PruningPace(PAUSE_MIN, () -> lacksSpace, () -> nanos);
 
-  /** Simulates pruning concurrently with writes, and returns the last pause. */
+  /**
+   * Simulates pruning concurrently with writes, and returns the last pause between pruning steps.
+   */
   private Duration prune(long rows, int writesPerSecond) {
     Duration pause = Duration.ZERO;
     for (long left = rows; left > 0; left -= STEP_ROWS) {

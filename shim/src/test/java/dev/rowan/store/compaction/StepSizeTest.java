@@ -31,7 +31,7 @@ class StepSizeTest {
   }
 
   @Test
-  void largeValuesShrinkStepsBelowMinimum() {
+  void largeValuesReduceRowsPerStepBelowUsualMinimum() {
     assertThat(rowsAfter(50, 1)).isEqualTo(500);
 
     assertThat(rowsAfter(50, 5_000)).isEqualTo(5);

@@ -18,7 +18,7 @@ class ReplayBufferTest {
   private final ReplayBuffer buffer = new ReplayBuffer(4_000, AGE_MAX);
   private final Batches batches = new Batches(FIRST);
 
-  /** Adds a batch with one row, and returns the preceding head. */
+  /** Adds a batch with one row, and returns the log head from before that batch. */
   private Head add(int valueBytes, Duration time) {
     Head before = batches.head();
     Batch batch = batches.next(batches.put("key", "x".repeat(valueBytes)));
@@ -32,7 +32,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void replayStepContainsOneSecondOfBatchesAfterGivenHead() {
+  void batchesAreReplayedInOneSecondGroups() {
     add(1, Duration.ZERO);
     Head second = add(1, Duration.ofMillis(100));
     add(1, Duration.ofMillis(900));
@@ -44,7 +44,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void nothingIsReplayedIfHeadTokenDoesNotMatch() {
+  void nothingIsReplayedIfLogHasDiverged() {
     add(1, Duration.ZERO);
     Head second = add(1, Duration.ZERO);
 
@@ -63,7 +63,7 @@ class ReplayBufferTest {
   }
 
   @Test
-  void readLargerThanBufferIsNeverPartiallyReplayed() {
+  void changesThatOverflowBufferAreNeverPartiallyReplayed() {
     Batch large = batches.next(batches.put("a", "x".repeat(5_000)));
     Head middle = batches.head();
     Batch small = batches.next(batches.put("b", ""));

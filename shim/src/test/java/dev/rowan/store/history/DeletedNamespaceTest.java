@@ -153,7 +153,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void secondRunPointsOwnerReferenceAtRecreatedOwner() throws Exception {
+  void repeatedRestoreUpdatesOwnerReferenceToRecreatedOwner() throws Exception {
     put(NAMESPACE, "v1", "Namespace", "", "");
     put(WIDGET, "example.com/v1", "Widget", ",\"uid\":\"new\"", "running");
     put(SECRET, "v1", "Secret", "", "edited since");
@@ -176,7 +176,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void ownershipRequestRestoresOriginalFieldManagerOnce() throws Exception {
+  void originalFieldManagerIsRestoredOnRequestIfItChanged() throws Exception {
     put(SECRET, "v1", "Secret", managedBy("kubectl"), "");
     assertThat(file(request().setOwnership(true)))
         .contains("manager: helm", "resourceVersion: \"" + store.view().revision() + "\"")
@@ -187,7 +187,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void explanationShowsIfDeletionWasPartOfNamespaceDeletion() throws Exception {
+  void historyReportsWhetherObjectWasDeletedWithItsNamespace() throws Exception {
     put(SECRET, "v1", "Secret", "", "");
     HistoryChangesRequest deletions =
         HistoryChangesRequest.newBuilder()
@@ -207,7 +207,7 @@ class DeletedNamespaceTest {
   }
 
   @Test
-  void explanationComparesChangeWithPreviousValueFromHistory() throws Exception {
+  void changeIsDiffedAgainstPreviousValueFromHistory() throws Exception {
     HistoryChangesRequest changes =
         HistoryChangesRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(WIDGET))

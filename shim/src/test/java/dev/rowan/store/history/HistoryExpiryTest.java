@@ -222,7 +222,7 @@ class HistoryExpiryTest {
     }
   }
 
-  /** The clock may be years ahead after a boot. */
+  /** Just after a boot, the system clock may be years ahead. */
   @Test
   void nothingExpiresUntilClockIsTrusted() throws Exception {
     fillHours(30, Instant.now());
@@ -234,7 +234,7 @@ class HistoryExpiryTest {
 
       expiry(store, config, Runnable::run, timer, clock).check();
 
-      store.expire(0, 1); // This call waits for any task that the check has submitted.
+      store.expire(0, 1); // This call waits for any task that the expiry check has submitted.
       assertThat(history(store).state()).isEqualTo(before);
     }
   }

@@ -16,14 +16,20 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests reading an image of an earlier revision while a server continues to write and prune. */
+/**
+ * Tests reading the whole store as of an earlier revision while a server continues to write and
+ * prune.
+ */
 class HistoryImageTest {
   private static final HistoryExclusions KEPT =
       new HistoryExclusions(List.of(ByteString.copyFromUtf8("/events/")));
 
   @TempDir Path directory;
 
-  /** Opens an image of revision 3, and then overwrites, compacts and prunes its rows. */
+  /**
+   * Opens a point-in-time image of the store at revision 3, and then overwrites, compacts and
+   * prunes its rows.
+   */
   private static HistoryImage openImageAndPrune(SmallStore store) throws Exception {
     store.put("/events/a", "1");
     store.put("/pods/a", "1");
@@ -53,7 +59,7 @@ class HistoryImageTest {
   }
 
   @Test
-  void imageOmitsPrunedKeysExcludedFromHistory() throws Exception {
+  void keysExcludedFromHistoryAreOmittedOncePruned() throws Exception {
     try (SmallStore store = SmallStore.withHistory(directory, KEPT.excluded())) {
       assertThat(rows(openImageAndPrune(store))).containsExactly("/pods/a=1");
     }

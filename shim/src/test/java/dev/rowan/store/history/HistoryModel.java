@@ -86,8 +86,8 @@ final class HistoryModel {
   }
 
   /**
-   * Moves the compacted rows into the history, except that rows of excluded keys are deleted. The
-   * rows are not removed from the index.
+   * Moves the compacted rows into the history, or deletes them if their keys are excluded from it.
+   * The rows are not removed from the index.
    */
   static void prune(SmallStore store, HistoryExclusions kept) {
     long compacted = store.view().compactRevision();

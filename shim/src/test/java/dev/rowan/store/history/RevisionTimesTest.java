@@ -46,8 +46,8 @@ class RevisionTimesTest {
   }
 
   /**
-   * Only the first change in each second has a timestamp, so the other changes in that second may
-   * be later than the requested time.
+   * Only the first change in each second has a timestamp. The other changes in that second are
+   * included because they may have happened after the requested time.
    */
   @Test
   void queryByStartTimeIncludesChangesFromSameSecond() throws Exception {
@@ -96,7 +96,7 @@ class RevisionTimesTest {
    * have future timestamps too.
    */
   @Test
-  void timeIsRejectedIfNextRevisionHasFutureTimestamp() throws Exception {
+  void queryByTimeFailsIfNextRevisionHasFutureTimestamp() throws Exception {
     Instant now = Instant.now();
     try (RevisionLog log = Endpoint.parse("", directory).open(true)) {
       log.keepHistory(List.of());
@@ -133,7 +133,7 @@ class RevisionTimesTest {
   }
 
   @Test
-  void earlyTimeIsRejectedIfStorePredatesItsHistory() throws Exception {
+  void queryForTimeBeforeHistoryWasEnabledIsRejected() throws Exception {
     try (SmallStore store = new SmallStore(directory)) {
       store.put("a", "1");
     }

@@ -99,9 +99,9 @@ class SearchTest {
     assertThat(found).isEqualTo(shopRowIds(rows).reversed()).hasSize(21);
   }
 
-  /** A search that runs out of time returns a continuation revision without a key. */
+  /** A search that times out returns only a revision from which to continue, without a key. */
   @Test
-  void continuationWithoutKeyResumesBeforeGivenRevision() throws Exception {
+  void searchCanBeResumedFromRevisionWithoutKey() throws Exception {
     HistoryChangesRequest request =
         HistoryChangesRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("/"))

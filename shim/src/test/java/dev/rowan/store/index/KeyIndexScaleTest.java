@@ -56,7 +56,7 @@ class KeyIndexScaleTest {
   }
 
   @Test
-  void keyCountsRemainExactWhenCountHistoryOverflows() {
+  void keyCountsAreExactEvenForRevisionsWithoutStoredCounts() {
     int keys = 100_000;
     for (int i = 0; i < keys; i++) {
       index.put(key(i), RowId.first(i + 2), 0, 0);

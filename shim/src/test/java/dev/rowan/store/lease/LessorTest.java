@@ -49,7 +49,7 @@ final class LessorTest {
    * (L-8).
    */
   @Test
-  void renewAllRestoresFullTtlButNeverShortensALease() {
+  void renewingAllLeasesRestoresFullTtlButNeverShortensALease() {
     Lease lease = granted(10);
     advanceClock(4);
     leases.extendAll(TimeUnit.SECONDS.toNanos(30));
@@ -61,7 +61,10 @@ final class LessorTest {
     assertThat(leases.remainingSeconds(lease)).isEqualTo(10);
   }
 
-  /** A pause extends the lease, because no client could have renewed it during that time (L-8). */
+  /**
+   * A pause in the server extends the lease, because no client could have renewed it during that
+   * time (L-8).
+   */
   @Test
   void pauseDoesNotCountTowardsLeaseTtl() {
     Lease lease = granted(10);

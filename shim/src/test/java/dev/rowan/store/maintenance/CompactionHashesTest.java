@@ -128,7 +128,7 @@ class CompactionHashesTest {
   }
 
   /**
-   * Such a hash could never be requested, because revision 0 in a request means the latest
+   * A hash at revision 0 could never be requested, because 0 in a request means the latest
    * revision.
    */
   @Test

@@ -83,8 +83,8 @@ class DefragmenterTest {
   }
 
   /**
-   * A client that arrives during a run needs another run, because the current one may miss the rows
-   * that the client has just deleted.
+   * A request that arrives during a defragmentation needs another one, because the current run may
+   * miss rows that the client has just deleted.
    */
   @Test
   void requestsArrivingDuringARunShareTheNextRun() {

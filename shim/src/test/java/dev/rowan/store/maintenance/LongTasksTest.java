@@ -77,7 +77,7 @@ class LongTasksTest {
   }
 
   @Test
-  void nextTaskRunsAfterReaderPoolRejectedTheFirst() {
+  void rejectedTaskDoesNotBlockTheNextTask() {
     List<Runnable> accepted = new ArrayList<>();
     boolean[] reject = {true};
     LongTasks rejected =

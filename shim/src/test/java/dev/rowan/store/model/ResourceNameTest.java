@@ -45,8 +45,8 @@ class ResourceNameTest {
   }
 
   /**
-   * Returns the prefix under which a key is counted, and adds that prefix to the known set. Only
-   * one prefix may be more specific than a whole resource.
+   * Returns the prefix under which a key is counted, and adds that prefix to {@code known}. At most
+   * one namespace gets its own prefix; other keys are counted under their resource.
    */
   private static String counted(String key, Set<ByteString> known) {
     ByteString counted = ResourceName.countingPrefix(ByteString.copyFromUtf8(key), known, 1);

@@ -36,7 +36,7 @@ final class CompressedStoreTest implements FairQuota.Batch {
   }
 
   @Test
-  void incompressibleSecondFloodLeavesSpaceForOtherOwners() {
+  void incompressibleSecondFloodLeavesSpaceForOtherPrefixes() {
     floodUntilRefused("/registry/secrets/b/", 1);
 
     assertThat((double) usedBytes / QUOTA_BYTES).isLessThan(0.92);

@@ -16,8 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests how growth is attributed to owners. Sizes are percentages of the quota, and each case lists
- * how much each key has grown since the baseline.
+ * Tests how the store's growth is attributed to keys and prefixes. Sizes are percentages of the
+ * quota, and each case lists how much each key has grown since the baseline.
  */
 final class OffendersTest {
   private static Usage usage(Map<String, Integer> keys) {
@@ -55,7 +55,7 @@ final class OffendersTest {
           hot=13                                         | hot
           *=13                                           | keys outside of the larger resources
           """)
-  void excessGrowthIsChargedToTheMostSpecificResponsibleOwners(
+  void growthIsAttributedToNarrowestPrefixThatCausedIt(
       String growth, @Nullable String expected) {
     Map<String, Integer> before = Map.of("/old/a/*", 50, "/p/a/*", 10);
     Map<String, Integer> now = new HashMap<>(before);
@@ -72,7 +72,7 @@ final class OffendersTest {
   }
 
   @Test
-  void manySmallGrowingOwnersAreBlamedInsteadOfLargeStableOwner() {
+  void smallGrowingPrefixesAreBlamedInsteadOfLargeStablePrefix() {
     Map<String, Integer> before = Map.of("/pods/a/*", 700);
     Map<String, Integer> now = new HashMap<>(Map.of("/pods/a/*", 720));
     IntStream.range(0, 40).forEach(kind -> now.put("/" + kind + "/a/*", 5));

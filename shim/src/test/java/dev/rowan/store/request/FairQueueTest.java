@@ -80,7 +80,7 @@ final class FairQueueTest {
   }
 
   @Test
-  void fullQueueEvictsNewestWriteOfTheFloodingOwner() {
+  void fullQueueEvictsNewestWriteToFloodedPrefix() {
     List<Item> flood = Stream.generate(() -> add(REPORTS + "a/r", 100_000)).limit(100).toList();
     Item late = new Item(REPORTS + "a/r", 100_000);
 
@@ -89,14 +89,14 @@ final class FairQueueTest {
   }
 
   @Test
-  void fullQueueAlsoEvictsFromFloodOfTinyWrites() {
+  void floodOfTinyWritesIsEvictedWhenQueueIsFull() {
     List<Item> flood = Stream.generate(() -> add(REPORTS + "a/r", 10)).limit(1_000).toList();
 
     assertThat(queue.offer(new Item(LEASE, 500))).containsExactly(flood.getLast());
   }
 
   @Test
-  void queueIsContendedOnlyWhenSeveralOwnersWrite() {
+  void queueIsContendedOnlyWhenWritesTargetSeveralPrefixes() {
     add(REPORTS + "a/1", 10);
     add(REPORTS + "a/2", 10);
     assertThat(queue.isContended()).isFalse();
@@ -108,7 +108,7 @@ final class FairQueueTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void eachItemIsRemovedExactlyOnceAndPerOwnerOrderIsPreserved(boolean fair) {
+  void itemsAreDequeuedExactlyOnceAndInOrderWithinEachPrefix(boolean fair) {
     Random random = new Random(Seed.get());
     var small = new FairQueue<Item>(50, 200_000, fair);
     List<Item> model = new ArrayList<>();

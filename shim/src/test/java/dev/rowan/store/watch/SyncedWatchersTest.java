@@ -58,7 +58,7 @@ class SyncedWatchersTest {
   }
 
   @Test
-  void removeAllReturnsEveryWatcherAndEmptiesTheSet() {
+  void removingAllWatchersReturnsThemAndEmptiesTheSet() {
     Watcher key = add("a", "", true);
     Watcher range = add("a", "c");
     Watcher other = add("b", "\0");

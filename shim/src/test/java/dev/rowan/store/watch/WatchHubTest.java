@@ -256,8 +256,8 @@ class WatchHubTest {
   }
 
   /**
-   * An instance reloads its store if, while it was disconnected, other instances pruned rows that
-   * it hadn't read yet.
+   * An instance must reload its store if other instances have pruned rows that it missed while
+   * disconnected.
    */
   @Test
   void retainedEventsAreDeliveredAfterStoreReload() {

@@ -161,7 +161,10 @@ class TracingTest {
         .contains("rpc.response.status_code=UNAVAILABLE");
   }
 
-  /** A stage is still open if the call times out or is cancelled while waiting. */
+  /**
+   * If a call times out or is cancelled while waiting, the span for its current stage hasn't ended
+   * yet.
+   */
   @Test
   void openStageSpanEndsWhenCallIsCancelled() {
     Tracer tracer =

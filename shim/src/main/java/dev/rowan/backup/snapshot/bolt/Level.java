@@ -50,8 +50,8 @@ final class Level {
   }
 
   /**
-   * Assigns an element to the current page if it fits. An element that is too large for one page
-   * spans several pages, which it shares with as few other elements as possible.
+   * Assigns an element to the current page if it fits. An oversized element spans several pages. As
+   * few other elements as possible are stored in those pages.
    */
   private void fit(Element element) {
     if (fittingBytes + element.bytes() <= Page.BYTES || fitting < elementsMin) {

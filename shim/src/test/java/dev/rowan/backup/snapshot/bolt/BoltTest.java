@@ -93,7 +93,10 @@ class BoltTest {
     assertBranchesAreNotSingle();
   }
 
-  /** Varies the number of leaves from just below to just above the capacity of one branch. */
+  /**
+   * Varies the number of leaf pages from slightly fewer to slightly more than one branch page can
+   * hold.
+   */
   @Test
   void noBranchHasASingleChild() throws IOException {
     for (int leaves = 160; leaves < 360; leaves++) {
