@@ -54,7 +54,7 @@ public final class ChangesPage {
   public static void checkSameStore(Head known, Head head) throws LogException.Vanished {
     if (head.clusterId() != known.clusterId()) {
       throw new LogException.Vanished(
-          "the database contains a different store than before: cluster id "
+          "the database holds another store than before: cluster id "
               + Long.toHexString(head.clusterId())
               + " instead of "
               + Long.toHexString(known.clusterId()));
