@@ -85,9 +85,9 @@ public final class Embedded implements Server.Running {
   }
 
   private static String runExpectingStatus(int status, String... arguments) {
-    Exec runExpectingStatus = command(List.of(arguments));
-    assertThat(runExpectingStatus.status()).as(runExpectingStatus.output()).isEqualTo(status);
-    return runExpectingStatus.output();
+    Exec result = command(List.of(arguments));
+    assertThat(result.status()).as(result.output()).isEqualTo(status);
+    return result.output();
   }
 
   @Override

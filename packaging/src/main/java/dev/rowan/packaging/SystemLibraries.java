@@ -40,14 +40,14 @@ record SystemLibraries(Architecture machine, String version, List<Path> files, P
     String directory = "usr/lib/" + machine.triplet + "/";
     List<Path> files =
         library.unpack(path -> path.matches(directory + NAMES), work.resolve("libc6"));
-    List<Path> ctypeFile =
+    List<Path> ctypeFiles =
         DebianPackage.of("libc-bin", machine, downloads)
             .unpack(CTYPE_PATH::equals, work.resolve("libc-bin"));
-    if (ctypeFile.size() != 1) {
+    if (ctypeFiles.size() != 1) {
       throw new IOException("libc-bin has no " + CTYPE_PATH);
     }
     SystemLibraries libraries =
-        new SystemLibraries(machine, library.version(), files, ctypeFile.getFirst());
+        new SystemLibraries(machine, library.version(), files, ctypeFiles.getFirst());
     if (files.stream().noneMatch(libraries::isLoader)) {
       throw new IOException("libc6 " + library.version() + " has no " + machine.loaderName());
     }

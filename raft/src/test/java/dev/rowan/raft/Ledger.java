@@ -123,14 +123,14 @@ public final class Ledger implements RaftStateMachine {
 
   @Override
   public LogPosition snapshot(Path to) throws IOException {
-    LogPosition writeSnapshot = writeSnapshot(to);
+    LogPosition written = writeSnapshot(to);
     try {
       held.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException(e);
     }
-    return writeSnapshot;
+    return written;
   }
 
   private synchronized LogPosition writeSnapshot(Path to) throws IOException {

@@ -26,7 +26,7 @@ class RaftMetricsTest {
   private static final class CountingObserver implements RaftMetrics.Observer {
     final AtomicLong syncs = new AtomicLong();
     final AtomicLong states = new AtomicLong();
-    final Set<Long> pingCompleted = ConcurrentHashMap.newKeySet();
+    final Set<Long> pingedPeers = ConcurrentHashMap.newKeySet();
 
     @Override
     public void synced(long nanos) {
@@ -35,7 +35,7 @@ class RaftMetricsTest {
 
     @Override
     public void pingCompleted(long peerId, long nanos) {
-      pingCompleted.add(peerId);
+      pingedPeers.add(peerId);
     }
 
     @Override
@@ -85,7 +85,7 @@ class RaftMetricsTest {
       long follower = cluster.aFollower();
       RaftMetrics measures = cluster.member(leader).measures();
       CountingObserver observer = observer(cluster, leader);
-      await().atMost(Cluster.PATIENCE).until(() -> observer.pingCompleted.size() == 2);
+      await().atMost(Cluster.PATIENCE).until(() -> observer.pingedPeers.size() == 2);
       assertThat(measures.of(follower).connected()).isTrue();
 
       cluster.close(follower);

@@ -299,7 +299,7 @@ final class KineOptions {
     if (!NO_ENDPOINT.contains(endpoint)) {
       put(Flag.ENDPOINT, "endpoint", endpoint);
     } else if (LOCATION_VARIABLES.stream()
-        .noneMatch(location -> specifiesLocation(location, env.getOrDefault(location, "")))) {
+        .noneMatch(variable -> specifiesLocation(variable, env.getOrDefault(variable, "")))) {
       put(Flag.ENDPOINT, "endpoint", "sqlite://" + KineFlags.DEFAULT_FILE);
     }
     // Instances that share a database need distinct names, and each pod has its own host name.

@@ -24,14 +24,14 @@ final class PostgresWriteLock {
 
   private final PostgresConnections connections;
   private final PostgresSchema schema;
-  private final PostgresChanges.ChangesQuery acquire;
+  private final PostgresChanges.ChangesQuery lockQuery;
   private @Nullable Connection held;
 
   PostgresWriteLock(PostgresConnections connections, PostgresSchema schema) {
     this.connections = connections;
     this.schema = schema;
     // At READ COMMITTED, the query sees everything that was committed before the lock was granted.
-    this.acquire =
+    this.lockQuery =
         new PostgresChanges.ChangesQuery(
             "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
             "SET LOCAL lock_timeout = " + SharedLog.WRITE_LOCK_WAIT_MAX.toMillis(),
@@ -50,7 +50,7 @@ final class PostgresWriteLock {
       Connection connection = connections.take("acquiring the write lock in");
       held = connection;
       connection.setAutoCommit(false);
-      return acquire.find(connection, schema, known, rowsMax);
+      return lockQuery.find(connection, schema, known, rowsMax);
     } catch (SQLException e) {
       return proceedWithoutLock(
           new LogException.Unavailable("acquiring the write lock: " + e.getMessage(), e));

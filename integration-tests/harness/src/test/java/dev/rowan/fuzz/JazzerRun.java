@@ -162,14 +162,14 @@ final class JazzerRun {
   }
 
   private Path recreateDirectory(String name) throws IOException {
-    Path recreateDirectory = directory.resolve(name);
-    if (Files.exists(recreateDirectory)) {
-      try (Stream<Path> all = Files.walk(recreateDirectory)) {
+    Path subdirectory = directory.resolve(name);
+    if (Files.exists(subdirectory)) {
+      try (Stream<Path> all = Files.walk(subdirectory)) {
         for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
           Files.delete(path);
         }
       }
     }
-    return Files.createDirectories(recreateDirectory);
+    return Files.createDirectories(subdirectory);
   }
 }

@@ -193,7 +193,7 @@ public final class MaintenanceCases {
               ask(s, DowngradeAction.CANCEL, ""),
               ask(s, DowngradeAction.VALIDATE, "3.6"));
     } while (!answers.getLast().contains("version:3.7"));
-    answers.forEach(recordResponse -> s.recordStep("downgrade", recordResponse));
+    answers.forEach(answer -> s.recordStep("downgrade", answer));
   }
 
   private static String ask(Side s, DowngradeAction action, String version) {

@@ -54,13 +54,13 @@ public record LogFiles(Path directory) {
   List<SegmentFile> checkNames(LogPosition applied) throws RaftException, IOException {
     List<SegmentFile> files = list();
     long needed = Math.max(0, applied.index() + 1);
-    int obsolete = 0;
+    int obsoleteCount = 0;
     for (int i = 0; i < files.size(); i++) {
       SegmentFile file = files.get(i);
       long next = i == 0 ? needed : files.get(i - 1).last() + 1;
       boolean gap = i > 0 && !files.get(i - 1).open() && file.first() > next;
       if (gap && file.first() <= needed) {
-        obsolete = i;
+        obsoleteCount = i;
       } else if (i == 0 ? file.first() > next : file.first() != next) {
         throw new RaftException.DamagedLog(
             file.path(),
@@ -69,7 +69,7 @@ public record LogFiles(Path directory) {
                 .formatted(next, applied.index()));
       }
     }
-    return files.subList(0, obsolete);
+    return files.subList(0, obsoleteCount);
   }
 
   /**

@@ -202,11 +202,9 @@ final class HttpStream implements Responder {
   }
 
   private void startResponse(
-      HttpResponseStatus status,
-      HttpHeaders headers,
-      List<BufferedResponse.Header> requestNextChunk) {
+      HttpResponseStatus status, HttpHeaders headers, List<BufferedResponse.Header> extraHeaders) {
     responseStarted = true;
-    requestNextChunk.forEach(header -> headers.set(header.name(), header.value()));
+    extraHeaders.forEach(header -> headers.set(header.name(), header.value()));
     StandardHeaders.add(headers, allowedOrigin, true, HttpVersion.HTTP_1_1);
     // The conversion drops the headers that are specific to an HTTP/1.1 connection.
     Http2Headers http2 = HttpConversionUtil.toHttp2Headers(headers, true);

@@ -32,10 +32,10 @@ record WriterRole(BooleanSupplier leads, boolean shared, long fileId, boolean fo
 
   private static long fileId(Path file) {
     try {
-      String fileId =
+      String identity =
           Files.readString(Path.of("/proc/sys/kernel/random/boot_id"))
               + Files.readAttributes(file, BasicFileAttributes.class).fileKey();
-      return Hashing.sha256().hashString(fileId, StandardCharsets.UTF_8).asLong();
+      return Hashing.sha256().hashString(identity, StandardCharsets.UTF_8).asLong();
     } catch (IOException e) {
       return 0;
     }

@@ -54,7 +54,7 @@ final class ManifestPrinter {
    * entry, because the gate's full manifest follows later and has one.
    */
   Manifest withoutRestrictions(KubernetesObject gate) {
-    Manifest withoutRestrictions =
+    Manifest unrestricted =
         print(
             gate,
             Fate.INCLUDED,
@@ -66,7 +66,7 @@ final class ManifestPrinter {
                       + "reject other objects.");
               return GatingObjects.removeRestrictions(tree);
             });
-    return new Manifest(withoutRestrictions.yaml(), null);
+    return new Manifest(unrestricted.yaml(), null);
   }
 
   private void prepare(KubernetesObject object, JsonObject tree, ManifestEntry.Builder entry) {

@@ -48,17 +48,17 @@ public final class Lag {
   }
 
   synchronized void responseReceived(long revision) {
-    long pollSent = pollSentNanos.orElseGet(nanoTime);
+    long sentNanos = pollSentNanos.orElseGet(nanoTime);
     pollSentNanos = OptionalLong.empty();
     lastResponseNanos = OptionalLong.of(nanoTime.getAsLong());
     sourceRevision = revision;
     dropReached();
     Sample last = samples.peekLast();
     if (last != null
-        && (samples.size() == SAMPLES_MAX || pollSent - last.nanos < RESOLUTION.toNanos())) {
-      pollSent = samples.removeLast().nanos;
+        && (samples.size() == SAMPLES_MAX || sentNanos - last.nanos < RESOLUTION.toNanos())) {
+      sentNanos = samples.removeLast().nanos;
     }
-    samples.add(new Sample(pollSent, revision));
+    samples.add(new Sample(sentNanos, revision));
   }
 
   /** Resets the lag when the store isn't following a source. */

@@ -105,10 +105,10 @@ final class QuorumLeadership implements Leadership {
   }
 
   private void awaitLeader(long memberId, CompletableFuture<Void> moved) {
-    CompletableFuture<Void> isLeader = leaders.whenLeads(memberId);
+    CompletableFuture<Void> elected = leaders.whenLeads(memberId);
     EtcdException late = EtcdError.TRANSFER_TIMED_OUT.exception();
     var _ =
-        isLeader.whenComplete((done, thrown) -> {
+        elected.whenComplete((done, thrown) -> {
           if (thrown == null) {
             moved.complete(null);
           } else {
@@ -117,7 +117,7 @@ final class QuorumLeadership implements Leadership {
         });
     var _ =
         timer.schedule(
-            () -> isLeader.completeExceptionally(late), timeout.toMillis(), TimeUnit.MILLISECONDS);
+            () -> elected.completeExceptionally(late), timeout.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private EtcdException rejection(@Nullable Throwable thrown) {

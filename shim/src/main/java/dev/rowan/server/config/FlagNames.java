@@ -67,7 +67,7 @@ final class FlagNames {
   static @Nullable Flag closestMatch(String key) {
     List<String> served =
         Stream.of(Flag.values()).filter(Flag::isSupported).map(Flag::key).toList();
-    String closestMatch = Spelling.closest(key, served, key.length() / LETTERS_PER_MISTAKE);
-    return closestMatch == null ? null : find(closestMatch);
+    String closestKey = Spelling.closest(key, served, key.length() / LETTERS_PER_MISTAKE);
+    return closestKey == null ? null : find(closestKey);
   }
 }

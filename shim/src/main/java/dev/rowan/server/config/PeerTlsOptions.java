@@ -173,7 +173,7 @@ final class PeerTlsOptions {
   private PeerTlsConfig config(
       Path cert,
       Path key,
-      TlsConfig.@Nullable SelfSigned autoTls,
+      TlsConfig.@Nullable SelfSigned selfSigned,
       TlsConfig.Clients members,
       Path callCert,
       Path callKey)
@@ -181,7 +181,7 @@ final class PeerTlsOptions {
     List<String> protocols = TlsOptions.protocols(flags);
     List<String> suites = TlsOptions.suites(flags, protocols);
     return new PeerTlsConfig(
-        new TlsConfig(cert, key, autoTls, members, protocols, suites),
+        new TlsConfig(cert, key, selfSigned, members, protocols, suites),
         callCert,
         callKey,
         flags.get(Flag.PEER_CERT_ALLOWED_CN).names(),

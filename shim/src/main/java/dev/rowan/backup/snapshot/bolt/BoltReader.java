@@ -211,7 +211,7 @@ public final class BoltReader implements AutoCloseable {
   /** One pass through a tree, from left to right. */
   private final class Walk<E extends Exception> {
     private final LeafVisitor<E> leaves;
-    private @Nullable ByteString latest;
+    private @Nullable ByteString previousKey;
 
     Walk(LeafVisitor<E> leaves) {
       this.leaves = leaves;
@@ -224,10 +224,10 @@ public final class BoltReader implements AutoCloseable {
       for (int i = 0; i < page.count(); i++) {
         if (page.leaf()) {
           ByteString key = page.key(i);
-          if (latest != null && ORDER.compare(latest, key) >= 0) {
+          if (previousKey != null && ORDER.compare(previousKey, key) >= 0) {
             throw new DamagedException("it is damaged: its keys are out of order");
           }
-          latest = key;
+          previousKey = key;
           leaves.element(page, i);
         } else {
           descend(page(page.child(i)), depth + 1);
