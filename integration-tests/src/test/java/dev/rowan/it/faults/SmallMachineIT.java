@@ -39,6 +39,7 @@ final class SmallMachineIT {
           .build();
 
   private final Path group = controlGroup(128 << 20);
+  private final Path data = Server.newDirectory("small-data");
 
   /**
    * Creates a memory-limited control group below this process's own group. Works with both cgroup
@@ -76,7 +77,7 @@ final class SmallMachineIT {
             "echo $$ >\"$0/cgroup.procs\" && exec env -u ROWAN_JAVA_OPTS \"$@\"",
             group.toString(),
             Launcher.script().toString(),
-            "--data-dir=" + directory.resolve("data"),
+            "--data-dir=" + data,
             "--listen-client-urls=http://127.0.0.1:" + port);
     ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
     return new Server("small", process.awaitReady(), port, directory);
@@ -88,7 +89,7 @@ final class SmallMachineIT {
         KubeApiserver apiserver = KubeApiserver.start(server);
         Client client = server.client()) {
       KubernetesApi.connect(apiserver).close();
-      IntStream.range(0, 200).forEach(batch -> client.kv().txn(hundredPuts(batch)));
+      IntStream.range(0, 200).forEach(batch -> client.kv().txn(hundredPuts(batch, VALUE)));
 
       for (int i = 0; i < 20; i++) {
         assertThat(client.kv().range(LIST).getKvsCount()).isEqualTo(10_000);
@@ -119,13 +120,31 @@ final class SmallMachineIT {
     }
   }
 
-  private static TxnRequest hundredPuts(int batch) {
+  @Test
+  void storeWhoseRevisionsFillHalfOfTheHeapCanBeRestarted() {
+    int transactions = 6_000;
+    try (Server server = start();
+        Client client = server.client()) {
+      for (int i = 0; i < transactions; i++) {
+        client.kv().txn(hundredPuts(i % 10, ByteString.EMPTY));
+      }
+    }
+
+    try (Server server = start();
+        Client client = server.client()) {
+      assertThat(client.kv().range(LIST).getKvsList())
+          .hasSize(1_000)
+          .allMatch(kv -> kv.getVersion() == transactions / 10);
+    }
+  }
+
+  private static TxnRequest hundredPuts(int batch, ByteString value) {
     var txn = TxnRequest.newBuilder();
     for (int i = 0; i < 100; i++) {
       ByteString key = ByteString.copyFromUtf8("/small/%d-%d".formatted(batch, i));
       txn.addSuccess(
           RequestOp.newBuilder()
-              .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(VALUE)));
+              .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value)));
     }
     return txn.build();
   }

@@ -30,11 +30,13 @@ import java.util.function.Consumer;
  * </pre>
  */
 public final class IndexLoader implements CommitLog.LoadVisitor {
+  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
   /**
-   * The size of a chunk's keys and entries, in bytes. It is small enough for a chunk to be sorted
-   * within the CPU cache.
+   * The size of a chunk's keys and entries, in bytes. A chunk can be sorted within the CPU cache,
+   * and all queued chunks together take only a small share of the heap.
    */
-  private static final int CHUNK_BYTES = 2 << 20;
+  private static final int CHUNK_BYTES = (int) Math.min(2 << 20, HEAP_BYTES / 256);
 
   /**
    * The maximum number of chunks queued for sorting. The queue lets the scan continue during a
@@ -49,12 +51,19 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
    */
   private static final int RUN_RATIO = 4;
 
+  /**
+   * Replaces {@link #RUN_RATIO} once the rows could fill a quarter of the heap. A store that fits
+   * into the heap while it is served must also fit while it is loaded.
+   */
+  private static final int TIGHT_RUN_RATIO = 16;
+
   private final Consumer<MetaRow> meta;
   private final Executor sorter;
   private final int chunkBytesMax;
 
   private final List<KeyEntry> chunk = new ArrayList<>();
   private long chunkBytes;
+  private long loadedBytes;
   private CompletableFuture<?> sorted = CompletableFuture.completedFuture(null);
   private final Queue<CompletableFuture<?>> waiting = new ArrayDeque<>();
 
@@ -102,8 +111,10 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     chunk.add(KeyEntry.of(key, id, createRevision, version, leaseId, valueBytes));
     chunkBytes += KeyEntry.rowBytes(key.length, 0);
     if (chunkBytes >= chunkBytesMax) {
+      loadedBytes += chunkBytes;
+      int ratio = loadedBytes < HEAP_BYTES / 4 ? RUN_RATIO : TIGHT_RUN_RATIO;
       KeyEntry[] rows = takeChunk();
-      sorted = sorted.thenRunAsync(() -> addRun(rows), sorter);
+      sorted = sorted.thenRunAsync(() -> addRun(rows, ratio), sorter);
       waiting.add(sorted);
       if (waiting.size() > QUEUED_CHUNKS_MAX) {
         waiting.remove().join();
@@ -127,9 +138,9 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     return new KeyIndex(last, head);
   }
 
-  private void addRun(KeyEntry[] rows) {
+  private void addRun(KeyEntry[] rows, int ratio) {
     KeyEntry[] run = sort(rows);
-    while (!runs.isEmpty() && runs.getLast().length < (long) RUN_RATIO * run.length) {
+    while (!runs.isEmpty() && runs.getLast().length < (long) ratio * run.length) {
       run = merge(runs.removeLast(), run);
     }
     runs.add(run);
@@ -151,16 +162,25 @@ public final class IndexLoader implements CommitLog.LoadVisitor {
     return merge(sort(rows, from, middle), sort(rows, middle, to));
   }
 
+  /** Merges two runs, which can't be used afterwards. */
+  @SuppressWarnings("NullAway") // The cleared elements are never read.
   private static KeyEntry[] merge(KeyEntry[] older, KeyEntry[] newer) {
     KeyEntry[] merged = new KeyEntry[older.length + newer.length];
     int size = 0;
     int next = 0;
-    for (KeyEntry entry : newer) {
+    for (int i = 0; i < newer.length; i++) {
+      KeyEntry entry = newer[i];
       int order = -1;
       while (next < older.length && (order = compare(older[next], entry)) < 0) {
         merged[size++] = older[next++];
       }
-      merged[size++] = order == 0 ? older[next++].followedBy(entry) : entry;
+      if (order == 0) {
+        entry = older[next].followedBy(entry);
+        // Otherwise the heap would hold two copies of all revisions until the merge has finished.
+        older[next++] = null;
+        newer[i] = null;
+      }
+      merged[size++] = entry;
     }
     System.arraycopy(older, next, merged, size, older.length - next);
     return trimmed(merged, size + older.length - next);
