@@ -71,7 +71,7 @@ func serve(args []string) error {
 	if err != nil {
 		return err
 	}
-	command := command(append(profile, strings.Fields(javaOpts)...), os.Getenv("ETCD_INITIAL_CLUSTER"),
+	command := command(append(profile, userFlags(javaOpts)...), os.Getenv("ETCD_INITIAL_CLUSTER"),
 		term.IsTerminal(2), args)
 	if os.Getenv("MALLOC_ARENA_MAX") == "" {
 		os.Setenv("MALLOC_ARENA_MAX", "2")

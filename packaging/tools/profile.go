@@ -14,6 +14,16 @@ import (
 const smallMiB, outsideHeapMiB = 256, 96
 
 var namesCollector = regexp.MustCompile(`-XX:[+-]Use\w+GC\b`)
+var selectsCollector = regexp.MustCompile(`-XX:\+Use\w+GC\b`)
+
+// userFlags returns the JVM flags in ROWAN_JAVA_OPTS. If they select a garbage collector, the
+// profile's collector is disabled first, because the JVM refuses to start with two.
+func userFlags(javaOpts string) []string {
+	if selectsCollector.MatchString(javaOpts) {
+		javaOpts = "-XX:-UseG1GC -XX:-UseSerialGC " + javaOpts
+	}
+	return strings.Fields(javaOpts)
+}
 
 // profileFlags returns the JVM flags for the profile that ROWAN_PROFILE specifies or, if it is
 // unset, for the profile that suits the available memory.

@@ -53,3 +53,14 @@ func TestProfileFollowsTheMemoryUnlessItIsChosen(t *testing.T) {
 		t.Errorf("an unknown profile gave %v", err)
 	}
 }
+
+func TestSelectedCollectorReplacesThatOfTheProfile(t *testing.T) {
+	for javaOpts, want := range map[string]string{
+		"-Xmx90m":            "-Xmx90m",
+		"-XX:+UseParallelGC": "-XX:-UseG1GC -XX:-UseSerialGC -XX:+UseParallelGC",
+	} {
+		if got := strings.Join(userFlags(javaOpts), " "); got != want {
+			t.Errorf("%q: %q", javaOpts, got)
+		}
+	}
+}

@@ -50,7 +50,7 @@ choose_profile() {
     '')
       profile=default
       if [ "$memory" -le 256 ]; then profile=small; fi
-      # The small profile selects a garbage collector, and the JVM refuses to start if two are selected.
+      # The small profile's flags are tuned for the serial collector.
       for flag in ${ROWAN_JAVA_OPTS:-}; do
         case $flag in -XX:[+-]Use*GC) profile=default ;; esac
       done
@@ -91,6 +91,8 @@ launch() {
   if [ -e "$cache" ]; then set -- -XX:AOTCache="$cache" "$@"; fi
   # shellcheck disable=SC2086
   set -- ${ROWAN_JAVA_OPTS:-} "$@"
+  # Each profile selects a garbage collector, and the JVM refuses to start if two collectors are selected.
+  case ${ROWAN_JAVA_OPTS:-} in *-XX:+Use*GC*) set -- -XX:-UseG1GC -XX:-UseSerialGC "$@" ;; esac
   read_memory ''
   choose_profile
   if [ "$profile" = small ]; then
