@@ -46,7 +46,8 @@ final class Json {
   private static JsonReader reader(ByteString json) {
     JsonReader reader =
         new JsonReader(new InputStreamReader(json.newInput(), StandardCharsets.UTF_8));
-    reader.setStrictness(Strictness.STRICT);
+    // STRICT would reject an unpaired surrogate escape, which Go's decoder accepts.
+    reader.setStrictness(Strictness.LEGACY_STRICT);
     reader.setNestingLimit(SKIPPED_DEPTH_MAX);
     return reader;
   }

@@ -31,6 +31,17 @@ class KubernetesObjectTest {
       """;
 
   @Test
+  void jsonWithUnpairedSurrogateEscapeIsDecoded() {
+    String json =
+        """
+        {"apiVersion":"example.com/v1","kind":"W","metadata":{"name":"w"},"spec":{"t":"cut \\ud83d"}}
+        """;
+
+    assertThat(stored(ByteString.copyFromUtf8(json.strip())).toYaml(false))
+        .contains("spec:", "cut ");
+  }
+
+  @Test
   void protobufObjectIsPrintedInKubectlFormat() {
     KubernetesObject object = stored(decode(STATEFUL_SET));
 
