@@ -263,8 +263,7 @@ class MirrorTest {
     mirror().stop();
 
     assertThat(format()).isEqualTo(101);
-    assertThatThrownBy(() -> start("mirror", 0))
-        .hasMessageContaining("Start Rowan with --follow");
+    assertThatThrownBy(() -> start("mirror", 0)).hasMessageContaining("Start Rowan with --follow");
     String peer = "http://127.0.0.1:" + Ports.free();
     assertThatThrownBy(() ->
             start("mirror", 0, "--initial-cluster=default=" + peer, "--listen-peer-urls=" + peer))

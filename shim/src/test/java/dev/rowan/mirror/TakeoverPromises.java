@@ -25,13 +25,13 @@ import java.util.stream.Collectors;
  * invariants against them. Thread-safe.
  *
  * <ol>
- * <li>A revision has the same content regardless of which server reports it, which shows that two
- *     stores were never writable at the same time.
- * <li>The store that is writable at the end contains every acknowledged write exactly once, and
- *     every acknowledged lease.
- * <li>A linearizable read sees every write that any server acknowledged before it.
- * <li>A watch receives every revision exactly once and in order, and is terminated only when its
- *     server stops or the source is compacted past it.
+ *   <li>A revision has the same content regardless of which server reports it, which shows that two
+ *       stores were never writable at the same time.
+ *   <li>The store that is writable at the end contains every acknowledged write exactly once, and
+ *       every acknowledged lease.
+ *   <li>A linearizable read sees every write that any server acknowledged before it.
+ *   <li>A watch receives every revision exactly once and in order, and is terminated only when its
+ *       server stops or the source is compacted past it.
  * </ol>
  */
 final class TakeoverPromises {

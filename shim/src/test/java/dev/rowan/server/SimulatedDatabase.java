@@ -140,10 +140,10 @@ final class SimulatedDatabase {
      * commit are never dropped:
      *
      * <ul>
-     * <li>The first batch, because a store without an epoch looks as if an earlier version of Rowan
-     *     had created it.
-     * <li>The last revision skip, because recovering from its loss requires a surviving instance or
-     *     a local record of the last served revision.
+     *   <li>The first batch, because a store without an epoch looks as if an earlier version of
+     *       Rowan had created it.
+     *   <li>The last revision skip, because recovering from its loss requires a surviving instance
+     *       or a local record of the last served revision.
      * </ul>
      */
     private synchronized List<Tables> lagging(int commits) {

@@ -27,12 +27,12 @@ import java.util.concurrent.atomic.AtomicLong;
  * Kubernetes deletes objects with finalizers. The invariants are:
  *
  * <ol>
- * <li>The store never exceeds its quota.
- * <li>None of the cluster's normal writes is refused, not even those to the largest key prefix.
- * <li>The flood is refused only when the store is near its quota, and the error mentions the
- *     flooded prefix, even after a restart.
- * <li>Every step of the cleanup succeeds, after which the flooded prefix accepts writes again.
- * <li>The reported sizes match the actual keys and values.
+ *   <li>The store never exceeds its quota.
+ *   <li>None of the cluster's normal writes is refused, not even those to the largest key prefix.
+ *   <li>The flood is refused only when the store is near its quota, and the error mentions the
+ *       flooded prefix, even after a restart.
+ *   <li>Every step of the cleanup succeeds, after which the flooded prefix accepts writes again.
+ *   <li>The reported sizes match the actual keys and values.
  * </ol>
  */
 final class SimulatedFloods implements AutoCloseable {

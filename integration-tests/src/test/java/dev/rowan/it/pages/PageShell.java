@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A shell that runs the commands from a documentation page. Its working directory is new and
- * contains {@code ./rowan}, and etcd's tools are on its path. Ports in the commands are replaced
- * with free ports, or with the test server's port if the page assumes a running server. Not
- * thread-safe.
+ * contains {@code ./rowan}, and both that script and etcd's tools are on its path. Ports in the
+ * commands are replaced with free ports, or with the test server's port if the page assumes a
+ * running server. Not thread-safe.
  */
 final class PageShell implements AutoCloseable {
   private static final String CLIENT_PORT = "2379";
@@ -71,6 +71,7 @@ final class PageShell implements AutoCloseable {
     assertThat(GoBinaries.path(GoProgram.ETCDUTL))
         .hasParent(GoBinaries.path(GoProgram.ETCDCTL).getParent());
     Map<String, String> environment = Etcdctl.prepare(builder).environment();
+    environment.put("PATH", directory + ":" + environment.get("PATH"));
     environment.put("ETCDCTL_ENDPOINTS", clients);
     // When ./rowan is run without flags, these variables make it listen on the test's client port
     // instead of the default one.

@@ -70,8 +70,8 @@ final class Offenders {
    * no single resource's growth does. A resource is marked if it meets both of these conditions:
    *
    * <ul>
-   * <li>Its growth is at least half of the median growth, weighted by bytes.
-   * <li>Its share of the growth is at least half of its share of the store.
+   *   <li>Its growth is at least half of the median growth, weighted by bytes.
+   *   <li>Its share of the growth is at least half of its share of the store.
    * </ul>
    */
   private void chargeTogether(List<KeyOwner> resources, Usage now) {

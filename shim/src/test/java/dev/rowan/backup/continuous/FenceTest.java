@@ -184,8 +184,7 @@ final class FenceTest extends BackedUpStores {
   /** The surviving member may have the same revision as the archive, but different data. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void forcedNewClusterResumesBackupEvenIfArchiveIsAhead(boolean sameRevision)
-      throws Exception {
+  void forcedNewClusterResumesBackupEvenIfArchiveIsAhead(boolean sameRevision) throws Exception {
     roles = _ -> new WriterRole(() -> true, true, 0);
     var _ = archiveSome("leader");
     copyDisk("leader", "survivor");

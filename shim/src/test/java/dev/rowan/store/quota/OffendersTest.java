@@ -55,8 +55,7 @@ final class OffendersTest {
           hot=13                                         | hot
           *=13                                           | keys outside of the larger resources
           """)
-  void growthIsAttributedToNarrowestPrefixThatCausedIt(
-      String growth, @Nullable String expected) {
+  void growthIsAttributedToNarrowestPrefixThatCausedIt(String growth, @Nullable String expected) {
     Map<String, Integer> before = Map.of("/old/a/*", 50, "/p/a/*", 10);
     Map<String, Integer> now = new HashMap<>(before);
     for (String each : growth.split(" +", -1)) {
