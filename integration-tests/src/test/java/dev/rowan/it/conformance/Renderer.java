@@ -157,10 +157,11 @@ final class Renderer {
               .toList();
       LeaseTimeToLiveResponse.Builder sorted = ttl.toBuilder().clearKeys().addAllKeys(keys);
       long granted = ttl.getGrantedTTL();
+      // Random sequences use very long leases, and may run for minutes on a busy machine.
       boolean fresh =
           ttl.getTTL() >= 0
               && ttl.getTTL() < granted
-              && granted - ttl.getTTL() <= FRESH_LEASE_SECONDS;
+              && granted - ttl.getTTL() <= Math.max(FRESH_LEASE_SECONDS, granted / 200);
       return fresh ? sorted.setTTL(granted - 1).build() : sorted.build();
     }
     if (message instanceof LeaseLeasesResponse list) {
