@@ -114,6 +114,14 @@ public interface CommitLog {
 
   /**
    * The maximum number of reader threads: one per processor, up to eight, plus one for small reads.
+   * A reader holds the rows that it has fetched before their memory is accounted for, so there is
+   * also at most one reader for each 32 MiB of heap.
    */
-  int READERS_MAX = Math.clamp(Runtime.getRuntime().availableProcessors() + 1L, READERS_MIN, 9);
+  int READERS_MAX =
+      Math.clamp(
+          Math.min(
+              Runtime.getRuntime().availableProcessors() + 1L,
+              Runtime.getRuntime().maxMemory() >> 25),
+          READERS_MIN,
+          9);
 }
