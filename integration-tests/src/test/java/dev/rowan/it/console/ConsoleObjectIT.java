@@ -209,7 +209,7 @@ class ConsoleObjectIT extends OpenConsole {
     shop.put("/deep/b", "[".repeat(240) + "0,".repeat(100_000) + "0" + "]".repeat(240));
 
     open("key?key=/deep/a");
-    awaitText(".notice", "shown as it is stored, because it is nested deeper than 320 levels");
+    awaitText(".notice", "shown as it is stored, because it has more than 320 levels");
     awaitText("pre", "[[[2]]]");
     browser.click("#tab-Difference");
     awaitText("pre ins mark", "2");
