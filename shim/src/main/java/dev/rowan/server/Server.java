@@ -45,6 +45,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -53,6 +54,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -135,8 +137,7 @@ public final class Server implements AutoCloseable {
     ThreadFactory storeThreads =
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
     Host host =
-        new Host(
-            storeThreads, Clock.SYSTEM, MemoryBudget.ofHeap(), metrics, loops::current, failed);
+        new Host(storeThreads, Clock.SYSTEM, memory(config), metrics, loops::current, failed);
     Mode mode = mode(config);
     Store store = new StartContext(config, host, starting, stopRequested).start(mode, parts);
     store.suspendLeaseExpiry();
@@ -200,6 +201,14 @@ public final class Server implements AutoCloseable {
     port.listen();
     clientUrls = port.urls();
     var _ = port.serve(addresses.metrics(), monitors);
+  }
+
+  private static MemoryBudget memory(ServerConfig config) {
+    long features =
+        Stream.of(config.quorum(), config.backup(), config.store().history())
+            .filter(Objects::nonNull)
+            .count();
+    return MemoryBudget.ofHeap((int) features);
   }
 
   private Mode mode(ServerConfig config) throws StartException {

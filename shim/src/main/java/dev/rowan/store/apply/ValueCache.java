@@ -103,12 +103,12 @@ public final class ValueCache {
   }
 
   /**
-   * Returns the number of bytes that a reader fetches at a time. This is a small fraction of the
-   * response memory limit, because bytes count towards that limit only after they have been
-   * fetched.
+   * Returns the number of bytes that a reader fetches at a time. All large reads together fetch at
+   * most an eighth of the response memory limit, because bytes count towards that limit only after
+   * they have been fetched.
    */
   public long pieceBytes() {
-    return Math.min(PIECE_BYTES_MAX, responseBytesMax / 16);
+    return Math.min(PIECE_BYTES_MAX, responseBytesMax / 8 / (CommitLog.READERS_MAX - 1));
   }
 
   /** Returns the heap memory used by the given rows, in bytes. */

@@ -30,6 +30,9 @@ public record MemoryBudget(
    */
   private static final long RESERVED_BYTES = 18L << 20;
 
+  /** The heap that is reserved in addition for a quorum, a continuous backup or a history. */
+  private static final long FEATURE_BYTES = 6L << 20;
+
   /** Returns whether the launcher has chosen the small memory profile. */
   public static boolean isSmallProfile() {
     return "small".equals(System.getProperty("rowan.profile"));
@@ -41,12 +44,22 @@ public record MemoryBudget(
    * client connection that buffers more.
    */
   public static MemoryBudget ofHeap() {
+    return ofHeap(0);
+  }
+
+  /**
+   * Like {@link #ofHeap()}, for a server with features that need heap of their own.
+   *
+   * @param features how many of a quorum, a continuous backup and a history the server has
+   */
+  public static MemoryBudget ofHeap(int features) {
     long heap = Runtime.getRuntime().maxMemory();
+    long reserved = RESERVED_BYTES + features * FEATURE_BYTES;
     boolean small = isSmallProfile();
     return new MemoryBudget(
         small ? Math.min(SMALL_CACHE_BYTES_MAX, heap / 12) : Math.min(CACHE_BYTES_MAX, heap / 4),
         small ? Math.min(QUEUE_BYTES_MAX, heap / 6) : QUEUE_BYTES_MAX,
-        Math.min(Integer.MAX_VALUE, Math.clamp(heap - RESERVED_BYTES, heap / 4, heap / 2)),
+        Math.min(Integer.MAX_VALUE, Math.clamp(heap - reserved, heap / 4, heap / 2)),
         Math.min(MANIFEST_BYTES_MAX, heap / 4));
   }
 
