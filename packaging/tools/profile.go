@@ -19,6 +19,11 @@ var selectsCollector = regexp.MustCompile(`-XX:\+Use\w+GC\b`)
 // userFlags returns the JVM flags in ROWAN_JAVA_OPTS. If they select a garbage collector, the
 // profile's collector is disabled first, because the JVM refuses to start with two.
 func userFlags(javaOpts string) []string {
+	// With these two collectors, the default young generation would leave no room for the class
+	// cache's objects.
+	if strings.Contains(javaOpts, "-XX:+UseSerialGC") || strings.Contains(javaOpts, "-XX:+UseParallelGC") {
+		javaOpts = "-XX:NewSize=4m " + javaOpts
+	}
 	if selectsCollector.MatchString(javaOpts) {
 		javaOpts = "-XX:-UseG1GC -XX:-UseSerialGC " + javaOpts
 	}

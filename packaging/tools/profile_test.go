@@ -57,7 +57,7 @@ func TestProfileFollowsTheMemoryUnlessItIsChosen(t *testing.T) {
 func TestSelectedCollectorReplacesThatOfTheProfile(t *testing.T) {
 	for javaOpts, want := range map[string]string{
 		"-Xmx90m":            "-Xmx90m",
-		"-XX:+UseParallelGC": "-XX:-UseG1GC -XX:-UseSerialGC -XX:+UseParallelGC",
+		"-XX:+UseParallelGC": "-XX:-UseG1GC -XX:-UseSerialGC -XX:NewSize=4m -XX:+UseParallelGC",
 	} {
 		if got := strings.Join(userFlags(javaOpts), " "); got != want {
 			t.Errorf("%q: %q", javaOpts, got)

@@ -93,6 +93,8 @@ launch() {
   set -- ${ROWAN_JAVA_OPTS:-} "$@"
   # Each profile selects a garbage collector, and the JVM refuses to start if two collectors are selected.
   case ${ROWAN_JAVA_OPTS:-} in *-XX:+Use*GC*) set -- -XX:-UseG1GC -XX:-UseSerialGC "$@" ;; esac
+  # With these two collectors, the young generation of jvm.options would leave no room for the class cache's objects.
+  case ${ROWAN_JAVA_OPTS:-} in *-XX:+UseSerialGC* | *-XX:+UseParallelGC*) set -- -XX:NewSize=4m "$@" ;; esac
   read_memory ''
   choose_profile
   if [ "$profile" = small ]; then

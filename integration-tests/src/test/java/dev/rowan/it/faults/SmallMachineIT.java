@@ -67,7 +67,7 @@ final class SmallMachineIT {
     Files.delete(group);
   }
 
-  private Server start() {
+  private Server start(String... flags) {
     Path directory = Server.newDirectory("small");
     int port = Ports.free();
     List<String> command =
@@ -79,6 +79,7 @@ final class SmallMachineIT {
             Launcher.script().toString(),
             "--data-dir=" + data,
             "--listen-client-urls=http://127.0.0.1:" + port);
+    command = Stream.concat(command.stream(), Stream.of(flags)).toList();
     ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
     return new Server("small", process.awaitReady(), port, directory);
   }
@@ -117,6 +118,23 @@ final class SmallMachineIT {
                   .hasMessageFindingMatch("larger than max|etcdserver: too many requests"));
       assertThat(client.kv().range(LIST.toBuilder().setLimit(5).build()).getKvs(4).getValue())
           .isEqualTo(put.getValue());
+    }
+  }
+
+  @Test
+  void quorumMemberRejectsListThatWouldExhaustItsHeap() {
+    String peer = "http://127.0.0.1:" + Ports.free();
+    try (Server server =
+            start(
+                "--initial-cluster=default=" + peer,
+                "--listen-peer-urls=" + peer,
+                "--initial-advertise-peer-urls=" + peer);
+        Client client = server.client()) {
+      IntStream.range(0, 200).forEach(batch -> client.kv().txn(hundredPuts(batch, VALUE)));
+
+      assertThatThrownBy(() -> client.kv().range(LIST)).hasMessageContaining("larger than max");
+      assertThat(client.kv().range(LIST.toBuilder().setLimit(5_000).build()).getKvsCount())
+          .isEqualTo(5_000);
     }
   }
 
