@@ -176,7 +176,7 @@ abstract class FailoverContract {
     }
     ServerProcess again = Rowan.launch(database.endpoint(), flags);
     assertThat(again.awaitExit()).isEqualTo(1);
-    assertThat(again.log()).contains("an instance has revision " + lost, "rowan bump");
+    assertThat(again.log()).contains("an instance has seen revision " + lost, "rowan bump");
 
     assertThat(Rowan.command(List.of("bump", "--endpoint=" + database.endpoint())).awaitExit())
         .isZero();
