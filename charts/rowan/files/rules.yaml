@@ -289,6 +289,6 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The former source of Rowan at {{ $labels.instance }} is still accepting writes.
+          summary: The former source of Rowan at {{ $labels.instance }} is still accepting writes, or requires authentication.
           description: Rowan doesn't receive these writes. Stop the source, and point its clients to Rowan.
           runbook: docs/troubleshooting.md#following-fails

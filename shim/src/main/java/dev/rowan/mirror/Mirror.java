@@ -195,7 +195,8 @@ public final class Mirror implements Upstream, AutoCloseable {
         () -> lag.time().toMillis() / 1000.0,
         "rowan_follow_lag_seconds");
     register.gauge(
-        "1 if the former source accepts or has accepted writes after the switch, else 0.",
+        "1 if the former source accepts or has accepted writes after the switch, or requires "
+            + "authentication, else 0.",
         () -> former.hasChanged() ? 1 : 0,
         "rowan_follow_source_changed");
     register.gauge(

@@ -93,7 +93,7 @@ function quota(place, state) {
     refused.map(each => notice('bad', h('strong', {}, 'Writes to ', owner(each), ' are refused.'),
       each.limit_bytes ? ' It has reached its limit.' : ` It has filled the store up to its reserve, and uses ${size(each.bytes)}.`,
       ' Stop the client that writes there, and delete what isn’t needed. Writes resume after the next compaction.')),
-    state.full && notice('bad', h('strong', {}, 'The store is full.'), ' Only lease and cleanup requests are accepted. Delete keys, or raise --quota-backend-bytes.'),
+    state.full && notice('bad', h('strong', {}, 'The store is full.'), ' Only lease renewals and cleanup are accepted. Delete keys, or raise --quota-backend-bytes.'),
     state.fastest && seconds < SHOWN_SECONDS_MAX && h('dl', {class: 'figures'},
       figure('Grows fastest', owner(state.fastest)),
       figure('Growth rate', `${size(Math.round(state.bytes_per_second ?? 0))}/s`),
