@@ -95,7 +95,8 @@ final class LaunchTest {
     "'', '', 128, @options @lib/small.options -XX:MinRAMPercentage=25",
     "'', -Xmx90m, 256, @options @lib/small.options -XX:MinRAMPercentage=50 -Xmx90m",
     "'', '', 257, @options",
-    "'', -XX:-UseG1GC -XX:+UseZGC, 128, @options -XX:-UseG1GC -XX:+UseZGC",
+    "'', -XX:-UseG1GC -XX:+UseZGC, 128, @options -XX:-UseG1GC -XX:-UseSerialGC -XX:-UseG1GC -XX:+UseZGC",
+    "'', -XX:+UseSerialGC, 128, @options -XX:NewSize=4m -XX:-UseG1GC -XX:-UseSerialGC -XX:+UseSerialGC",
     "default, '', 128, @options",
     "small, '', 4096, @options @lib/small.options -XX:MinRAMPercentage=50",
     "tiny, '', 128, 'rowan: ROWAN_PROFILE must be small or default, not \"tiny\"'"
