@@ -100,6 +100,7 @@ public final class ArchiveReport {
       List<Generation> generations = finished(archive);
       StringBuilder text = new StringBuilder();
       int failed = 0;
+      int locked = 0;
       for (int i = 0; i < generations.size(); i++) {
         Generation generation = generations.get(i);
         text.append(generation.name()).append(": ");
@@ -109,7 +110,11 @@ public final class ArchiveReport {
           boolean expired =
               generation.complete() && !archive.generation(generation.name()).complete();
           text.append(expired ? "deleted during verification" : e.getMessage());
-          failed += expired ? 0 : 1;
+          if (!expired && generation.ready() != null && !archive.hasKey(generation)) {
+            locked++;
+          } else if (!expired) {
+            failed++;
+          }
         }
         text.append('\n');
       }
@@ -120,6 +125,11 @@ public final class ArchiveReport {
                 + generations.size()
                 + " generations cannot be fully restored\n"
                 + text.toString().strip());
+      }
+      if (locked > 0) {
+        throw new CommandException(
+            "%d of %d generations were not verified, because their key is missing\n%s"
+                .formatted(locked, generations.size(), text.toString().strip()));
       }
       return text + archive.missingDataWarning();
     } catch (IOException e) {

@@ -103,11 +103,17 @@ final class TlsOptions {
         flags.get(Flag.CLIENT_CERT_ALLOWED_HOSTNAME).names());
   }
 
-  /** Warns, as etcd does, if TLS flags are set but some URLs don't use TLS. */
+  /**
+   * Warns, as etcd does, if TLS flags are set but some client URLs don't use TLS. Metrics URLs are
+   * exempt, because they serve no data, and probes need them without TLS.
+   */
   private void notePlainUrls() throws UsageException {
     for (Flag flag : List.of(Flag.CERT_FILE, Flag.CLIENT_CERT_AUTH)) {
       boolean asked = flag == Flag.CLIENT_CERT_AUTH ? flags.get(flag).bool() : flags.has(flag);
-      List<URI> plain = listenUrls().filter(url -> !isSecure(url)).toList();
+      List<URI> plain =
+          Stream.concat(addresses.listen().stream(), addresses.http().stream())
+              .filter(url -> !isSecure(url))
+              .toList();
       if (asked && !plain.isEmpty()) {
         flags.note(
             "this flag has no effect for " + plain.getFirst() + ": TLS needs https:// or unixs://",

@@ -7,8 +7,10 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.FileAppender;
 import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.filter.Filter;
 import ch.qos.logback.core.joran.spi.ConsoleTarget;
+import ch.qos.logback.core.spi.AppenderAttachableImpl;
 import ch.qos.logback.core.spi.FilterReply;
 import dev.rowan.base.etcd.StartException;
 import java.io.IOException;
@@ -74,9 +76,14 @@ public final class Logging {
     Logger root = CONTEXT.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(level(log.level()));
     boolean fatalOnly = log.level().compareTo(LogConfig.Level.ERROR) > 0;
+    Outputs outputs = new Outputs();
     for (String output : log.outputs()) {
-      root.addAppender(appender(output, log.json(), fatalOnly));
+      outputs.appenders.addAppender(appender(output, log.json(), fatalOnly));
     }
+    outputs.setContext(CONTEXT);
+    outputs.addFilter(new RepeatedWarnings(System::nanoTime));
+    outputs.start();
+    root.addAppender(outputs);
     for (String name : THIRD_PARTIES) {
       CONTEXT.getLogger(name).setLevel(stricterLevel(root.getLevel(), Level.WARN));
     }
@@ -156,6 +163,22 @@ public final class Logging {
     java.util.logging.Logger root = java.util.logging.Logger.getLogger("");
     root.setLevel(java.util.logging.Level.WARNING);
     root.addHandler(new JavaLoggingHandler());
+  }
+
+  /** Passes each event to all outputs, so that one filter applies to all of them. */
+  private static final class Outputs extends UnsynchronizedAppenderBase<ILoggingEvent> {
+    final AppenderAttachableImpl<ILoggingEvent> appenders = new AppenderAttachableImpl<>();
+
+    @Override
+    protected void append(ILoggingEvent event) {
+      appenders.appendLoopOnAppenders(event);
+    }
+
+    @Override
+    public void stop() {
+      appenders.detachAndStopAllAppenders();
+      super.stop();
+    }
   }
 
   private static final class FatalOnly extends Filter<ILoggingEvent> {
