@@ -1,5 +1,6 @@
 package dev.rowan.dialects;
 
+import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +14,7 @@ public final class ChangesPage {
    * The size limit for a page's keys and values. Beyond it, the page ends at the next revision
    * boundary. Without this limit, 1,000 rows of etcd's maximum size would take 1.5 GB.
    */
-  public static final long BYTES_MAX = 16 << 20;
+  public static final long BYTES_MAX = Memory.chunkBytes(16 << 20);
 
   private final Head known;
   private final Head head;

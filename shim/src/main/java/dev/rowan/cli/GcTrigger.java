@@ -1,7 +1,7 @@
 package dev.rowan.cli;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
-import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.support.Memory;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.time.Duration;
@@ -54,7 +54,7 @@ public final class GcTrigger {
   public static void start() {
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
       if ((pool.getName().equals("G1 Old Gen") && collectsConcurrently())
-          || (pool.getName().equals("Tenured Gen") && MemoryBudget.isSmallProfile())) {
+          || (pool.getName().equals("Tenured Gen") && Memory.isSmallProfile())) {
         GcTrigger trigger = new GcTrigger(() -> pool.getUsage().getUsed(), System::gc);
         trigger.repeat(
             Executors.newSingleThreadScheduledExecutor(

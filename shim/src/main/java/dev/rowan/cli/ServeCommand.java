@@ -6,7 +6,7 @@ import dev.rowan.mirror.source.SourceLostException;
 import dev.rowan.quorum.MemberFailure;
 import dev.rowan.server.Server;
 import dev.rowan.server.config.Flags;
-import dev.rowan.store.host.MemoryBudget;
+import dev.rowan.support.Memory;
 import dev.rowan.telemetry.logging.Logging;
 import java.io.PrintStream;
 import java.util.List;
@@ -47,7 +47,7 @@ final class ServeCommand {
       log.atInfo()
           .addKeyValue("client-urls", server.clientUrls())
           .addKeyValue("version", Version.rowan())
-          .addKeyValue("profile", MemoryBudget.isSmallProfile() ? "small" : "default")
+          .addKeyValue("profile", Memory.isSmallProfile() ? "small" : "default")
           .log(READY);
       Systemd.ready(systemd);
       GcTrigger.start();

@@ -27,6 +27,7 @@ import dev.rowan.dialects.LogReads;
 import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.sql.Queries;
 import dev.rowan.dialects.sql.Sql;
+import dev.rowan.support.Memory;
 import dev.rowan.support.Throttle;
 import java.math.BigDecimal;
 import java.sql.Connection;
@@ -64,7 +65,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class HistoryWrites {
   /** The maximum total size, in bytes, of the rows that one transaction copies or deletes. */
-  public static final long STEP_BYTES_MAX = 8 << 20;
+  public static final long STEP_BYTES_MAX = Memory.chunkBytes(8 << 20);
 
   /**
    * The maximum number of rows whose lengths one query reads. It is small because MySQL reads each

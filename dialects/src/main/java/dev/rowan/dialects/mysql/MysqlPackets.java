@@ -5,6 +5,7 @@ import dev.rowan.dialects.Head;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.support.Memory;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -47,6 +48,15 @@ final class MysqlPackets {
    */
   private static final String NO_LIMIT = "/*M!100601 SET STATEMENT max_statement_time = 0 FOR */ ";
 
+  /**
+   * The driver's buffer jumps from 1 MiB to 16 MiB if a packet, with twice the size of its next
+   * value, doesn't fit.
+   */
+  private static final int DRIVER_BUFFER_BYTES = 1 << 20;
+
+  /** Whether the heap is too small for the driver's larger buffer. */
+  private static final boolean SMALL_HEAP = Memory.isSmallProfile() && Memory.HEAP_BYTES < 80 << 20;
+
   private final long rowBytesMax;
   private final List<Packet> packets = new ArrayList<>();
   private StringBuilder sql = new StringBuilder();
@@ -59,7 +69,9 @@ final class MysqlPackets {
    * @param packetBytesMax the size of the largest packet that the server accepts
    */
   MysqlPackets(long packetBytesMax) {
-    this.rowBytesMax = packetBytesMax - PACKET_RESERVE_BYTES;
+    this.rowBytesMax =
+        (SMALL_HEAP ? Math.min(packetBytesMax, DRIVER_BUFFER_BYTES) : packetBytesMax)
+            - PACKET_RESERVE_BYTES;
   }
 
   /** An INSERT of any number of rows. */
@@ -117,7 +129,7 @@ final class MysqlPackets {
   private void begin(Insert insert, ByteString id, ByteString value) throws LogException.Rejected {
     // Reserve twice the size, because escaping can turn each byte into two.
     long rowBytes = ROW_BYTES + 2L * (id.size() + value.size());
-    if (rowBytes > rowBytesMax) {
+    if (rowBytes > rowBytesMax && !SMALL_HEAP) {
       rowBytes = ROW_BYTES + escapedBytes(id) + escapedBytes(value);
     }
     if (rowBytes > rowBytesMax) {
@@ -152,10 +164,12 @@ final class MysqlPackets {
 
   private LogException.Rejected rejected(long rowBytes) {
     String message =
-        "a row needs "
-            + rowBytes
-            + " bytes, but the server's max_allowed_packet is "
-            + (rowBytesMax + PACKET_RESERVE_BYTES);
+        SMALL_HEAP
+            ? "on MySQL and MariaDB, a value of more than 500 KiB needs at least 192 MiB of memory"
+            : "a row needs "
+                + rowBytes
+                + " bytes, but the server's max_allowed_packet is "
+                + (rowBytesMax + PACKET_RESERVE_BYTES);
     return new LogException.Rejected(message, new SQLException(message));
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.dialects.server;
 import dev.rowan.dialects.Columns;
 import dev.rowan.dialects.LogScans.ScanVisitor;
 import dev.rowan.dialects.sql.RenderedStatement;
+import dev.rowan.support.Memory;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -21,7 +22,7 @@ final class PagedScan {
    * The maximum total size of the keys and values that one query fetches. A larger row is fetched
    * on its own.
    */
-  private static final long QUERY_BYTES_MAX = 8L << 20;
+  private static final long QUERY_BYTES_MAX = Memory.chunkBytes(8 << 20);
 
   private final PreparedStatement lengths;
   private final PreparedStatement rows;

@@ -2,8 +2,10 @@ package dev.rowan.it.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
 import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.harness.ServerProcess;
@@ -18,6 +20,7 @@ import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,7 +80,10 @@ final class SmallMachineIT {
             "echo $$ >\"$0/cgroup.procs\" && exec env -u ROWAN_JAVA_OPTS \"$@\"",
             group.toString(),
             Launcher.script().toString(),
-            "--data-dir=" + data,
+            (Stream.of(flags).anyMatch(flag -> flag.startsWith("--endpoint"))
+                    ? "--state-dir="
+                    : "--data-dir=")
+                + data,
             "--listen-client-urls=http://127.0.0.1:" + port);
     command = Stream.concat(command.stream(), Stream.of(flags)).toList();
     ServerProcess process = ServerProcess.start(command, directory.resolve("log"));
@@ -118,6 +124,48 @@ final class SmallMachineIT {
                   .hasMessageFindingMatch("larger than max|etcdserver: too many requests"));
       assertThat(client.kv().range(LIST.toBuilder().setLimit(5).build()).getKvs(4).getValue())
           .isEqualTo(put.getValue());
+    }
+  }
+
+  @Test
+  void concurrentLargePutsAreServedOrRejectedWhileBackupKeepsUp() {
+    try (Server server =
+            start(
+                "--backup-url=file://" + Server.newDirectory("small-archive"),
+                "--backup-interval=5s");
+        Client client = server.client()) {
+      IntStream.range(0, 100).forEach(batch -> client.kv().txn(hundredPuts(batch, VALUE)));
+      PutRequest put =
+          PutRequest.newBuilder()
+              .setKey(LIST.getKey())
+              .setValue(ByteString.copyFrom(new byte[1_000_000]))
+              .build();
+      var kv = KVGrpc.newFutureStub(client.channel()).withDeadlineAfter(Client.CALL_TIMEOUT);
+
+      for (var response : Stream.generate(() -> kv.put(put)).limit(40).toList()) {
+        Throwable failure = catchThrowable(response::get);
+        assertThat(failure == null ? "" : failure.getMessage())
+            .matches("|.*etcdserver: too many requests");
+      }
+      IntStream.range(0, 60).forEach(_ -> client.kv().put(put));
+
+      assertThat(server.process().terminate()).isZero();
+      assertThat(server.process().log()).doesNotContain("\"level\":\"error\"");
+    }
+  }
+
+  @Test
+  void mariaDbServesValuesThatFitItsDriversBufferAndRejectsLargerOnes() {
+    try (Server server = start("--endpoint=" + MariaDbServer.shared().newDatabase());
+        Client client = server.client()) {
+      var put = PutRequest.newBuilder().setKey(LIST.getKey());
+
+      assertThatThrownBy(
+              () -> client.kv().put(put.setValue(ByteString.copyFrom(new byte[600_000])).build()))
+          .isInstanceOf(StatusRuntimeException.class);
+      var _ = client.kv().put(put.setValue(ByteString.copyFrom(new byte[500 << 10])).build());
+
+      assertThat(server.process().log()).contains("needs at least 192 MiB");
     }
   }
 

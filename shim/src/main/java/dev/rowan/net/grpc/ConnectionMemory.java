@@ -1,5 +1,7 @@
 package dev.rowan.net.grpc;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.rowan.support.Memory;
 import io.grpc.Attributes;
 import io.netty.channel.Channel;
 import java.util.Set;
@@ -47,6 +49,12 @@ final class ConnectionMemory {
    */
   private static final int HEAP_DIVISOR = 2;
 
+  /**
+   * In the small profile, partially received requests may use the heap size divided by this number.
+   * They are buffered outside the heap, where that profile has little room.
+   */
+  private static final int INCOMPLETE_HEAP_DIVISOR = 12;
+
   private final Limit limit;
   private final Channel channel;
   private final AtomicBoolean cut = new AtomicBoolean();
@@ -75,6 +83,17 @@ final class ConnectionMemory {
     if (Math.abs(bytes - reported) >= STEP_BYTES) {
       report(bytes);
     }
+  }
+
+  /**
+   * Adds the bytes of partially received requests, or subtracts them if the number is negative.
+   *
+   * @return false if all connections together have now buffered too much
+   */
+  @CanIgnoreReturnValue
+  boolean addIncomplete(long more) {
+    add(more);
+    return more == 0 || limit.incomplete.addAndGet(more) <= limit.incompleteBytesMax;
   }
 
   /**
@@ -135,14 +154,23 @@ final class ConnectionMemory {
     private final Set<ConnectionMemory> connections = ConcurrentHashMap.newKeySet();
     private final AtomicLong held = new AtomicLong();
     private final AtomicBoolean cutting = new AtomicBoolean();
+    private final AtomicLong incomplete = new AtomicLong();
     private final long bytesMax;
+    private final long incompleteBytesMax;
 
     Limit(long bytesMax) {
+      this(bytesMax, Long.MAX_VALUE);
+    }
+
+    private Limit(long bytesMax, long incompleteBytesMax) {
       this.bytesMax = bytesMax;
+      this.incompleteBytesMax = incompleteBytesMax;
     }
 
     static Limit ofProcess() {
-      return new Limit(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+      return new Limit(
+          Memory.HEAP_BYTES / HEAP_DIVISOR,
+          Memory.isSmallProfile() ? Memory.HEAP_BYTES / INCOMPLETE_HEAP_DIVISOR : Long.MAX_VALUE);
     }
 
     /** Starts tracking a connection's memory until the connection is closed. */

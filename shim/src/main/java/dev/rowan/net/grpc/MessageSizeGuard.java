@@ -1,5 +1,6 @@
 package dev.rowan.net.grpc;
 
+import dev.rowan.base.etcd.EtcdError;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,13 +13,15 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects oversized messages with etcd's error text, because clients check for that text. gRPC's
  * own size check uses a different text, which can't be overridden.
  *
  * <p>Also counts open streams and partially received messages towards the connection's memory
- * usage. Runs on the connection's event loop.
+ * usage, and rejects large requests while too many are arriving. Runs on the connection's event
+ * loop.
  */
 final class MessageSizeGuard extends Http2FrameListenerDecorator {
   /**
@@ -34,6 +37,9 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
    * its messages.
    */
   private static final int STREAM_BYTES = 8 * 1024;
+
+  /** A request is never rejected for lack of memory before this many of its bytes have arrived. */
+  private static final int REJECTED_BYTES_MIN = 64 * 1024;
 
   private final Http2ConnectionHandler handler;
   private final Http2Connection connection;
@@ -68,7 +74,8 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     @Override
     public void onStreamClosed(Http2Stream stream) {
       Messages ended = stream.getProperty(messages);
-      memory.add(-STREAM_BYTES - ended.bufferedBytes);
+      memory.add(-STREAM_BYTES);
+      memory.addIncomplete(-ended.bufferedBytes);
     }
   }
 
@@ -84,8 +91,8 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     /** The number of bytes that gRPC has buffered for an incomplete message. */
     private long bufferedBytes;
 
-    /** Scans a frame. Returns the length of an oversized message, or -1 if there is none. */
-    long read(ByteBuf frame) {
+    /** Scans a frame. Returns the error with which to reject the call, or null to continue. */
+    @Nullable Status read(ByteBuf frame) {
       int at = frame.readerIndex();
       int end = frame.writerIndex();
       while (at < end) {
@@ -94,13 +101,13 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
           bytesLeft -= skipped;
           at += skipped;
         } else if (endsPrefix(frame.getUnsignedByte(at++)) && length > messageBytesMax) {
-          return length;
+          return Limits.tooLarge(length, messageBytesMax);
         }
       }
       long waiting = bytesLeft > 0 ? length - bytesLeft : 0;
-      memory.add(waiting - bufferedBytes);
+      boolean fits = memory.addIncomplete(waiting - bufferedBytes);
       bufferedBytes = waiting;
-      return -1;
+      return fits || waiting < REJECTED_BYTES_MIN ? null : EtcdError.TOO_MANY_REQUESTS.status();
     }
 
     private boolean endsPrefix(int next) {
@@ -121,9 +128,9 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
     Http2Stream stream = connection.stream(streamId);
     if (stream != null) {
       Messages read = stream.getProperty(messages);
-      long length = read.read(data);
-      if (length >= 0) {
-        reject(ctx, stream, length);
+      Status error = read.read(data);
+      if (error != null) {
+        reject(ctx, stream, error);
         return data.readableBytes() + padding;
       }
     }
@@ -133,17 +140,15 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
   /**
    * Sends the error to the client, cancels the call, and discards any further data on the stream.
    */
-  private void reject(ChannelHandlerContext ctx, Http2Stream stream, long length)
+  private void reject(ChannelHandlerContext ctx, Http2Stream stream, Status error)
       throws Http2Exception {
     Http2Headers status = new DefaultHttp2Headers();
     if (!stream.isHeadersSent()) {
       status.status("200").set("content-type", "application/grpc");
     }
     status
-        .set("grpc-status", String.valueOf(Status.Code.RESOURCE_EXHAUSTED.value()))
-        .set(
-            "grpc-message",
-            String.valueOf(Limits.tooLarge(length, messageBytesMax).getDescription()));
+        .set("grpc-status", String.valueOf(error.getCode().value()))
+        .set("grpc-message", String.valueOf(error.getDescription()));
     // Write failures can be ignored, because they mean that the connection and its streams are
     // closed.
     var _ = handler.encoder().writeHeaders(ctx, stream.id(), status, 0, true, ctx.newPromise());

@@ -22,6 +22,7 @@ import dev.rowan.store.quota.FairQuota;
 import dev.rowan.store.request.Command;
 import dev.rowan.store.request.Forwarding;
 import dev.rowan.store.request.QueuedCommand;
+import dev.rowan.support.Memory;
 import dev.rowan.telemetry.logging.OutageLog;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.time.Duration;
@@ -47,7 +48,7 @@ final class BatchCommit {
    * The maximum size of a batch in bytes. The limit applies to both its requests and its rows. A
    * larger request gets a batch of its own.
    */
-  static final long BATCH_BYTES_MAX = 4L << 20;
+  static final long BATCH_BYTES_MAX = Memory.chunkBytes(4 << 20);
 
   /** The delay before retrying after a database failure. */
   private static final Duration RETRY_AFTER = Duration.ofMillis(50);

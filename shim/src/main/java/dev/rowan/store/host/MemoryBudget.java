@@ -1,5 +1,7 @@
 package dev.rowan.store.host;
 
+import dev.rowan.support.Memory;
+
 /**
  * The amounts of heap, in bytes, that one store may use in addition to its key index.
  *
@@ -33,11 +35,6 @@ public record MemoryBudget(
   /** The heap that is reserved in addition for a quorum, a continuous backup or a history. */
   private static final long FEATURE_BYTES = 6L << 20;
 
-  /** Returns whether the launcher has chosen the small memory profile. */
-  public static boolean isSmallProfile() {
-    return "small".equals(System.getProperty("rowan.profile"));
-  }
-
   /**
    * Returns the budget for a store that has the JVM's heap to itself. Responses get at most half of
    * the heap. They are also capped at gRPC's maximum message size, because the server closes a
@@ -55,7 +52,7 @@ public record MemoryBudget(
   public static MemoryBudget ofHeap(int features) {
     long heap = Runtime.getRuntime().maxMemory();
     long reserved = RESERVED_BYTES + features * FEATURE_BYTES;
-    boolean small = isSmallProfile();
+    boolean small = Memory.isSmallProfile();
     return new MemoryBudget(
         small ? Math.min(SMALL_CACHE_BYTES_MAX, heap / 12) : Math.min(CACHE_BYTES_MAX, heap / 4),
         small ? Math.min(QUEUE_BYTES_MAX, heap / 6) : QUEUE_BYTES_MAX,

@@ -1,0 +1,22 @@
+package dev.rowan.support;
+
+/** The limits that follow from the memory of this process, for all modules. */
+public final class Memory {
+  public static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+  private Memory() {}
+
+  /** Returns whether the launcher has chosen the small memory profile. */
+  public static boolean isSmallProfile() {
+    return "small".equals(System.getProperty("rowan.profile"));
+  }
+
+  /**
+   * Returns the size limit for a group of rows that is read or written at once, which is lower than
+   * preferred if the heap is small. The limit is a small fraction of the heap, because drivers and
+   * encoders copy such rows, and several tasks may each hold a group.
+   */
+  public static long chunkBytes(long preferredBytes) {
+    return Math.min(preferredBytes, Math.max(1 << 20, HEAP_BYTES / 32));
+  }
+}
