@@ -133,13 +133,12 @@ final class PointInTimeArgument {
 
   private static @Nullable Duration duration(String text) {
     Matcher words = WORDS.matcher(text);
-    if (words.matches() && !text.matches("an?.")) {
-      int number = words.group(1).startsWith("a") ? 1 : Integer.parseInt(words.group(1));
-      char unit = words.group(2).charAt(0);
-      return GoDuration.parseWithDays(unit == 'w' ? 7 * number + "d" : number + "" + unit);
-    }
     try {
-      return GoDuration.parseWithDays(text);
+      if (words.matches() && !text.matches("an?.")) {
+        String number = words.group(1).startsWith("a") ? "1" : words.group(1);
+        return GoDuration.parse(number + words.group(2).charAt(0));
+      }
+      return GoDuration.parse(text);
     } catch (IllegalArgumentException e) {
       return null;
     }

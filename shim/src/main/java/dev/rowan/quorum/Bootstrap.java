@@ -7,11 +7,18 @@ import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
+import dev.rowan.support.CloseStack;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides how a member joins its quorum. A member that has data resumes from that data. Otherwise
@@ -20,9 +27,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A member that has lost its data must not rejoin under the same id, because it could vote twice
  * in one term. A member with an empty directory is therefore rejected if the other members know
- * that it has run before. That check only works while another member is running.
+ * that it has run before. With {@code new}, that check only works while another member is running,
+ * as in etcd.
+ *
+ * <p>With {@code auto}, silence is never taken as proof that there is no cluster: the member waits
+ * until every other member has responded. A member that was once refused ({@link RefusalRecord})
+ * treats {@code new} as {@code auto}.
  */
 public final class Bootstrap {
+  private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
+
   private final QuorumConfig config;
   private final @Nullable PeerTls tls;
   private final MemberListQuery memberQuery;
@@ -65,10 +79,33 @@ public final class Bootstrap {
     default boolean awaitRetry() throws StartException, InterruptedException {
       return false;
     }
+
+    /**
+     * Pauses briefly before all members are queried again, however long this member has waited.
+     *
+     * @throws StartException if the process must stop
+     */
+    default void pause() throws StartException, InterruptedException {
+      if (!awaitRetry()) {
+        throw new StartException("not all members of --initial-cluster respond");
+      }
+    }
+
+    /**
+     * Answers the queries of other members with an empty member list, until the result is closed.
+     */
+    default CloseStack announce(RaftConfig self) throws StartException {
+      return new CloseStack();
+    }
   }
 
   /** A member's response, which describes its cluster. */
-  public record ClusterInfo(long clusterId, Members members) {}
+  public record ClusterInfo(long clusterId, Members members) {
+    /** Returns whether the member has no data, and so knows nothing about a cluster. */
+    boolean isEmpty() {
+      return members.getMembersCount() == 0;
+    }
+  }
 
   /**
    * Returns the Raft configuration with which to open the member.
@@ -86,7 +123,11 @@ public final class Bootstrap {
     }
     Bootstrap bootstrap = new Bootstrap(config, tls, memberQuery);
     return switch (config.start()) {
-      case NEW -> bootstrap.createCluster();
+      case NEW ->
+          RefusalRecord.of(config).read() == null
+              ? bootstrap.createCluster()
+              : bootstrap.createOrJoin();
+      case AUTO -> bootstrap.createOrJoin();
       case JOIN -> bootstrap.join();
       case FORCE_NEW ->
           throw new StartException(
@@ -137,55 +178,156 @@ public final class Bootstrap {
   }
 
   private RaftConfig createCluster() throws StartException, InterruptedException {
-    ClusterInfo answer = ask();
-    if (answer != null && answer.clusterId() != config.newClusterId()) {
-      throw new StartException(
-          ("--initial-cluster-state=new: members of --initial-cluster are already running "
-                      + "in cluster %x, but")
-                  .formatted(answer.clusterId())
-              + (" these flags would create cluster %x; use --initial-cluster-state=existing"
-                      + " to join a running cluster")
-                  .formatted(config.newClusterId()));
-    }
-    if (answer != null) {
-      checkNotStarted(answer, config.self().id(), config.directory());
+    for (Member other : config.others()) {
+      ClusterInfo answer = memberQuery.askAny(other.addresses());
+      // One response is enough, because all running members eventually have the same list.
+      if (answer != null && !answer.isEmpty()) {
+        checkMayCreate(other, answer);
+        break;
+      }
     }
     return config.forNewCluster(tls);
   }
 
-  private RaftConfig join() throws StartException, InterruptedException {
-    if (config.others().isEmpty()) {
-      throw new StartException(
-          "--initial-cluster-state=existing: --initial-cluster lists no member other than"
-              + " "
-              + config.name());
+  /**
+   * Throws unless a running member belongs to the cluster that this member would create, and has
+   * never seen this member run.
+   */
+  private void checkMayCreate(Member other, ClusterInfo answer) throws StartException {
+    if (answer.clusterId() != config.newClusterId()) {
+      throw refusedBy(
+          other,
+          new StartException(
+              config.start() == QuorumConfig.Start.AUTO
+                  ? ("member %s is running in cluster %x, whose members are %s, so --initial-cluster or its "
+                          + "token doesn't match. Add one member at a time with etcdctl member add, or restore the "
+                          + "previous flags")
+                      .formatted(other.name(), answer.clusterId(), listed(answer))
+                  : ("--initial-cluster-state=new: members of --initial-cluster are already running "
+                          + "in cluster %x, but these flags would create cluster %x; use "
+                          + "--initial-cluster-state=existing to join a running cluster")
+                      .formatted(answer.clusterId(), config.newClusterId())));
     }
-    ClusterInfo answer = firstMatchingResponse();
-    dev.rowan.proto.rowanpb.Member self = find(answer, config.self());
-    if (self == null) {
-      throw new IllegalStateException(
-          "the response matches --initial-cluster, but doesn't list this member");
-    }
-    checkNotStarted(answer, self.getId(), config.directory());
-    return config.forJoin(answer.clusterId(), self.getId(), tls);
+    checkNotStarted(other, answer, config.self().id());
   }
 
   /**
-   * Asks the other members for the member list, and returns the first list that matches
-   * --initial-cluster. Other lists are skipped, because a lagging follower may not know yet that
-   * this member was added.
+   * Waits until the responses show that this member was added to a cluster, or that there is none.
    */
-  private ClusterInfo firstMatchingResponse() throws StartException, InterruptedException {
+  private RaftConfig createOrJoin() throws StartException, InterruptedException {
+    checkRefuserIsListed();
+    try (CloseStack _ = memberQuery.announce(config.forNewCluster(tls))) {
+      List<String> reported = List.of();
+      while (true) {
+        Map<Member, ClusterInfo> answers = askAll();
+        RaftConfig joining = joinIfAdded(answers);
+        if (joining != null) {
+          return joining;
+        }
+        List<String> awaited = unconfirmed(answers);
+        if (awaited.isEmpty()) {
+          return config.forNewCluster(tls);
+        }
+        if (!awaited.equals(reported)) {
+          LOG.atInfo()
+              .addKeyValue("members", awaited)
+              .log(
+                  "this member has no data, and waits for all other members before it creates a quorum");
+          reported = awaited;
+        }
+        memberQuery.pause();
+      }
+    }
+  }
+
+  /** Throws if the cluster that once refused this member would no longer be asked. */
+  private void checkRefuserIsListed() throws StartException {
+    RefusalRecord record = RefusalRecord.of(config);
+    String refuser = record.read();
+    if (refuser != null
+        && config.others().stream()
+            .flatMap(other -> other.peerUrls().stream())
+            .noneMatch(url -> url.toString().equals(refuser))) {
+      throw new StartException(
+          ("the cluster at %s has refused this member, so it won't create a second one. "
+                  + "If that cluster no longer exists, delete %s")
+              .formatted(refuser, record.file()));
+    }
+  }
+
+  private Map<Member, ClusterInfo> askAll() throws StartException, InterruptedException {
+    Map<Member, ClusterInfo> answers = new LinkedHashMap<>();
+    for (Member other : config.others()) {
+      ClusterInfo answer = memberQuery.askAny(other.addresses());
+      if (answer != null) {
+        answers.put(other, answer);
+      }
+    }
+    return answers;
+  }
+
+  /**
+   * Returns the configuration for joining, or null unless an established cluster lists this member
+   * under an id that it assigned.
+   */
+  private @Nullable RaftConfig joinIfAdded(Map<Member, ClusterInfo> answers) throws StartException {
+    for (ClusterInfo answer : answers.values()) {
+      dev.rowan.proto.rowanpb.Member self = find(answer, config.self());
+      if (self != null
+          && answer.members().getChanges() > 0
+          && disagreement(answer) == null
+          && !config
+              .initialIdentity()
+              .equals(new MemberIdentity(answer.clusterId(), self.getId()))) {
+        for (Map.Entry<Member, ClusterInfo> each : answers.entrySet()) {
+          checkNotStarted(each.getKey(), each.getValue(), self.getId());
+        }
+        return config.forJoin(answer.clusterId(), self.getId(), tls);
+      }
+    }
+    return null;
+  }
+
+  /** Returns the members that have not yet agreed to the cluster that this member would create. */
+  private List<String> unconfirmed(Map<Member, ClusterInfo> answers) throws StartException {
+    List<String> awaited = new ArrayList<>();
+    for (Member other : config.others()) {
+      ClusterInfo answer = answers.get(other);
+      if (answer == null) {
+        awaited.add(other.name());
+      } else if (!answer.isEmpty()) {
+        checkMayCreate(other, answer);
+      } else if (answer.clusterId() != config.newClusterId()) {
+        awaited.add(other.name() + " (has a different --initial-cluster or token)");
+      }
+    }
+    return awaited;
+  }
+
+  /**
+   * Joins with the first member list that matches --initial-cluster. Other lists are skipped,
+   * because a lagging follower may not know yet that this member was added.
+   */
+  private RaftConfig join() throws StartException, InterruptedException {
+    if (config.others().isEmpty()) {
+      throw new StartException(
+          "--initial-cluster-state=existing: --initial-cluster lists no member other than "
+              + config.name());
+    }
     StartException rejection = null;
     do {
       for (Member other : config.others()) {
         ClusterInfo answer = memberQuery.askAny(other.addresses());
-        if (answer != null) {
-          rejection = disagreement(answer);
-          if (rejection == null) {
-            return answer;
-          }
+        if (answer == null || answer.isEmpty()) {
+          continue;
         }
+        rejection = disagreement(answer);
+        if (rejection == null) {
+          long id = Objects.requireNonNull(find(answer, config.self())).getId();
+          checkNotStarted(other, answer, id);
+          return config.forJoin(answer.clusterId(), id, tls);
+        }
+        rejection = refusedBy(other, rejection);
       }
     } while (rejection == null && memberQuery.awaitRetry());
     throw rejection != null
@@ -193,6 +335,18 @@ public final class Bootstrap {
         : new StartException(
             "cannot fetch cluster info from peer urls: no other member in --initial-cluster"
                 + " responds");
+  }
+
+  private StartException refusedBy(Member other, StartException refusal) {
+    return RefusalRecord.of(config).write(other, refusal);
+  }
+
+  private void checkNotStarted(Member other, ClusterInfo answer, long id) throws StartException {
+    try {
+      checkNotStarted(answer, id, config.directory());
+    } catch (StartException refusal) {
+      throw refusedBy(other, refusal);
+    }
   }
 
   private @Nullable StartException disagreement(ClusterInfo answer) {
@@ -214,20 +368,6 @@ public final class Bootstrap {
     for (Member listed : config.members()) {
       if (find(answer, listed) == null) {
         return invalid(answer, "PeerURLs: no match found for member " + listed.name());
-      }
-    }
-    return null;
-  }
-
-  /**
-   * Returns the first response from another member. One response is enough, because all running
-   * members eventually have the same list.
-   */
-  private @Nullable ClusterInfo ask() throws StartException, InterruptedException {
-    for (Member other : config.others()) {
-      ClusterInfo answer = memberQuery.askAny(other.addresses());
-      if (answer != null) {
-        return answer;
       }
     }
     return null;
@@ -265,16 +405,18 @@ public final class Bootstrap {
     }
   }
 
-  private StartException invalid(ClusterInfo answer, String why) {
-    List<String> urls =
-        answer.members().getMembersList().stream()
-            .map(member ->
-                (member.getName().isEmpty() ? "(not started)" : member.getName())
-                    + "="
-                    + String.join("+", member.getPeerUrlsList()))
-            .toList();
+  private static StartException invalid(ClusterInfo answer, String why) {
     return new StartException(
         "--initial-cluster: error validating peerURLs: %s; the cluster has %s"
-            .formatted(why, urls));
+            .formatted(why, listed(answer)));
+  }
+
+  private static List<String> listed(ClusterInfo answer) {
+    return answer.members().getMembersList().stream()
+        .map(member ->
+            (member.getName().isEmpty() ? "(not started)" : member.getName())
+                + "="
+                + String.join("+", member.getPeerUrlsList()))
+        .toList();
   }
 }

@@ -179,7 +179,7 @@ final class FirstStart {
     for (Member other : first) {
       Bootstrap.ClusterInfo answer =
           other.id() == identity.memberId() ? null : memberQuery.askAny(other.addresses());
-      if (answer == null) {
+      if (answer == null || answer.isEmpty()) {
         continue;
       }
       if (answer.clusterId() != identity.clusterId()) {

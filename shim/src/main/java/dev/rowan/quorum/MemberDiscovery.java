@@ -7,8 +7,10 @@ import dev.rowan.proto.rowanpb.Members;
 import dev.rowan.raft.DiscoveredMember;
 import dev.rowan.raft.PeerAddress;
 import dev.rowan.raft.PeerTls;
+import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.member.RaftMembers;
+import dev.rowan.support.CloseStack;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -91,13 +93,28 @@ final class MemberDiscovery implements Bootstrap.MemberListQuery {
     if (stopwatch.elapsed().compareTo(RESPONSE_TIMEOUT) >= 0) {
       return false;
     }
+    pause();
+    return true;
+  }
+
+  @Override
+  public void pause() throws StartException, InterruptedException {
     try {
       stopAsked.get(RETRY_AFTER.toMillis(), TimeUnit.MILLISECONDS);
       throw stopped();
     } catch (TimeoutException e) {
-      return true;
+      // The process was not asked to stop during the pause.
     } catch (ExecutionException e) {
       throw new IllegalStateException(e);
+    }
+  }
+
+  @Override
+  public CloseStack announce(RaftConfig self) throws StartException {
+    try {
+      return RaftMembers.announce(self);
+    } catch (RaftException.AddressUnusable e) {
+      throw new StartException("--listen-peer-urls: " + e.getMessage(), e);
     }
   }
 

@@ -108,6 +108,7 @@ public final class Quorum {
       try {
         storeFirstMembers(config, raft);
         new JoinWait(quorum.log, raft, asking).await(stopAsked);
+        RefusalRecord.of(config).delete();
         joined = true;
       } finally {
         if (!joined) {

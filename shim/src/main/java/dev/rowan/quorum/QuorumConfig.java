@@ -53,6 +53,11 @@ public record QuorumConfig(
     NEW,
     /** The member was added to an existing quorum, whose members know its id. */
     JOIN,
+    /**
+     * The member joins the quorum if it exists, and creates it only if every other member confirms
+     * that it doesn't.
+     */
+    AUTO,
     /** The member continues with its existing data as a one-member cluster. */
     FORCE_NEW
   }
@@ -95,6 +100,11 @@ public record QuorumConfig(
   /** Returns the other members. A joining member may query any of them for the member list. */
   public List<Member> others() {
     return members.stream().filter(member -> !member.name().equals(name)).toList();
+  }
+
+  /** Returns whether this member may create a quorum if it has no data. */
+  public boolean mayCreateCluster() {
+    return start == Start.NEW || start == Start.AUTO;
   }
 
   /** Returns the cluster id that a new quorum of {@code members} would have. */
@@ -153,7 +163,7 @@ public record QuorumConfig(
       List<Peer> peers = stored.first().stream().map(Member::peer).toList();
       return config(known, peers, RaftConfig.Start.NEW, peerTls);
     }
-    return start == Start.NEW && known.equals(initialIdentity())
+    return mayCreateCluster() && known.equals(initialIdentity())
         ? forNewCluster(peerTls)
         : config(known, List.of(), RaftConfig.Start.JOIN, peerTls);
   }

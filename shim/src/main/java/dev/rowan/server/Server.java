@@ -145,6 +145,7 @@ public final class Server implements AutoCloseable {
       warnIfLargerThanVolume(store.status().getDbSizeQuota(), config.store(), file);
     }
     reportIfOverQuota(store);
+    RootUser.ensure(store, config.auth());
     BackupConfig backup = config.backup();
     // The backup is closed after the client port, so that the final upload includes the last
     // acknowledged write.

@@ -20,9 +20,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class BootstrapTest {
   private static final Member A =
@@ -132,6 +135,65 @@ class BootstrapTest {
                 + " cluster 77, but these flags would create cluster %x; use"
                     .formatted(MemberIds.cluster(List.of(3L, -2L)))
                 + " --initial-cluster-state=existing to join a running cluster");
+  }
+
+  @Test
+  void autoCreatesClusterOnlyOnceEveryOtherMemberHasConfirmed() throws Exception {
+    ClusterInfo waiting = new ClusterInfo(clusterOf(A, B, C), members());
+    running = Map.of("b:3", waiting);
+    assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B, C))
+        .hasMessageContaining("not all members");
+
+    later.add(Map.of("b:3", waiting, "c:3", waiting));
+
+    assertThat(bootstrap(Start.AUTO, A, B, C).start()).isEqualTo(RaftConfig.Start.NEW);
+  }
+
+  @Test
+  void autoWaitsForEmptyMemberThatHasOtherFlags() {
+    running = Map.of("b:3", new ClusterInfo(77, members()));
+
+    assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B)).hasMessageContaining("not all members");
+  }
+
+  @Test
+  void autoIsRefusedIfAnyMemberHasSeenThisOneRun() {
+    long clusterId = clusterOf(A, B, C);
+    running =
+        Map.of(
+            "b:3", new ClusterInfo(clusterId, members()),
+            "c:3", new ClusterInfo(clusterId, members(started(A), started(B), started(C))));
+
+    assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B, C))
+        .hasMessageContaining("has already been bootstrapped");
+  }
+
+  @Test
+  void autoJoinsAfterMemberAddWhileAnotherMemberIsDown() throws Exception {
+    Members list = members(added(42, A), started(B), started(C)).toBuilder().setChanges(5).build();
+    running = Map.of("b:3", new ClusterInfo(77, list));
+
+    RaftConfig raft = bootstrap(Start.AUTO, A, B, C);
+
+    assertThat(raft.start()).isEqualTo(RaftConfig.Start.JOIN);
+    assertThat(raft.memberId()).isEqualTo(42);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"NEW", "JOIN", "AUTO"})
+  void refusedMemberNeverCreatesClusterWhileTheRefuserIsSilent(Start first) {
+    running = Map.of("b:3", new ClusterInfo(77, members(started(B))));
+    assertThatThrownBy(() -> bootstrap(first, A, B, C)).isInstanceOf(StartException.class);
+
+    running = Map.of("c:3", new ClusterInfo(clusterOf(A, B, C), members()));
+
+    assertThatThrownBy(() -> bootstrap(Start.NEW, A, B, C)).hasMessageContaining("not all members");
+    assertThatThrownBy(() -> bootstrap(Start.NEW, A))
+        .hasMessageContaining("delete " + directory.resolve("refused-by-cluster"));
+  }
+
+  private static long clusterOf(Member... members) {
+    return MemberIds.cluster(Stream.of(members).map(Member::id).toList());
   }
 
   @Test

@@ -85,7 +85,7 @@ final class SimulatedMember implements AutoCloseable {
                 .map(each -> each.name + "=" + each.url())
                 .collect(Collectors.joining(",", "--initial-cluster=", "")),
             switch (how) {
-              case NEW -> "--initial-cluster-state=new";
+              case NEW, AUTO -> "--initial-cluster-state=new";
               case JOIN -> "--initial-cluster-state=existing";
               case FORCE_NEW -> "--force-new-cluster";
             }));

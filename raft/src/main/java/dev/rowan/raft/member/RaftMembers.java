@@ -12,6 +12,7 @@ import dev.rowan.raft.PeerTls;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftMember;
+import dev.rowan.raft.RaftMetrics;
 import dev.rowan.raft.RaftStateMachine;
 import dev.rowan.raft.files.EntryHeader;
 import dev.rowan.raft.files.IdentityFile;
@@ -20,6 +21,10 @@ import dev.rowan.raft.files.OfflineLog;
 import dev.rowan.raft.files.RaftDirectory;
 import dev.rowan.raft.files.ReceivedSnapshot;
 import dev.rowan.raft.transport.Discovery;
+import dev.rowan.raft.transport.PeerLinks;
+import dev.rowan.raft.transport.PeerServer;
+import dev.rowan.raft.transport.PeerThreads;
+import dev.rowan.support.CloseStack;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -49,6 +54,28 @@ public final class RaftMembers {
       RaftConfig config, RaftStateMachine machine, LeadershipListener listener, PeerCalls calls)
       throws RaftException {
     return RaftNode.open(config, machine, listener, calls);
+  }
+
+  /**
+   * Opens the peer port for a process that isn't a member yet, so that others can {@link #discover}
+   * it. It responds with the configured ids and an empty description, doesn't vote, and writes no
+   * files.
+   */
+  public static CloseStack announce(RaftConfig config) throws RaftException.AddressUnusable {
+    CloseStack parts = new CloseStack();
+    try {
+      RaftMetrics measures = new RaftMetrics();
+      PeerThreads threads = parts.add(PeerThreads.open());
+      int frameBytesMax = config.limits().entryBytesMax() + RaftNode.FRAME_OVERHEAD_BYTES;
+      PeerLinks links = parts.add(new PeerLinks(config, frameBytesMax, threads, measures));
+      parts
+          .add(PeerServer.open(config, frameBytesMax, threads, measures, links))
+          .serveDiscoveryOnly();
+      return parts;
+    } catch (RaftException.AddressUnusable | RuntimeException e) {
+      parts.close();
+      throw e;
+    }
   }
 
   /**

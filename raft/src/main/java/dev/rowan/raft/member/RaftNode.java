@@ -52,7 +52,7 @@ final class RaftNode implements RaftMember, Ratis.Events {
   private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
 
   /** The space allowed in a message for everything other than its entries. */
-  private static final int FRAME_OVERHEAD_BYTES = 1 << 20;
+  static final int FRAME_OVERHEAD_BYTES = 1 << 20;
 
   private final RaftConfig config;
   private final CloseStack parts;

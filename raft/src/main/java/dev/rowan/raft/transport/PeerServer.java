@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
@@ -113,6 +114,20 @@ public final class PeerServer implements AutoCloseable {
   /** Starts passing calls to the given service. */
   public void serve(PeerService to) {
     service = to;
+  }
+
+  /**
+   * Answers discovery with the configured ids and an empty description, and rejects all other
+   * calls.
+   */
+  public void serveDiscoveryOnly() {
+    PeerService others = service;
+    service =
+        (kind, from, body, rejection) ->
+            kind == Frame.DISCOVER
+                ? CompletableFuture.completedFuture(
+                    Payload.ofLongs(config.clusterId(), config.memberId()))
+                : others.call(kind, from, body, rejection);
   }
 
   /** Rejects all further calls, because the member is stopping. */

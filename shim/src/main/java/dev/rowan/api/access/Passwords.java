@@ -16,7 +16,7 @@ import java.util.Arrays;
  */
 public final class Passwords {
   /** The maximum password length in bytes. bcrypt ignores any further bytes. */
-  private static final int BYTES_MAX = 72;
+  public static final int BYTES_MAX = 72;
 
   /**
    * bcrypt version 2a, modified to accept 72-byte passwords as Go does. The library's own version

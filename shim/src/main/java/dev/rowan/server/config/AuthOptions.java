@@ -2,6 +2,12 @@ package dev.rowan.server.config;
 
 import dev.rowan.api.access.JwtKey;
 import dev.rowan.api.access.JwtOptions;
+import dev.rowan.api.access.Passwords;
+import dev.rowan.dialects.TextFile;
+import java.io.IOException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,10 +21,44 @@ final class AuthOptions {
   /** etcd's default token TTL, which applies when the flag is 0. */
   private static final int TOKEN_TTL_SECONDS = 300;
 
+  private static final int PASSWORD_FILE_BYTES_MAX = 4096;
+
   private AuthOptions() {}
 
   static ServerConfig.Auth read(Flags flags) throws UsageException {
-    return new ServerConfig.Auth(jwt(flags), flags.get(Flag.BCRYPT_COST).count());
+    return new ServerConfig.Auth(
+        jwt(flags), flags.get(Flag.BCRYPT_COST).count(), rootPassword(flags));
+  }
+
+  private static @Nullable String rootPassword(Flags flags) throws UsageException {
+    FlagValue flag = flags.get(Flag.ROOT_PASSWORD_FILE);
+    Path file = flag.pathOrNull();
+    if (file == null) {
+      return null;
+    }
+    if (flags.has(Flag.FOLLOW)) {
+      throw flags.contradiction(
+          Flag.ROOT_PASSWORD_FILE,
+          Flag.FOLLOW,
+          " cannot be used together: a mirror has no users. Set the password after rowan switch, "
+              + "and remove --follow");
+    }
+    String password;
+    try {
+      password =
+          TextFile.value(
+              TextFile.decode(TextFile.bytes(file, file.toString(), PASSWORD_FILE_BYTES_MAX)));
+    } catch (CharacterCodingException e) {
+      throw flag.error(": " + file + " is not text in UTF-8");
+    } catch (IOException e) {
+      throw flag.error(": " + e.getMessage());
+    }
+    if (password.isBlank()
+        || password.lines().count() > 1
+        || password.getBytes(StandardCharsets.UTF_8).length > Passwords.BYTES_MAX) {
+      throw flag.error(": " + file + " must contain one line with a password of at most 72 bytes");
+    }
+    return password;
   }
 
   static Duration simpleTokenTtl(Flags flags) throws UsageException {

@@ -4,7 +4,6 @@ import static dev.rowan.server.config.Flag.Group.*;
 import static dev.rowan.server.config.Flag.Group.BACKUP;
 import static dev.rowan.server.config.FlagType.*;
 import static dev.rowan.server.config.FlagType.ARCHIVE;
-import static dev.rowan.server.config.FlagType.DAYS;
 import static dev.rowan.server.config.FlagType.S3_URL;
 
 import java.util.List;
@@ -123,7 +122,8 @@ public enum Flag {
       QUORUM,
       CLUSTER_STATE,
       "new",
-      "new starts a quorum; existing joins one after 'etcdctl member add'."),
+      "new starts a quorum; existing joins one after 'etcdctl member add'; auto asks the other "
+          + "members, and starts a quorum only if all of them are empty."),
   INITIAL_CLUSTER_TOKEN(
       QUORUM, TEXT, "etcd-cluster", "Distinguishes quorums that have the same URLs."),
   INITIAL_ADVERTISE_PEER_URLS(
@@ -252,7 +252,7 @@ public enum Flag {
       HISTORY,
       DURATION,
       "0s",
-      "How long to retain compacted revisions, such as 24h; 0s retains nothing."),
+      "How long to retain compacted revisions, such as 7d; 0s retains nothing."),
   HISTORY_QUOTA_BYTES(
       HISTORY,
       QUOTA,
@@ -276,7 +276,7 @@ public enum Flag {
       "10s",
       "Time between uploads. A disk failure loses the writes of one interval plus one "
           + "upload."),
-  BACKUP_RETENTION(BACKUP, DAYS, "7d", "How far back the archive can be restored."),
+  BACKUP_RETENTION(BACKUP, DURATION, "7d", "How far back the archive can be restored."),
   RESTORE_IF_EMPTY(
       BACKUP, BOOL, "false", "If the store is empty, restore it from the archive before serving."),
   BACKUP_KEY_FILE(
@@ -304,6 +304,11 @@ public enum Flag {
   FOLLOW_CERT(FOLLOWING, PATH, "", "Client certificate (PEM) for connections to the source."),
   FOLLOW_KEY(FOLLOWING, PATH, "", "Key of the certificate in --follow-cert (PEM)."),
 
+  ROOT_PASSWORD_FILE(
+      AUTH,
+      PATH,
+      "",
+      "If authentication is off at startup, give the user root this password and turn it on."),
   AUTH_TOKEN(AUTH, TOKENS, "simple", "Token type: simple, or jwt with etcd's options."),
   AUTH_TOKEN_TTL(AUTH, SECONDS, "300", "Seconds until an unused simple token expires."),
   BCRYPT_COST(AUTH, COST, "10", "Cost of password hashing, from 4 to 31."),

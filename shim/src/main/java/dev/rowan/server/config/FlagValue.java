@@ -79,8 +79,7 @@ public record FlagValue(FlagType type, String text, String label) {
   /** Parses the value as a non-negative duration. */
   public Duration duration() throws UsageException {
     try {
-      Duration duration =
-          type == FlagType.DAYS ? GoDuration.parseWithDays(text) : GoDuration.parse(text);
+      Duration duration = GoDuration.parse(text);
       if (!duration.isNegative()) {
         return duration;
       }

@@ -30,6 +30,10 @@ public final class Flags {
   private static final Set<Flag> ROWAN_FLAGS =
       Set.of(
           Flag.ENDPOINT,
+          Flag.STATE_DIR,
+          Flag.ON_LOST_WRITES,
+          Flag.FAILOVER_REPLAY,
+          Flag.ROOT_PASSWORD_FILE,
           Flag.BEGIN_EMPTY,
           Flag.IGNORE_NEWER_SOURCE,
           Flag.ENABLE_CONSOLE,

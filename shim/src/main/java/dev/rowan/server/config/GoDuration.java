@@ -8,10 +8,11 @@ import java.util.regex.Pattern;
 
 /**
  * Parses durations in Go's syntax, such as {@code 5s}, {@code 1h30m}, {@code 1.5ms} or {@code 0}.
+ * It also accepts days and weeks ({@code 7d}, {@code 4w}), for which Go has no units.
  */
 public final class GoDuration {
   private static final Pattern PART =
-      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h)");
+      Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h|d|w)");
   private static final Map<String, Long> NANOS =
       Map.of(
           "ns", 1L,
@@ -21,25 +22,11 @@ public final class GoDuration {
           "ms", 1_000_000L,
           "s", 1_000_000_000L,
           "m", 60_000_000_000L,
-          "h", 3_600_000_000_000L);
-
-  private static final Pattern DAYS = Pattern.compile("([0-9]{1,5})d([0-9.].*)?");
+          "h", 3_600_000_000_000L,
+          "d", 86_400_000_000_000L,
+          "w", 604_800_000_000_000L);
 
   private GoDuration() {}
-
-  /**
-   * Parses a duration that may start with a number of days, such as {@code 7d} or {@code 1d12h}. Go
-   * itself has no unit for days.
-   */
-  public static Duration parseWithDays(String text) {
-    Matcher days = DAYS.matcher(text);
-    if (!days.matches()) {
-      return parse(text);
-    }
-    Duration whole = Duration.ofDays(Long.parseLong(days.group(1)));
-    String rest = days.group(2);
-    return rest == null ? whole : whole.plus(parse(rest));
-  }
 
   /**
    * Parses a duration.

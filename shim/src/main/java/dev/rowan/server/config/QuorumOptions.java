@@ -103,7 +103,7 @@ public final class QuorumOptions {
   private static boolean isRestoredMember(Flags flags, int restoredMembers) throws UsageException {
     boolean memberFlags =
         !flags.get(Flag.INITIAL_CLUSTER).isEmpty()
-            || flags.get(Flag.INITIAL_CLUSTER_STATE).word().equals("existing")
+            || !flags.get(Flag.INITIAL_CLUSTER_STATE).word().equals("new")
             || (flags.given(Flag.LISTEN_PEER_URLS) != null
                 && !flags.get(Flag.UNSAFE_NO_FSYNC).bool());
     return restoredMembers > 1 || (restoredMembers == 1 && memberFlags);
@@ -152,7 +152,7 @@ public final class QuorumOptions {
   private static void checkStandalone(Flags flags, Endpoint endpoint) throws UsageException {
     FlagValue state = flags.get(Flag.INITIAL_CLUSTER_STATE);
     boolean hasData = endpoint instanceof Endpoint.Sqlite(Path file) && Files.exists(file);
-    if (state.word().equals("existing") && !hasData) {
+    if (!state.word().equals("new") && !hasData) {
       throw endpoint instanceof Endpoint.Sqlite
           ? state.error(" needs --initial-cluster: it is for members of a quorum")
           : quorumNeedsFileError(flags, Flag.INITIAL_CLUSTER_STATE);
@@ -230,7 +230,7 @@ public final class QuorumOptions {
       throws UsageException {
     List<Member> members = start == Start.JOIN ? addedMembers() : members();
     Member self = self(members);
-    if (start == Start.NEW) {
+    if (start == Start.NEW || start == Start.AUTO) {
       checkAdvertised(self);
     }
     checkSchemes(self, listen);
@@ -256,11 +256,13 @@ public final class QuorumOptions {
   }
 
   private Start start() throws UsageException {
-    boolean joins = flags.get(Flag.INITIAL_CLUSTER_STATE).word().equals("existing");
-    if (flags.get(Flag.FORCE_NEW_CLUSTER).bool()) {
-      return Start.FORCE_NEW;
-    }
-    return joins ? Start.JOIN : Start.NEW;
+    Start state =
+        switch (flags.get(Flag.INITIAL_CLUSTER_STATE).word()) {
+          case "existing" -> Start.JOIN;
+          case "auto" -> Start.AUTO;
+          default -> Start.NEW;
+        };
+    return flags.get(Flag.FORCE_NEW_CLUSTER).bool() ? Start.FORCE_NEW : state;
   }
 
   /** Returns the members, sorted by id. A member that is listed several times has several URLs. */

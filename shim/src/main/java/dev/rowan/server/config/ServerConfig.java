@@ -192,6 +192,13 @@ public record ServerConfig(
    * The settings for passwords and authentication tokens.
    *
    * @param jwt the key that signs and verifies tokens, or null for simple tokens
+   * @param rootPassword the content of --root-password-file, or null
    */
-  public record Auth(@Nullable JwtKey jwt, int bcryptCost) {}
+  public record Auth(@Nullable JwtKey jwt, int bcryptCost, @Nullable String rootPassword) {
+    /** Omits the password. */
+    @Override
+    public String toString() {
+      return "Auth[bcryptCost=" + bcryptCost + "]";
+    }
+  }
 }

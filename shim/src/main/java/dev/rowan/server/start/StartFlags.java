@@ -31,7 +31,7 @@ record StartFlags(
   static StartFlags of(ServerConfig config, @Nullable QuorumConfig member) {
     Role role;
     if (member != null) {
-      role = member.start() == QuorumConfig.Start.NEW ? Role.MEMBER : Role.JOINING_MEMBER;
+      role = member.mayCreateCluster() ? Role.MEMBER : Role.JOINING_MEMBER;
     } else {
       role = config.follow() == null ? Role.SERVER : Role.MIRROR;
     }

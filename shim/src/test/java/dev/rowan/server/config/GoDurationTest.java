@@ -20,15 +20,18 @@ class GoDurationTest {
     "2us, PT0.000002S",
     "2µs, PT0.000002S",
     "-3s, PT-3S",
+    "7d, PT168H",
+    "1d12h, PT36H",
+    "4w, PT672H",
     "7ns, PT0.000000007S"
   })
-  void readsGosSyntax(String text, Duration expected) {
+  void goDurationsAndDaysAndWeeksAreParsed(String text, Duration expected) {
     assertThat(GoDuration.parse(text)).isEqualTo(expected);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "5", "s", "5 s", "5S", "1h x", "1d", "-", "9999999h"})
-  void invalidDurationsAreRejectedAsInGo(String text) {
+  @ValueSource(strings = {"", "5", "s", "5 s", "5S", "1h x", "1y", "-", "9999999h"})
+  void invalidDurationsAreRejected(String text) {
     assertThatIllegalArgumentException().isThrownBy(() -> GoDuration.parse(text));
   }
 }

@@ -1,0 +1,60 @@
+package dev.rowan.quorum;
+
+import dev.rowan.base.etcd.StartException;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file in which a member without data records that a running cluster has refused it. The file
+ * proves that the cluster exists, so the member won't create a second one while that cluster is
+ * unreachable. It contains the peer URL of the member that responded.
+ */
+record RefusalRecord(Path file) {
+  private static final String NAME = "refused-by-cluster";
+
+  static RefusalRecord of(QuorumConfig config) {
+    return new RefusalRecord(config.directory().toAbsolutePath().resolveSibling(NAME));
+  }
+
+  /** Returns the peer URL of the member that refused this one, or null if none has. */
+  @Nullable String read() throws StartException {
+    try {
+      return Files.readString(file).strip();
+    } catch (NoSuchFileException e) {
+      return null;
+    } catch (IOException e) {
+      throw new StartException("cannot read " + file + ": " + e, e);
+    }
+  }
+
+  /** Durably records a refusal, and returns its error. */
+  StartException write(QuorumConfig.Member by, StartException refusal) {
+    Path directory = Objects.requireNonNull(file.getParent());
+    try {
+      Files.createDirectories(
+          directory,
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+      Files.writeString(file, by.peerUrls().getFirst() + "\n");
+      for (Path path : List.of(file, directory)) {
+        try (FileChannel channel = FileChannel.open(path)) {
+          channel.force(true);
+        }
+      }
+      return refusal;
+    } catch (IOException e) {
+      return new StartException(
+          refusal.getMessage() + ". Also, cannot write " + file + ": " + e, e);
+    }
+  }
+
+  void delete() throws IOException {
+    Files.deleteIfExists(file);
+  }
+}
