@@ -54,6 +54,14 @@ record ManagedFields(List<Entry> entries) {
       return Json.text(json, "time");
     }
 
+    /**
+     * Returns whether the entry is that of the scale subresource, for which Kubernetes records no
+     * time.
+     */
+    boolean isUntimed() {
+      return time().isEmpty() && Json.text(json, "subresource").equals("scale");
+    }
+
     boolean isApply() {
       return Json.text(json, "operation").equals("Apply");
     }
@@ -208,7 +216,8 @@ record ManagedFields(List<Entry> entries) {
     List<Entry> renewed =
         where(entries, entry -> !entry.time().equals(times.get(entry.identity())));
     String newestBefore = before.newestTime();
-    if (renewed.stream().anyMatch(entry -> entry.time().compareTo(newestBefore) < 0)) {
+    if (renewed.stream()
+        .anyMatch(entry -> !entry.isUntimed() && entry.time().compareTo(newestBefore) < 0)) {
       // A changed entry with an old timestamp was restored, for example by an undelete, so it
       // doesn't identify the manager of this change.
       return "";
@@ -220,7 +229,7 @@ record ManagedFields(List<Entry> entries) {
               where(
                   entries,
                   entry ->
-                      entry.time().equals(newest)
+                      (entry.time().equals(newest) || entry.isUntimed())
                           && !path.isEmpty()
                           && containsPath(entry.fields(), path));
           case 1 -> renewed;

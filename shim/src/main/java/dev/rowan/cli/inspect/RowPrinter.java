@@ -140,15 +140,21 @@ interface RowPrinter {
     }
   }
 
-  /** Prints each change to a key as a diff against the key's previous value. */
+  /**
+   * Prints each change to a key as a diff against the key's previous value. Consecutive changes
+   * that affect only a Kubernetes object's status are printed as one.
+   */
   final class Changes implements RowPrinter {
     private final Consumer<String> out;
 
     /**
-     * The last row received. Rows arrive newest first, so it is buffered until it can be compared
+     * The row to print next. Rows arrive newest first, so it is buffered until it can be compared
      * with the key's preceding change.
      */
     private @Nullable HistoryRow newer;
+
+    /** The number of earlier status changes that are folded into {@link #newer}. */
+    private int folded;
 
     Changes(Consumer<String> out) {
       this.out = out;
@@ -157,10 +163,19 @@ interface RowPrinter {
     @Override
     public void print(HistoryRow row) {
       HistoryRow waiting = newer;
+      if (waiting != null && isStatusChange(waiting) && isStatusChange(row)) {
+        folded++;
+        return;
+      }
       if (waiting != null) {
         describe(waiting, row);
       }
       newer = row;
+      folded = 0;
+    }
+
+    private static boolean isStatusChange(HistoryRow row) {
+      return row.getExplanation().getStatusOnly() && change(row).equals("changed");
     }
 
     @Override
@@ -175,13 +190,14 @@ interface RowPrinter {
       String what = change(row);
       String manager = row.getExplanation().getManager();
       out.accept(
-          "%s  revision %d  %s, %d bytes%s%n"
+          "%s  revision %d  %s, %d bytes%s%s%n"
               .formatted(
                   time(row),
                   row.getKv().getModRevision(),
                   what,
                   row.getValueBytes(),
-                  manager.isEmpty() ? "" : ", by " + VisibleText.of(manager)));
+                  manager.isEmpty() ? "" : ", by " + VisibleText.of(manager),
+                  folded == 0 ? "" : " (the last of " + (folded + 1) + " status changes)"));
       if (what.equals("changed") && before != null && !before.getDeleted()) {
         ValueChanges.between(before.getText(), row.getText())
             .forEach(difference -> out.accept("    " + VisibleText.of(difference) + "\n"));

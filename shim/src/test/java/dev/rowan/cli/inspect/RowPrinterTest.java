@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.proto.rowanpb.Explanation;
 import dev.rowan.proto.rowanpb.HistoryRow;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RowPrinterTest {
@@ -101,5 +103,29 @@ class RowPrinterTest {
 
     assertThat(changes(newer, row("a", 2, "same")))
         .contains("    hidden values may differ (--show-secrets)\n");
+  }
+
+  @Test
+  void consecutiveStatusChangesArePrintedAsOne() {
+    StringBuilder out = new StringBuilder();
+    RowPrinter printer = new RowPrinter.Changes(out::append);
+
+    Stream.of(5, 4, 3).forEach(revision -> printer.print(statusRow(revision, true)));
+    printer.print(statusRow(2, false));
+    printer.end();
+
+    assertThat(out.toString().lines().filter(line -> line.contains("revision")))
+        .containsExactly(
+            "-  revision 5  changed, 0 bytes (the last of 3 status changes)",
+            "-  revision 2  created, 0 bytes");
+    assertThat(out.toString()).containsPattern("ready: 2 .+ 5");
+  }
+
+  private static HistoryRow statusRow(int revision, boolean statusOnly) {
+    return HistoryRow.newBuilder()
+        .setKv(KeyValue.newBuilder().setCreateRevision(2).setModRevision(revision))
+        .setText("kind: Pod\nready: " + revision + "\n")
+        .setExplanation(Explanation.newBuilder().setStatusOnly(statusOnly))
+        .build();
   }
 }
