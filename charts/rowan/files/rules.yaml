@@ -230,6 +230,22 @@ groups:
           summary: The heap of Rowan at {{ $labels.instance }} is nearly full.
           description: "{{ $value | humanizePercentage }} of the heap is in use. If it fills up, the process exits."
           runbook: docs/troubleshooting.md#connections-and-memory
+      - alert: RowanCertificateExpiresSoon
+        expr: rowan_certificate_expiry_timestamp_seconds - time() > 0 and rowan_certificate_renewal_due == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate in {{ $labels.flag }} of Rowan at {{ $labels.instance }} expires soon.
+          description: It expires in {{ $value | humanizeDuration }}. Connections that depend on it will then fail.
+          runbook: docs/troubleshooting.md#a-certificate-expires
+      - alert: RowanCertificateExpired
+        expr: time() - rowan_certificate_expiry_timestamp_seconds > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The certificate in {{ $labels.flag }} of Rowan at {{ $labels.instance }} has expired.
+          description: It expired {{ $value | humanizeDuration }} ago. New connections that depend on it fail.
+          runbook: docs/troubleshooting.md#a-certificate-expires
       - alert: RowanBackupBehind
         expr: rowan_backup_lag_seconds > 2 * rowan_backup_interval_seconds + 300
         for: 5m

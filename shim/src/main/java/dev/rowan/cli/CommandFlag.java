@@ -40,7 +40,17 @@ enum CommandFlag {
       DELETED,
       UNDELETE),
   UNTIL("until <time>", "Only deletions or changes up to this point in time.", HISTORY, DELETED),
-  OUTPUT("output <format>, -o", "One of the formats above.", Groups.READERS),
+  OUTPUT(
+      "output <format>, -o",
+      "One of the formats above.",
+      Subcommand.STATUS,
+      HISTORY,
+      SHOW,
+      DELETED),
+  CLUSTER(
+      "cluster",
+      "Also ask the other members or instances, at their advertised URLs.",
+      Subcommand.STATUS),
   IS_PREFIX("prefix", "Treat KEY as a prefix, even if it doesn't end with a slash.", UNDELETE),
   OVERWRITE("overwrite", "Also overwrite keys that currently have a different value.", UNDELETE),
   WITHOUT_LEASE(
@@ -162,9 +172,11 @@ enum CommandFlag {
   private static final class Groups {
     private static final Subcommand[] READERS = {HISTORY, SHOW, DELETED};
     private static final Subcommand[] NAMED_KEYS = {HISTORY, SHOW, DELETED, UNDELETE};
-    private static final Subcommand[] CLIENTS = {HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, SWITCH};
+    private static final Subcommand[] CLIENTS = {
+      Subcommand.STATUS, HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, SWITCH
+    };
     private static final Subcommand[] CONNECTIONS = {
-      HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, IMPORT, SWITCH
+      Subcommand.STATUS, HISTORY, SHOW, DELETED, UNDELETE, CONSOLE, IMPORT, SWITCH
     };
     private static final Subcommand[] DATABASES = {
       HISTORY, SHOW, DELETED, RESTORE, BUMP, IMPORT, EXPORT

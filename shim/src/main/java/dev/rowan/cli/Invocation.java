@@ -11,6 +11,7 @@ import dev.rowan.backup.transfer.KineImport;
 import dev.rowan.backup.transfer.LiveImport;
 import dev.rowan.backup.transfer.LiveSource;
 import dev.rowan.cli.inspect.Inspection;
+import dev.rowan.cli.inspect.StatusCommand;
 import dev.rowan.cli.inspect.Undelete;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.proto.rowanpb.Moment;
@@ -104,6 +105,9 @@ public sealed interface Invocation {
 
   /** Prints the past contents of a store, or its changes, and exits. */
   record Inspect(Inspection inspection) implements Invocation {}
+
+  /** Prints the status of running servers and exits. */
+  record ShowStatus(StatusCommand.Request request) implements Invocation {}
 
   /** Restores deleted keys and exits. */
   record UndeleteJob(Undelete.Request request) implements Invocation {}

@@ -6,6 +6,7 @@ import dev.rowan.cli.inspect.Inspection;
 import dev.rowan.cli.inspect.Inspector;
 import dev.rowan.cli.inspect.RemoteConsole;
 import dev.rowan.cli.inspect.StandardOutput;
+import dev.rowan.cli.inspect.StatusCommand;
 import dev.rowan.cli.inspect.Undelete;
 import dev.rowan.pem.LenientCertificates;
 import dev.rowan.server.config.UsageException;
@@ -78,6 +79,9 @@ public final class Main {
       switch (request) {
         case Invocation.Serve serve -> {
           return ServeCommand.serve(serve, env.getOrDefault(Systemd.SOCKET, ""), err);
+        }
+        case Invocation.ShowStatus(StatusCommand.Request status) -> {
+          return StatusCommand.run(status, text -> print(text, out)) ? 0 : EXIT_FAILURE;
         }
         case Invocation.Inspect(Inspection inspection) ->
             Inspector.run(

@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The subcommands of {@code rowan}, in the order in which the help lists them. */
 enum Subcommand {
+  STATUS(
+      "",
+      "Show the state of a running store, and its problems.",
+      StatusOptions.HELP,
+      StatusOptions::parse),
   HISTORY(
       "KEY", "Print the changes of a key.", InspectOptions.HISTORY_HELP, InspectOptions::history),
   SHOW(
@@ -67,7 +72,9 @@ enum Subcommand {
       "Copy a store into another database.",
       TransferOptions.COPY_HELP,
       TransferOptions::copy),
-  KINE("", "Serve with kine's flags.", KineOptions::parse);
+  KINE("", "Serve with kine's flags.", KineOptions::parse),
+  COMPLETION(
+      "bash|zsh", "Print a script for shell completion.", Completion.HELP, Completion::parse);
 
   /** The synopsis of the arguments, as shown in the help. */
   final String usage;

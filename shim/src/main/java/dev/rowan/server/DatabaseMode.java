@@ -4,6 +4,9 @@ import dev.rowan.api.rpc.ClusterService;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.DatabaseLog;
 import dev.rowan.dialects.LogException;
+import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Startup;
@@ -14,6 +17,7 @@ import dev.rowan.store.model.MirrorRows;
 import io.grpc.BindableService;
 import java.net.URI;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +31,29 @@ final class DatabaseMode implements Mode {
     ServerConfig.Addresses addresses = config.addresses();
     List<URI> urls = addresses.advertise().isEmpty() ? addresses.listen() : addresses.advertise();
     cluster = new InstanceCluster(config.name(), urls.toString(), clientUrls);
+  }
+
+  @Override
+  public ServerStatus.Mode kind() {
+    return config.endpoint() instanceof Endpoint.Sqlite
+        ? ServerStatus.Mode.FILE
+        : ServerStatus.Mode.DATABASE;
+  }
+
+  @Override
+  public CompletableFuture<List<MemberStatus>> memberStatuses(Store store) {
+    long leaderId = store.leadership().progress().leaderId();
+    return CompletableFuture.completedFuture(
+        cluster.liveInstances().stream()
+            .map(instance ->
+                MemberStatus.newBuilder()
+                    .setId(Long.toHexString(instance.memberId()))
+                    .setName(instance.name())
+                    .addAllClientUrls(instance.clientUrls())
+                    .setLeader(instance.memberId() == leaderId)
+                    .build())
+            .distinct()
+            .toList());
   }
 
   @Override

@@ -5,6 +5,8 @@ import dev.rowan.mirror.Mirror;
 import dev.rowan.mirror.copy.InitialCopy;
 import dev.rowan.mirror.source.MirrorConfig;
 import dev.rowan.proto.rowanpb.FollowState;
+import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.store.Store;
 import dev.rowan.support.CloseStack;
@@ -13,6 +15,7 @@ import io.grpc.ServerServiceDefinition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +65,16 @@ final class MirrorMode implements Mode {
   @Override
   public void start(CloseStack parts) {
     parts.add(mirror()).start();
+  }
+
+  @Override
+  public ServerStatus.Mode kind() {
+    return database.kind();
+  }
+
+  @Override
+  public CompletableFuture<List<MemberStatus>> memberStatuses(Store store) {
+    return database.memberStatuses(store);
   }
 
   @Override

@@ -4,11 +4,14 @@ import dev.rowan.api.access.LeaderlessGate;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.mirror.takeover.TakeoverService;
 import dev.rowan.proto.rowanpb.FollowState;
+import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Host;
 import dev.rowan.support.CloseStack;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +49,12 @@ interface Mode {
   default @Nullable FollowState followState() {
     return null;
   }
+
+  /** Returns how the store is shared with other processes. */
+  ServerStatus.Mode kind();
+
+  /** Lists the members or the running instances. Thread-safe, and never blocks. */
+  CompletableFuture<List<MemberStatus>> memberStatuses(Store store);
 
   /** Creates etcd's Cluster service. */
   BindableService clusterService(Store store);

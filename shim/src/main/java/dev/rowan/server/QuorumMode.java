@@ -5,6 +5,8 @@ import dev.rowan.api.http.StartPages;
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
+import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.quorum.Quorum;
 import dev.rowan.quorum.QuorumCluster;
 import dev.rowan.quorum.QuorumConfig;
@@ -69,6 +71,16 @@ final class QuorumMode implements Mode {
 
   private QuorumMembers members() {
     return Objects.requireNonNull(cluster).members();
+  }
+
+  @Override
+  public ServerStatus.Mode kind() {
+    return ServerStatus.Mode.QUORUM;
+  }
+
+  @Override
+  public CompletableFuture<List<MemberStatus>> memberStatuses(Store store) {
+    return members().probe();
   }
 
   @Override

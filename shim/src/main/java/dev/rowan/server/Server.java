@@ -29,6 +29,7 @@ import dev.rowan.server.config.DeferredQuorum;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Startup;
+import dev.rowan.server.status.Certificates;
 import dev.rowan.store.Store;
 import dev.rowan.store.StoreConfig;
 import dev.rowan.store.host.Clock;
@@ -138,7 +139,14 @@ public final class Server implements AutoCloseable {
         Thread.ofPlatform().group(Thread.currentThread().getThreadGroup()).daemon(false).factory();
     Host host =
         new Host(storeThreads, Clock.SYSTEM, memory(config), metrics, loops::current, failed);
-    Mode mode = mode(config);
+    DeferredQuorum deferred = config.deferredQuorum();
+    QuorumConfig quorum =
+        deferred == null ? config.quorum() : deferred.read(Startup.restoredMembers(config));
+    // An expired certificate is reported first, because it can make the startup wait indefinitely.
+    var certificates = new Certificates(config, quorum == null ? null : quorum.tls(), host.clock());
+    certificates.register(metrics.registry());
+    threads.execute(certificates::warn);
+    Mode mode = mode(config, quorum);
     Store store = new StartContext(config, host, starting, stopRequested).start(mode, parts);
     store.suspendLeaseExpiry();
     if (config.endpoint() instanceof Endpoint.Sqlite(Path file)) {
@@ -155,11 +163,12 @@ public final class Server implements AutoCloseable {
             : parts
                 .add(Backups.start(store, config.endpoint(), mode.isForced(), backup, host))
                 .status();
-    if (backup == null) {
-      MissingBackup.watch(store, config.endsBackup(), metrics.register());
-    }
+    boolean backupMissing =
+        backup == null && MissingBackup.watch(store, config.endsBackup(), metrics.register());
+    store.scheduler().every(Certificates.WARNING_PERIOD, () -> threads.execute(certificates::warn));
     var storeServices = new Services(store, mode, config, host, backups);
     services.addAll(storeServices.all());
+    services.add(storeServices.diagnostics(certificates, backupMissing, host.clock(), threads));
     addLockAndElection(config, storeServices);
     Gateway gateway = gateway(config, tracers, threads);
     Pages pages = storeServices.pages(metrics, checks, threads);
@@ -212,10 +221,7 @@ public final class Server implements AutoCloseable {
     return MemoryBudget.ofHeap((int) features);
   }
 
-  private Mode mode(ServerConfig config) throws StartException {
-    DeferredQuorum deferred = config.deferredQuorum();
-    QuorumConfig quorum =
-        deferred == null ? config.quorum() : deferred.read(Startup.restoredMembers(config));
+  private Mode mode(ServerConfig config, @Nullable QuorumConfig quorum) {
     MirrorConfig source = config.follow();
     if (source != null) {
       return new MirrorMode(config, source, () -> advertised(config));

@@ -11,12 +11,19 @@ import dev.rowan.api.rpc.KvService;
 import dev.rowan.api.rpc.LeaseService;
 import dev.rowan.api.rpc.MaintenanceService;
 import dev.rowan.api.rpc.WatchService;
+import dev.rowan.backup.continuous.BackupConfig;
 import dev.rowan.backup.continuous.BackupStatus;
 import dev.rowan.backup.snapshot.Snapshots;
 import dev.rowan.base.etcd.Version;
+import dev.rowan.proto.rowanpb.FollowState;
+import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.server.config.Flag;
 import dev.rowan.server.config.ServerConfig;
+import dev.rowan.server.status.Certificates;
+import dev.rowan.server.status.DiagnosticsService;
 import dev.rowan.store.Store;
+import dev.rowan.store.host.Clock;
 import dev.rowan.store.host.Host;
 import dev.rowan.store.model.Leadership;
 import dev.rowan.store.request.Credentials;
@@ -85,6 +92,38 @@ final class Services {
                 .bindService())
         .map(this::guarded)
         .toList();
+  }
+
+  /**
+   * Creates the service that {@code rowan status} calls.
+   *
+   * @param backupMissing whether the store had a backup that this server doesn't continue
+   */
+  ServerServiceDefinition diagnostics(
+      Certificates certificates, boolean backupMissing, Clock clock, Executor threads) {
+    return guarded(
+        new DiagnosticsService(
+                store,
+                config,
+                () ->
+                    mode.memberStatuses(store)
+                        .thenApply(
+                            members -> surroundings(members).setBackupMissing(backupMissing)),
+                certificates,
+                clock,
+                threads)
+            .bindService());
+  }
+
+  private ServerStatus.Builder surroundings(List<MemberStatus> members) {
+    ServerStatus.Builder status =
+        ServerStatus.newBuilder().setMode(mode.kind()).addAllMembers(members);
+    BackupConfig backup = config.backup();
+    if (backups != null && backup != null) {
+      status.setBackup(backups.state()).setBackupIntervalMs(backup.interval().toMillis());
+    }
+    FollowState follow = mode.followState();
+    return follow == null ? status : status.setFollow(follow);
   }
 
   /**

@@ -515,7 +515,11 @@ public final class Store implements AutoCloseable {
    */
   public HistoryResourcesResponse.Builder resources(
       ByteString prefix, Predicate<ByteString> readable) {
-    return parts.resources.list(prefix, readable).setQuota(parts.quotaReport.state(readable));
+    return parts
+        .resources
+        .list(prefix, readable)
+        .setQuota(parts.quotaReport.state(readable))
+        .setHistoryBytes(parts.historyBytes.getAsLong());
   }
 
   /**

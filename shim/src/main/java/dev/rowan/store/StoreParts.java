@@ -59,6 +59,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,6 +103,8 @@ final class StoreParts {
 
   /** A callback that runs after each change of the head. It must not block. */
   volatile Runnable headMoved = () -> {};
+
+  volatile LongSupplier historyBytes = () -> 0;
 
   /** Null unless other instances also append to the log. */
   final @Nullable Sharing sharing;
@@ -329,6 +332,7 @@ final class StoreParts {
             cluster::expiresHistory,
             threads.history,
             threads.timer);
+    historyBytes = expiry::bytes;
     expiry.check(); // Check immediately, because the disk may be nearly full.
     threads.every(HistoryExpiry.PERIOD, expiry::check);
     host.metrics()

@@ -10,6 +10,7 @@ import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.TextFile;
 import dev.rowan.dialects.failover.FailoverLog;
 import dev.rowan.dialects.mysql.MysqlDatabase;
+import dev.rowan.dialects.mysql.MysqlTls;
 import dev.rowan.dialects.postgres.PostgresDatabase;
 import dev.rowan.dialects.server.ServerDatabase;
 import dev.rowan.dialects.sqlite.ExistingFile;
@@ -201,6 +202,12 @@ public sealed interface Endpoint {
     /** Returns the database that the endpoint refers to. */
     ServerDatabase server();
 
+    /** Returns the file with the client's certificate, or null if there is none. */
+    @Nullable String certificateFile();
+
+    /** Returns the file with the CAs that verify the server, or null if there is none. */
+    @Nullable String authoritiesFile();
+
     /** Returns warnings to log about settings that have no effect or a surprising effect. */
     List<String> warnings();
 
@@ -332,6 +339,16 @@ public sealed interface Endpoint {
       return postgres();
     }
 
+    @Override
+    public @Nullable String certificateFile() {
+      return properties.get("sslcert");
+    }
+
+    @Override
+    public @Nullable String authoritiesFile() {
+      return properties.get("sslrootcert");
+    }
+
     PostgresDatabase postgres() {
       return new PostgresDatabase(hosts, database, properties);
     }
@@ -382,6 +399,16 @@ public sealed interface Endpoint {
     @Override
     public ServerDatabase server() {
       return new MysqlDatabase(hosts, database, properties);
+    }
+
+    @Override
+    public @Nullable String certificateFile() {
+      return properties.get(MysqlTls.CERTIFICATE);
+    }
+
+    @Override
+    public @Nullable String authoritiesFile() {
+      return properties.get(MysqlTls.ROOT);
     }
 
     /** Omits the properties, because they include passwords. */

@@ -52,6 +52,21 @@ class ConsoleIT extends OpenConsole {
   }
 
   @Test
+  void storePageFitsPhoneEvenWithLongPrefix() {
+    shop.put("/registry/validatingadmissionpolicybindings/one", "x");
+    browser.resize(390, 800, false);
+    try {
+      open("");
+      awaitText("main", "validatingadmissionpolicybindings");
+
+      assertThat(browser.run("return document.documentElement.scrollWidth").getAsInt())
+          .isLessThanOrEqualTo(390);
+    } finally {
+      browser.resize(1280, 900, false);
+    }
+  }
+
+  @Test
   void prefixThatExhaustedQuotaIsShownOnStorePage() {
     try (Server own =
             Embedded.overSqlite(
@@ -69,10 +84,10 @@ class ConsoleIT extends OpenConsole {
       open(own, "");
 
       awaitText(
-          "#quota",
+          "main",
           "Writes to /registry/events/shop/ are refused",
           "Grows fastest",
-          "Time left at this rate",
+          "full in",
           "/tenant/");
       assertThat(
               Scrape.of(own.port())
@@ -99,9 +114,10 @@ class ConsoleIT extends OpenConsole {
 
       open(own, "");
 
-      awaitText(
-          "#backup", "Oldest restorable time", "Last good drill", "The backup fails: segment");
-      assertThat(browser.text("#backup")).doesNotContain("none yet");
+      awaitText("#figures", "Backup saved", "Restorable from", "Test restore passed");
+      awaitText("#problems", "The backup is failing in these tasks: segment");
+      awaitText("#server", "default · one file", "1 problem");
+      assertThat(browser.text("#figures")).doesNotContain("Not yet");
     }
   }
 
@@ -115,7 +131,7 @@ class ConsoleIT extends OpenConsole {
 
       open(mirror, "");
 
-      awaitText("#follow", url, "Behind by", "has not caught up");
+      awaitText("main", url, "Mirror’s lag", "has not caught up");
     }
   }
 

@@ -309,6 +309,22 @@ class MetricsIT {
   }
 
   @Test
+  void certificateMetricsAreExportedWithTls() throws IOException {
+    try (Server secure =
+        Embedded.overSqlite(
+            "--auto-tls", "--listen-metrics-urls=https://127.0.0.1:" + Ports.free())) {
+      Scrape scrape = Scrape.of(secure.port());
+
+      assertThat(Queries.missing(scrape)).noneMatch(Queries::isCertificateMetric);
+      assertThat(Queries.named())
+          .filteredOn(Queries::isCertificateMetric)
+          .hasSize(2)
+          .isSubsetOf(scrape.names());
+      assertThat(scrape.value("rowan_certificate_renewal_due{flag=\"--auto-tls\"}")).isZero();
+    }
+  }
+
+  @Test
   void perPrefixMetricsAreExportedWhenPrefixQuotaIsReached() throws IOException {
     try (Server flooded = Embedded.overSqlite("--quota-policy=fair", "--quota-limits=/a/=100KiB");
         Client client = flooded.client()) {

@@ -117,7 +117,11 @@ final class Queries {
    * such metrics on a separate server.
    */
   static boolean isConditional(String text) {
-    return isMirrorMetric(text) || isQuotaOwnerMetric(text);
+    return isMirrorMetric(text) || isQuotaOwnerMetric(text) || isCertificateMetric(text);
+  }
+
+  static boolean isCertificateMetric(String text) {
+    return text.startsWith("rowan_certificate_");
   }
 
   /**

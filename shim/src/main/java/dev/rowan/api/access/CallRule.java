@@ -73,6 +73,7 @@ enum CallRule {
     register(
         CHECKED_LATER, "rowanpb.History/", List.of("Range", "Changes", "Manifests", "Resources"));
     register(USER, "rowanpb.History/", List.of("Activity"));
+    register(USER, "rowanpb.Diagnostics/", List.of("Status"));
     register(ROOT_CHECKED_ONCE, "rowanpb.Takeover/", List.of("Switch"));
     // The Lock and Election services are checked later, when they call KV, Lease and Watch with
     // their caller's credentials.

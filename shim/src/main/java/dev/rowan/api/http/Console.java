@@ -54,6 +54,7 @@ public final class Console {
           "roles.js",
           "rows.js",
           "scope.js",
+          "status.js",
           "store.js",
           "timeline.js",
           "undelete.js",

@@ -9,6 +9,7 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.v3electionpb.ElectionGrpc;
 import dev.rowan.proto.v3lockpb.LockGrpc;
@@ -34,7 +35,8 @@ final class GatewayMethods {
           AuthGrpc.getServiceDescriptor(),
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
-          HistoryGrpc.getServiceDescriptor());
+          HistoryGrpc.getServiceDescriptor(),
+          DiagnosticsGrpc.getServiceDescriptor());
 
   static final Map<String, MethodDescriptor<Message, Message>> BY_PATH = read();
 

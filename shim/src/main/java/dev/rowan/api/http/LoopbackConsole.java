@@ -39,6 +39,7 @@ public final class LoopbackConsole implements AutoCloseable {
           "rowanpb.History/Manifests",
           "rowanpb.History/Resources",
           "rowanpb.History/Activity",
+          "rowanpb.Diagnostics/Status",
           "etcdserverpb.KV/Range",
           "etcdserverpb.Watch/Watch",
           "etcdserverpb.Maintenance/Status",

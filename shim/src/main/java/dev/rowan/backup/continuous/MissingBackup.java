@@ -1,5 +1,6 @@
 package dev.rowan.backup.continuous;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.rowan.backup.archive.ArchiveException;
 import dev.rowan.backup.archive.ArchiveNotes;
 import dev.rowan.dialects.LogException;
@@ -34,14 +35,16 @@ public final class MissingBackup {
    *
    * @param ended whether the operator has turned the backup off. If so, nothing is reported, and
    *     the store's record of its archive is cleared
+   * @return whether a backup is missing
    */
-  public static void watch(Store store, boolean ended, Registrar register) {
+  @CanIgnoreReturnValue
+  public static boolean watch(Store store, boolean ended, Registrar register) {
     var missing = new MissingBackup(store);
     if (ended) {
       missing.end();
-    } else {
-      missing.report(register);
+      return false;
     }
+    return missing.report(register);
   }
 
   private ArchiveNote note() {
@@ -90,11 +93,10 @@ public final class MissingBackup {
     }
   }
 
-  private void report(Registrar register) {
+  private boolean report(Registrar register) {
     String url = note().getUrl();
     if (url.isEmpty()) {
-
-      return;
+      return false;
     }
     var status = new BackupStatus(Clocks.of(Clock.SYSTEM), () -> false);
     status.registerTasks(register);
@@ -105,5 +107,6 @@ public final class MissingBackup {
                 .formatted(url));
     status.failed(BackupTask.WRITER, failure);
     store.scheduler().every(Archiver.FENCE_PERIOD, () -> status.failed(BackupTask.WRITER, failure));
+    return true;
   }
 }

@@ -33,12 +33,23 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.MetadataUtils;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.HttpURLConnection;
+import java.net.Proxy;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /** A connection to a running etcd or Rowan server. Thread-safe. */
 public final class LiveEtcd implements AutoCloseable {
@@ -58,6 +69,8 @@ public final class LiveEtcd implements AutoCloseable {
    * ping every five seconds.
    */
   private static final int PING_SECONDS = 30;
+
+  private static final Pattern FAILED_CHECK = Pattern.compile("serializable_read failed: (.+)");
 
   private final LiveSource source;
   private final ManagedChannel connection;
@@ -124,6 +137,47 @@ public final class LiveEtcd implements AutoCloseable {
     } catch (IOException | GeneralSecurityException e) {
       throw new CommandException(
           "reading the certificates for " + source + ": " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Returns the stage that a Rowan server has reached in its startup, such as "waiting for the
+   * database". A starting server responds only over HTTP.
+   *
+   * @return null if the server has started, or doesn't respond
+   */
+  public static @Nullable String startupStage(LiveSource source) throws CommandException {
+    try {
+      String page =
+          source.endpoint().getScheme()
+              + "://"
+              + new HostPort(source.host(), source.port())
+              + "/readyz/serializable_read";
+      var http = (HttpURLConnection) URI.create(page).toURL().openConnection(Proxy.NO_PROXY);
+      if (http instanceof HttpsURLConnection https
+          && credentials(source) instanceof TlsChannelCredentials tls) {
+        SSLContext context = SSLContext.getInstance("TLS");
+        List<KeyManager> keys = Objects.requireNonNullElse(tls.getKeyManagers(), List.of());
+        context.init(
+            keys.toArray(KeyManager[]::new),
+            tls.getTrustManagers().toArray(TrustManager[]::new),
+            null);
+        https.setSSLSocketFactory(context.getSocketFactory());
+      }
+      http.setConnectTimeout(RESPONSE_SECONDS * 1000);
+      http.setReadTimeout(RESPONSE_SECONDS * 1000);
+      if (http.getResponseCode() != HttpURLConnection.HTTP_UNAVAILABLE) {
+        return null;
+      }
+      try (InputStream body = http.getErrorStream()) {
+        Matcher failure =
+            FAILED_CHECK.matcher(
+                body == null ? "" : new String(body.readNBytes(1024), StandardCharsets.UTF_8));
+        return failure.find() ? failure.group(1) : null;
+      }
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
+      // The gRPC call that follows reports the same failure in more detail.
+      return null;
     }
   }
 

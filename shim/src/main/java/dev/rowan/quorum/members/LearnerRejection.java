@@ -3,6 +3,7 @@ package dev.rowan.quorum.members;
 import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
+import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -13,7 +14,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Restricts a learner to the calls that an etcd learner serves (C-8): serializable range, status
- * and snapshot requests. Thread-safe. On a voter, the overhead is one field access per call.
+ * and snapshot requests. It also serves {@code rowan status}. Thread-safe. On a voter, the overhead
+ * is one field access per call.
  */
 final class LearnerRejection implements ServerInterceptor {
   private static final String STATUS = MaintenanceGrpc.getStatusMethod().getFullMethodName();
@@ -40,7 +42,9 @@ final class LearnerRejection implements ServerInterceptor {
 
   private static boolean served(MethodDescriptor<?, ?> method) {
     String name = method.getFullMethodName();
-    return name.equals(STATUS) || name.equals(SNAPSHOT);
+    return name.equals(STATUS)
+        || name.equals(SNAPSHOT)
+        || DiagnosticsGrpc.SERVICE_NAME.equals(method.getServiceName());
   }
 
   /** The listener of a unary call, which is served or rejected depending on its request. */

@@ -6,6 +6,7 @@ import dev.rowan.base.etcd.Identity;
 import dev.rowan.dialects.Head;
 import dev.rowan.net.grpc.CallGate;
 import dev.rowan.proto.rowanpb.MemberChange;
+import dev.rowan.proto.rowanpb.MemberStatus;
 import dev.rowan.quorum.forward.PeerClient;
 import dev.rowan.raft.RaftMember;
 import dev.rowan.store.model.Leadership;
@@ -15,6 +16,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
@@ -28,6 +30,7 @@ import java.util.function.Supplier;
  * Reconciliation}). Thread-safe and non-blocking.
  */
 public final class QuorumMembers {
+  private final RaftMember raft;
   private final Membership membership;
   private final LeaderTracker leaders;
   private final Options options;
@@ -82,6 +85,7 @@ public final class QuorumMembers {
       PeerClient carrier,
       ScheduledExecutorService timer) {
     this.options = options;
+    this.raft = raft;
     this.membership = membership;
     this.leaders = leaders;
     long self = options.memberId();
@@ -153,6 +157,33 @@ public final class QuorumMembers {
   /** Returns the leadership information for the Status RPC, the metrics and the HTTP pages. */
   public Leadership leadership() {
     return leadership;
+  }
+
+  /** Lists the members, after checking which of them respond. Takes at most an election timeout. */
+  public CompletableFuture<List<MemberStatus>> probe() {
+    long leaderId = leadership.progress().leaderId();
+    List<CompletableFuture<MemberStatus>> probes =
+        membership.view().members().stream()
+            .map(member ->
+                responds(member.getId())
+                    .thenApply(responds ->
+                        MemberStatus.newBuilder()
+                            .setId(Long.toHexString(member.getId()))
+                            .setName(member.getName())
+                            .addAllClientUrls(member.getClientUrlsList())
+                            .setLeader(member.getId() == leaderId)
+                            .setLearner(member.getLearner())
+                            .setUnreachable(!responds)
+                            .build()))
+            .toList();
+    return CompletableFuture.allOf(probes.toArray(CompletableFuture[]::new))
+        .thenApply(_ -> probes.stream().map(CompletableFuture::resultNow).toList());
+  }
+
+  private CompletableFuture<Boolean> responds(long memberId) {
+    return memberId == options.memberId()
+        ? CompletableFuture.completedFuture(true)
+        : raft.allRespond(Set.of(memberId)).exceptionally(_ -> false);
   }
 
   /** Returns how long this member has been without a leader, or zero if it has a leader. */

@@ -75,6 +75,18 @@ public final class Authority {
             .buildIssuedBy(root));
   }
 
+  /** Issues a certificate for a server on 127.0.0.1 that expires at the given time. */
+  public X509Bundle serverUntil(Instant end) {
+    return built(() ->
+        TEMPLATE
+            .copy()
+            .subject("CN=server")
+            .addSanIpAddress("127.0.0.1")
+            .addExtendedKeyUsageServerAuth()
+            .notAfter(end)
+            .buildIssuedBy(root));
+  }
+
   /** Issues a client certificate with the given common name and alternative names. */
   public X509Bundle client(String name, String... dns) {
     return built(() -> {

@@ -20,7 +20,7 @@ export async function activity(at, go, signal) {
   const colour = () => chart.querySelectorAll('.bars button').forEach(bar => {
     const [from, to] = [Number(bar.dataset.from), Number(bar.dataset.to)];
     bar.className = marks.times.some(each => each > from && each <= to) ? marks.kind : '';
-    chart.querySelector('.legend').textContent = marks.kind ? 'all writes; those listed below are coloured' : 'all writes';
+    chart.querySelector('.legend').textContent = marks.kind ? 'Writes over time. Coloured bars contain the entries below.' : 'Writes over time';
   });
   chart.mark = (times, kind) => {
     marks = {times: times.map(Number), kind};

@@ -12,6 +12,7 @@ import {hideSecrets, object} from './object.js';
 import {change, link, parse, replace, sameKeys} from './place.js';
 import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
+import {identity, serverStatus} from './status.js';
 import {store} from './store.js';
 
 const VIEWS = {
@@ -49,6 +50,7 @@ async function render() {
   }
   const slow = setTimeout(() => main.classList.add('slow'), SLOW_MS);
   let page;
+  let failure;
   try {
     page = await view.show(place, calls.signal);
     page.shown = await withTime(place, page.shown, calls.signal);
@@ -56,6 +58,7 @@ async function render() {
     if (calls.signal.aborted) {
       return;
     }
+    failure = error;
     const own = view.label && !place.values.below && /permission denied/.test(error.message)
       && (await ownPrefixes().catch(() => []))[0];
     if (own && !calls.signal.aborted) {
@@ -82,6 +85,7 @@ async function render() {
   if (!calls.signal.aborted) {
     main.classList.remove('slow');
     frame(place, page);
+    showServer(place, failure, calls.signal);
     const stays = swap(page);
     if (isNew && !stays) {
       scrollTo(0, clicked ? 0 : scrolled.get(url) ?? 0);
@@ -115,6 +119,14 @@ function frame(place, page) {
     h('button', {type: 'button', id: 'refresh', click: render, 'aria-label': 'Refresh', title: 'Refresh'}, '↻'),
     ...user() ? [h('button', {type: 'button', id: 'logout', click: () => { logout(); hideSecrets(); render(); }, title: `Logged in as ${user()}`}, 'Log out')] : []));
   document.getElementById('past').replaceChildren(...flat(pastSign(place, page.shown)));
+}
+
+/** Updates the header's summary of the server. The page doesn't wait for it, because a sick server takes seconds. */
+async function showServer(place, failure, signal) {
+  const status = failure?.needsLogin ? {} : await serverStatus(signal).catch(() => ({}));
+  if (!signal.aborted) {
+    document.getElementById('server').replaceChildren(...flat([identity(status, link(place, ''))]));
+  }
 }
 
 /**

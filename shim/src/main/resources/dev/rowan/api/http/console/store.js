@@ -1,4 +1,4 @@
-// The overview of the store's usage, by resource and namespace.
+// The overview of the store: its problems, its servers, and its usage by resource and namespace.
 
 import {call, user} from './api.js';
 import {show} from './bytes.js';
@@ -8,9 +8,9 @@ import {recentIncidents} from './incidents.js';
 import {change, link} from './place.js';
 import {ownPrefixes} from './roles.js';
 import {scopeForm} from './scope.js';
+import {modeText, problemList, serverStatus} from './status.js';
 
 const PARTS_MAX = 50;
-const LAG_SECONDS_MAX = 5;
 const INCIDENTS_MAX = 3;
 /** The growth rate is shown only if the store will reach its quota within this time. */
 const SHOWN_SECONDS_MAX = 30 * 86400;
@@ -18,28 +18,31 @@ const ORDERS = {keys: 'Keys', bytes: 'Size', old_bytes: 'Old revisions', writes_
 
 export async function store(place, signal) {
   const {open} = place.values;
-  const [status, resources, parts] = await Promise.all([
-    call('maintenance/status', {}, signal),
+  const status = await serverStatus(signal);
+  // The resources need a linearizable read, which would only time out while the server is unavailable.
+  // A mirror can serve that read without its source.
+  const [resources, parts] = status.unavailable && !status.follow ? [] : await Promise.all([
     call('history/resources', {}, signal),
     open && call('history/resources', {prefix: btoa(open)}, signal),
   ]);
-  const list = resources.resources ?? [];
+  const list = resources?.resources ?? [];
   const recent = h('section', {id: 'recent'});
   recentIncidents(place, INCIDENTS_MAX, signal).then(content => recent.append(...content));
   return {
     title: 'Store',
     content: [
-      h('h1', {tabindex: -1, id: 'title'}, 'What fills the store'),
-      figures(status, list),
-      quota(place, resources.quota ?? {}),
-      resources.follow && follow(resources.follow),
-      resources.backup ? backup(resources.backup) : h('p', {class: 'quiet'}, 'This server has no continuous backup: --backup-url sets one up.'),
-      (status.errors ?? []).map(error => notice('bad', h('strong', {}, error))),
-      recent,
-      list.length > 0 ? table(place, list, (parts || {}).resources ?? []) : await nothing(place),
-      h('p', {class: 'quiet'},
-        'Writes per second are measured over the last minute. ',
-        place.values.at && 'These figures are current, regardless of the selected time.'),
+      h('h1', {tabindex: -1, id: 'title'}, 'Store'),
+      problemList(status),
+      status.name && h('dl', {class: 'figures', id: 'figures'},
+        usage(status, list), quota(place, status.quota ?? {}), backup(status), history(status), mirror(status.follow)),
+      status.name && h('div', {class: 'columns'}, servers(status), certificates(status), recent),
+      resources && [
+        h('h2', {}, 'What fills the store'),
+        list.length > 0 ? table(place, list, (parts || {}).resources ?? []) : await nothing(place),
+        h('p', {class: 'quiet'},
+          'Writes per second are measured over the last minute. ',
+          place.values.at && 'These figures are current, regardless of the selected time.'),
+      ],
     ],
   };
 }
@@ -62,83 +65,93 @@ async function nothing(place) {
   ];
 }
 
-function figures(status, resources) {
-  const sum = name => resources.reduce((all, each) => all + Number(each[name] ?? 0), 0);
-  const used = Number(status.dbSizeInUse ?? status.dbSize ?? 0);
-  const most = Number(status.dbSizeQuota ?? 0);
-  const figure = (name, value, ...more) => h('div', {}, h('dt', {}, name), h('dd', {}, value, ...more));
-  return h('dl', {class: 'figures'},
-    figure('In use', size(used), most > 0 && [
-      h('span', {class: 'quiet'}, ` of ${size(most)}`),
-      h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': 'Share of the quota'}),
-    ]),
-    resources.length > 0 && [
-      sum('keys') > 0 && figure('Keys', number(sum('keys'))),
-      figure('Writes per second', rate(sum('writes_per_second'))),
-    ],
-    figure('Revision', number(status.header?.revision ?? 0)));
+function figure(name, value, detail) {
+  return h('div', {}, h('dt', {}, name), h('dd', {}, value, detail && h('small', {}, detail)));
 }
 
-/**
- * Renders the quota status: the fastest-growing prefix, the prefixes whose writes are rejected, and the
- * prefixes that have a limit.
- */
+function share(name, used, most, label) {
+  return figure(name, [
+    size(used),
+    most > 0 && [h('span', {class: 'quiet'}, ` of ${size(most)}`), h('meter', {min: 0, max: most, high: most * 0.8, value: used, 'aria-label': label})],
+  ]);
+}
+
+function usage(status, resources) {
+  const sum = name => resources.reduce((all, each) => all + Number(each[name] ?? 0), 0);
+  return [
+    share('In use', status.used_bytes ?? 0, Number(status.quota_bytes ?? 0), 'Share of the quota'),
+    sum('keys') > 0 && figure('Keys', number(sum('keys'))),
+    resources.length > 0 && figure('Writes per second', rate(sum('writes_per_second'))),
+    figure('Revision', number(status.revision ?? 0)),
+  ];
+}
+
+/** Renders the fastest-growing prefix, and the prefixes that have a limit. */
 function quota(place, state) {
-  const figure = (name, ...value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
   const owner = ({prefix = ''}) =>
     prefix === '' ? 'other keys' : h('a', {href: link(place, 'keys', {below: atob(prefix)})}, keyText(atob(prefix)));
   const seconds = Number(state.seconds_left ?? 0);
-  const refused = state.refused ?? [];
-  return h('section', {id: 'quota', 'aria-label': 'Quota'},
-    refused.map(each => notice('bad', h('strong', {}, 'Writes to ', owner(each), ' are refused.'),
-      each.limit_bytes ? ' It has reached its limit.' : ` It has filled the store up to its reserve, and uses ${size(each.bytes)}.`,
-      ' Stop the client that writes there, and delete what isn’t needed. Writes resume after the next compaction.')),
-    state.full && notice('bad', h('strong', {}, 'The store is full.'), ' Only lease renewals and cleanup are accepted. Delete keys, or raise --quota-backend-bytes.'),
-    state.fastest && seconds < SHOWN_SECONDS_MAX && h('dl', {class: 'figures'},
-      figure('Grows fastest', owner(state.fastest)),
-      figure('Growth rate', `${size(Math.round(state.bytes_per_second ?? 0))}/s`),
-      seconds > 0 && figure('Time left at this rate', timeLeft(seconds))),
-    state.limited && h('dl', {class: 'figures'}, state.limited.map(each => figure(owner(each),
-      size(each.bytes ?? 0),
-      h('span', {class: 'quiet'}, ` of ${size(each.limit_bytes)}`),
-      h('meter', {min: 0, max: each.limit_bytes, high: each.limit_bytes * 0.8, value: each.bytes ?? 0, 'aria-label': 'Share of the limit'})))));
+  return [
+    state.fastest && seconds < SHOWN_SECONDS_MAX && figure('Grows fastest', `${size(Math.round(state.bytes_per_second ?? 0))}/s`,
+      [owner(state.fastest), seconds > 0 && `, full in ${duration(seconds)}`]),
+    (state.limited ?? []).map(each => share(owner(each), each.bytes ?? 0, Number(each.limit_bytes), 'Share of the limit')),
+  ];
 }
 
-function timeLeft(seconds) {
+function duration(seconds) {
   const [unit, length] = [['day', 86400], ['hour', 3600], ['minute', 60]].find(([, each]) => seconds >= 2 * each) ?? ['second', 1];
-  return count(Math.round(seconds / length), unit);
+  return count(Math.floor(seconds / length), unit);
 }
 
-/** Renders the status of the source that this store mirrors or has taken over from. */
-function follow(state) {
-  const figure = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
-  const source = (state.urls ?? []).join(', ');
-  const seconds = Number(state.lag_ms ?? 0) / 1000;
-  const follows = state.phase === 'FOLLOWING' || state.phase === 'SWITCHING';
-  return h('section', {id: 'follow', 'aria-label': 'Source'},
-    h('p', {class: 'quiet'}, follows ? `This store follows ${source}, and forwards its writes there.` : `This store has taken over from ${source}.`),
-    follows && h('dl', {class: 'figures'},
-      figure('Behind by', `${seconds.toFixed(1)} s`),
-      figure('Revisions behind', number(state.lag_revisions ?? 0))),
-    state.recopying && notice('bad', h('strong', {}, 'The source is being copied again.'), ' It was compacted past the mirror’s revision. This page shows the mirror’s previous data.'),
-    seconds > LAG_SECONDS_MAX && !state.recopying && notice('bad', h('strong', {}, 'The mirror has not caught up with its source.'), ' See the server’s log for the error.'),
-    state.phase === 'FROZEN' && notice('bad', h('strong', {}, 'The store is frozen.'), ' Writes wait for rowan switch --follow or --force.'),
-    state.source_changed && notice('bad', h('strong', {}, 'The source is still accepting writes after the switch.'), ' Stop it.'));
+/** Renders the state of the continuous backup. Only the leader knows its lag and timestamps. */
+function backup({backup: state}) {
+  if (!state) {
+    return figure('Backup', 'None', 'Set one up with --backup-url.');
+  }
+  if (!state.writer) {
+    return figure('Backup', 'By the leader', 'Its console shows the progress.');
+  }
+  return !Number(state.oldest_ms) ? figure('Backup', 'Nothing saved yet') : [
+    figure('Backup saved', `${duration(Number(state.lag_ms ?? 0) / 1000)} ago`, ['Restorable from ', timeText(state.oldest_ms, 'exact')]),
+    figure('Test restore passed', Number(state.good_drill_ms) ? timeText(state.good_drill_ms, 'ago') : 'Not yet'),
+  ];
 }
 
-/** Renders the status of the continuous backup. Only the leader knows its lag and timestamps. */
-function backup(state) {
-  const figure = (name, value) => h('div', {}, h('dt', {}, name), h('dd', {}, value));
-  const moment = (millis, never) => Number(millis) ? timeText(millis, 'ago') : never;
-  return h('section', {id: 'backup', 'aria-label': 'Backup'},
-    state.writer
-      ? h('dl', {class: 'figures'},
-        figure('Backup is behind by', `${number(Math.round((state.lag_ms ?? 0) / 1000))} s`),
-        figure('Oldest restorable time', moment(state.oldest_ms, 'none yet')),
-        figure('Last good drill', moment(state.good_drill_ms, 'none yet')))
-      : h('p', {class: 'quiet'}, 'The leader writes the backup. Open its console to see the backup’s status.'),
-    (state.failing ?? []).length > 0 && notice('bad',
-      h('strong', {}, `The backup fails: ${state.failing.join(', ')}.`), ' See the server’s log for the error.'));
+function history({history_retention_ms: millis, history_bytes: bytes = 0}) {
+  return millis
+    ? figure('History kept for', duration(millis / 1000), `It uses ${size(bytes)}.`)
+    : figure('History', 'None', 'Keep one with --history-retention.');
+}
+
+/** Renders the state of the source that this store mirrors or has taken over from. */
+function mirror(state) {
+  const source = state?.urls?.join(', ');
+  return state && (state.phase === 'FOLLOWING' || state.phase === 'SWITCHING'
+    ? figure('Mirror’s lag', `${(Number(state.lag_ms ?? 0) / 1000).toFixed(1)} s`, `${count(state.lag_revisions ?? 0, 'revision')} behind ${source}`)
+    : figure('Mirror', state.phase === 'FROZEN' ? 'Frozen' : 'Taken over', `The source was ${source}.`));
+}
+
+function servers(status) {
+  const role = ({unreachable, learner, leader}) =>
+    unreachable ? 'unreachable' : learner ? 'learner' : leader ? 'leader' : status.mode === 'QUORUM' ? 'follower' : 'running';
+  const members = [...status.members ?? []].sort((one, other) => (one.name ?? '').localeCompare(other.name ?? ''));
+  return h('section', {id: 'servers'},
+    h('h2', {}, {QUORUM: 'Members', DATABASE: 'Instances'}[status.mode] ?? 'Server'),
+    h('ul', {}, members.map(each => h('li', {},
+      h('strong', {}, each.name ?? each.id), status.mode !== 'FILE' && `, ${role(each)}`,
+      ' ', h('span', {class: 'quiet'}, each.client_urls?.join(', '))))),
+    h('p', {class: 'quiet'}, `Rowan ${status.version}, ${modeText(status)}, cluster ${status.cluster_id}`,
+      status.location && [h('br'), h('code', {}, status.location)]));
+}
+
+function certificates({certificates: all = [], time_ms: now}) {
+  return all.length > 0 && h('section', {id: 'certificates'},
+    h('h2', {}, 'Certificates'),
+    h('ul', {}, all.map(each => {
+      const seconds = (each.not_after_ms - now) / 1000;
+      return h('li', {}, h('code', {}, each.flag), seconds < 0 ? ' has expired ' : ` expires in ${duration(seconds)} `,
+        h('span', {class: 'quiet'}, each.subject));
+    })));
 }
 
 function table(place, resources, parts) {

@@ -13,6 +13,9 @@ const LISTED_MAX = 1000;
 /** The maximum length of the preview, in characters. */
 const PREVIEW_CHARS_MAX = 2 << 20;
 
+/** The start of the server's note on a Secret whose values are omitted. */
+const HIDDEN = 'The values are hidden';
+
 /**
  * Returns a panel that lists the objects that are currently missing and lets the user save their manifests.
  *
@@ -80,7 +83,10 @@ function titleOf({kind, namespace, name, key}) {
 function choice(job, file) {
   const lost = file.lacking.filter(entry => entry.fate !== 'GENERATED');
   const generated = file.lacking.filter(entry => entry.fate === 'GENERATED');
-  const secrets = h('input', {type: 'checkbox', id: 'with-secrets'});
+  const hidden = file.included.filter(hasHiddenValues);
+  const warning = hidden.length > 0 && notice('bad',
+    h('strong', {}, `kube-apiserver will refuse ${count(hidden.length, 'Secret')} without the values.`), ' Include them to restore everything.');
+  const secrets = h('input', {type: 'checkbox', id: 'with-secrets', change: () => warning && (warning.hidden = secrets.checked)});
   const withSecrets = h('label', {}, secrets, ' Include the values of Secrets. The server logs who asked for them.');
   const preview = h('div', {}, textView(file.preview));
   const refresh = () => attempt(preview, job.signal, async () => textView((await collect(requestOf(job), job.signal)).preview));
@@ -96,10 +102,15 @@ function choice(job, file) {
       : lost.length === 0 && notice('', 'Nothing is missing: these objects exist now, or Kubernetes recreates them automatically.'),
     generated.length > 0 && h('details', {class: 'more'}, h('summary', {}, 'Objects that Kubernetes recreates automatically'), reasons(generated)),
     h('p', {}, withSecrets),
+    warning,
     file.included.length > 0 && step(job, secrets, 'save-manifests', 'Save manifests', false),
     h('p', {class: 'quiet'}, 'Once the objects are restored, a second file reattaches them to their owners and to tools such as Helm.'),
     step(job, secrets, 'save-ownership', 'Save ownership', true),
   ];
+}
+
+function hasHiddenValues(entry) {
+  return entry.changes?.some(text => text.startsWith(HIDDEN));
 }
 
 function requestOf(job) {
@@ -118,12 +129,22 @@ function objects(job, entries, changed) {
     job.without[event.target.checked ? 'delete' : 'add'](entry.key);
     changed();
   }});
-  return h('ul', {class: 'objects', 'aria-label': 'Objects to bring back'},
-    entries.slice(0, LISTED_MAX).map(entry => h('li', {},
-      h('label', {}, tick(entry), ' ', titleOf(entry)),
-      entry.changes && h('small', {}, entry.changes.join(' ')),
-      entry.commands?.map(text => command(text)))),
-    entries.length > LISTED_MAX && h('li', {class: 'quiet'}, `and ${count(entries.length - LISTED_MAX, 'other')}`));
+  const listed = entries.slice(0, LISTED_MAX);
+  const notes = entry => (entry.changes ?? []).filter(text => !text.startsWith(HIDDEN));
+  // A note that applies to several objects is shown once, below the list.
+  const byNote = Map.groupBy(listed.flatMap(entry => notes(entry).map(text => ({text, entry}))), ({text}) => text);
+  const own = entry => notes(entry).filter(text => byNote.get(text).length === 1);
+  return [
+    h('ul', {class: 'objects', 'aria-label': 'Objects to bring back'},
+      listed.map(entry => h('li', {},
+        h('label', {}, tick(entry), ' ', titleOf(entry)),
+        own(entry).length > 0 && h('small', {}, own(entry).join(' ')),
+        entry.commands?.map(text => command(text)))),
+      entries.length > LISTED_MAX && h('li', {class: 'quiet'}, `and ${count(entries.length - LISTED_MAX, 'other')}`)),
+    [...byNote].filter(([, all]) => all.length > 1).map(([text, all]) => h('details', {class: 'more'},
+      h('summary', {}, `${count(all.length, 'object')}: ${text}`),
+      h('p', {class: 'quiet'}, all.map(({entry}) => titleOf(entry)).join(', ')))),
+  ];
 }
 
 /** Returns a button that saves a file and then shows how to apply it. */
@@ -152,7 +173,7 @@ function save({parts, included}, fileName, ownership) {
   }
   download(fileName, parts, 'application/yaml');
   const kinds = [...Map.groupBy(included, entry => entry.kind)].map(([kind, all]) => all.length === 1 ? kind : `${all.length} × ${kind}`);
-  const hidden = included.filter(entry => entry.changes?.some(text => text.startsWith('The values are hidden')));
+  const hidden = included.filter(hasHiddenValues);
   return [
     notice(hidden.length > 0 ? 'bad' : 'good',
       h('p', {}, h('strong', {}, `${count(included.length, 'object')} in ${fileName}`)),

@@ -1,0 +1,192 @@
+package dev.rowan.cli.inspect;
+
+import com.google.common.base.Throwables;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.util.JsonFormat;
+import dev.rowan.backup.snapshot.CommandException;
+import dev.rowan.backup.transfer.LiveEtcd;
+import dev.rowan.backup.transfer.LiveSource;
+import dev.rowan.base.etcd.EtcdError;
+import dev.rowan.mirror.source.MirrorConfig;
+import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
+import dev.rowan.proto.rowanpb.MemberStatus;
+import dev.rowan.proto.rowanpb.Problem;
+import dev.rowan.proto.rowanpb.ServerStatus;
+import dev.rowan.proto.rowanpb.ServerStatusRequest;
+import dev.rowan.proto.rowanpb.StatusReport;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.net.URI;
+import java.security.cert.CertificateException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+
+/**
+ * The {@code status} command, which collects the status of one or more servers. Used by one thread.
+ */
+public final class StatusCommand {
+  private static final int CALL_SECONDS = 15;
+
+  /**
+   * The parsed command line.
+   *
+   * @param cluster whether to also ask the other members, at their advertised URLs
+   */
+  public record Request(List<LiveSource> servers, boolean cluster, boolean json) {}
+
+  private final List<ServerStatus> responses = new ArrayList<>();
+  private final List<Problem> failures = new ArrayList<>();
+
+  private StatusCommand() {}
+
+  /** Prints the report, and returns whether it found no problem. */
+  public static boolean run(Request request, Consumer<String> out) throws CommandException {
+    StatusCommand command = new StatusCommand();
+    for (LiveSource server : request.servers) {
+      command.ask(server);
+    }
+    if (request.cluster && !command.responses.isEmpty()) {
+      command.askOtherMembers(request.servers.getFirst());
+    }
+    StatusReport report = command.report();
+    out.accept(request.json ? json(report) : StatusText.of(report));
+    return report.getHealthy();
+  }
+
+  private void askOtherMembers(LiveSource like) {
+    ServerStatus first = responses.getFirst();
+    for (MemberStatus member : first.getMembersList()) {
+      if (responses.stream().noneMatch(status -> status.getMemberId().equals(member.getId()))) {
+        member.getClientUrlsList().stream()
+            .filter(MirrorConfig::isUrl)
+            .map(URI::create)
+            // The password must not travel in plain text if the user has chosen TLS.
+            .filter(url -> url.getScheme().equals(like.endpoint().getScheme()))
+            .findFirst()
+            .ifPresentOrElse(
+                url ->
+                    ask(
+                        new LiveSource(
+                            url,
+                            like.caCert(),
+                            like.cert(),
+                            like.key(),
+                            like.user(),
+                            like.prefix())),
+                () ->
+                    fail(
+                        "Member "
+                            + member.getId()
+                            + " advertises no "
+                            + like.endpoint().getScheme()
+                            + " URL.",
+                        "Check that it has started, and name it in --endpoints."));
+      }
+    }
+  }
+
+  private void ask(LiveSource server) {
+    try {
+      String stage = LiveEtcd.startupStage(server);
+      if (stage != null) {
+        fail(
+            server + " is still starting: " + stage + ".",
+            "If this doesn't change, see the server's log for the reason.");
+        return;
+      }
+      try (LiveEtcd connection = LiveEtcd.connect(server)) {
+        responses.add(
+            connection.call(channel ->
+                DiagnosticsGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                    .status(ServerStatusRequest.getDefaultInstance())));
+      }
+    } catch (StatusRuntimeException e) {
+      fail("Cannot get the status of " + server + ": " + LiveEtcd.describe(e) + ".", nextStep(e));
+    } catch (CommandException e) {
+      fail("Cannot get the status: " + e.getMessage() + ".", nextStep(e));
+    }
+  }
+
+  private static String nextStep(Exception failure) {
+    List<Throwable> causes = Throwables.getCausalChain(failure);
+    Status status = Status.fromThrowable(failure);
+    String text = String.valueOf(status.getDescription());
+    if (causes.stream()
+        .anyMatch(
+            cause -> cause instanceof CertificateException || cause instanceof SSLException)) {
+      return "Check --cacert, --cert and --key. If a certificate has expired, replace its file.";
+    }
+    if (text.equals(EtcdError.USER_EMPTY.text())
+        || text.equals(EtcdError.AUTH_FAILED.text())
+        || text.equals(EtcdError.USER_NOT_FOUND.text())) {
+      return "Log in with --user NAME:PASSWORD, or with ETCDCTL_USER.";
+    }
+    if (text.equals(EtcdError.AUTH_NOT_ENABLED.text())) {
+      return "Omit --user.";
+    }
+    if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+      return "This is etcd or an older version of Rowan. Use etcdctl endpoint status.";
+    }
+    if (text.equals(EtcdError.TIMED_OUT.text()) || text.equals(EtcdError.NO_LEADER.text())) {
+      return "A login needs the database or a majority of the members, so check those first.";
+    }
+    return "Check that the server is running, that --endpoints is its URL, and whether it needs TLS.";
+  }
+
+  private void fail(String summary, String nextStep) {
+    failures.add(Problem.newBuilder().setSummary(summary).setNextStep(nextStep).build());
+  }
+
+  private StatusReport report() {
+    // The leader comes first, because only it knows the backup's progress.
+    responses.sort(Comparator.comparing(status -> !isLeader(status)));
+    Map<Problem, List<String>> reporters = new LinkedHashMap<>();
+    for (ServerStatus status : responses) {
+      status
+          .getProblemsList()
+          .forEach(problem ->
+              reporters.computeIfAbsent(problem, _ -> new ArrayList<>()).add(status.getName()));
+    }
+    StatusReport.Builder report =
+        StatusReport.newBuilder().addAllServers(responses).addAllProblems(failures);
+    if (responses.stream().map(ServerStatus::getClusterId).distinct().count() > 1) {
+      report
+          .addProblemsBuilder()
+          .setSummary("These servers serve different stores.")
+          .setNextStep(
+              "Check --endpoints. If clients use all of them, stop those with the wrong data.");
+    }
+    reporters.forEach((problem, names) ->
+        report.addProblems(
+            names.size() == responses.size()
+                ? problem
+                : problem.toBuilder()
+                    .setSummary("On " + String.join(", ", names) + ": " + problem.getSummary())
+                    .build()));
+    return report.setHealthy(report.getProblemsCount() == 0).build();
+  }
+
+  private static boolean isLeader(ServerStatus status) {
+    return status.getMembersList().stream()
+        .anyMatch(member -> member.getLeader() && member.getId().equals(status.getMemberId()));
+  }
+
+  private static String json(StatusReport report) throws CommandException {
+    try {
+      return JsonFormat.printer()
+              .preservingProtoFieldNames()
+              .alwaysPrintFieldsWithNoPresence()
+              .print(report)
+          + "\n";
+    } catch (InvalidProtocolBufferException e) {
+      throw new CommandException("cannot print the status as JSON: " + e.getMessage(), e);
+    }
+  }
+}
