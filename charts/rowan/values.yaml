@@ -1,12 +1,22 @@
 # How Rowan stores its data:
 #   database  in PostgreSQL, MariaDB or MySQL. A Deployment of identical instances
 #   quorum    on a volume for each member, without a database. A StatefulSet
-# Don't change this for a release that has data: the data is not migrated.
+#   file      in one SQLite file on a volume. A StatefulSet with one pod
+# The mode of a release can't be changed.
 mode: database
 
-# Number of instances or members. Use an odd number of members: three tolerate the loss of one, and
-# five the loss of two. Four tolerate the loss of only one, the same as three.
-replicas: 3
+# Number of instances or members. Defaults to 3, or to 1 in file mode. Use an odd number of members:
+# three tolerate the loss of one, and five the loss of two. Four tolerate the loss of only one.
+replicas: null
+
+# For a parent chart that declares this dependency with "condition: rowan.enabled".
+enabled: true
+
+global:
+  # Replaces the registry in image.repository.
+  imageRegistry: ""
+  # Added to imagePullSecrets.
+  imagePullSecrets: []
 
 # The image isn't published. Build it, push it to your registry, and set its name here.
 image:
@@ -45,10 +55,9 @@ database:
 
 # Settings for quorum mode.
 quorum:
-  # Use "new" for the first installation. Change it to "existing" once the quorum is serving, so
-  # that members without data join that quorum. Members that have data, including restored members,
-  # ignore this value. See the README for the steps.
-  initialClusterState: new
+  # What a member without data does. With auto, it joins the quorum if it has been added, and creates
+  # one only if all other members are empty too. new and existing behave as in etcd.
+  initialClusterState: auto
   # Distinguishes quorums whose members have the same URLs. Defaults to the namespace and release
   # name. Change it only when restoring a snapshot.
   initialClusterToken: ""
@@ -62,6 +71,59 @@ quorum:
   # The StatefulSet's field of the same name: whether to delete volumes when the release is
   # uninstalled (whenDeleted) or scaled down (whenScaled). By default, volumes are retained.
   persistentVolumeClaimRetentionPolicy: {}
+
+# Settings for file mode, with the same meaning as for a quorum.
+file:
+  persistence:
+    size: 8Gi
+    storageClassName: ""
+    accessModes:
+      - ReadWriteOnce
+    annotations: {}
+
+quota:
+  # Size above which puts are refused, such as 4GiB. Defaults to 2GiB.
+  bytes: ""
+  # alarm (the default) refuses all puts, as etcd does. fair refuses only the client that fills the
+  # store, and is recommended for Kubernetes. With fair, a volume needs three times the quota.
+  policy: ""
+
+# Automatic compaction. Leave it off for kube-apiserver, which compacts the store itself.
+compaction:
+  # periodic or revision.
+  mode: periodic
+  # A duration such as 1h, or a number of revisions. If empty, all revisions are kept.
+  retention: ""
+
+# The history from which deleted keys can be restored; see docs/history.md.
+history:
+  # A duration such as 7d. If empty, nothing is kept after a compaction.
+  retention: ""
+  # Size above which the oldest history is deleted. Defaults to 2GiB.
+  quota: ""
+
+# Serves the console at /console/ on the client port; see docs/security.md.
+console:
+  enabled: false
+
+# Mirrors a running etcd cluster until you run rowan switch; see docs/takeover.md. Not for quorum mode.
+follow:
+  urls: []
+  # Existing Secret whose ca.crt verifies the source.
+  caSecretName: ""
+  # Existing Secret with the client certificate for the source, in tls.crt and tls.key.
+  certSecretName: ""
+
+# If either is set and authentication is off, Rowan gives the user root this password and turns
+# authentication on. Change the password afterwards with etcdctl user passwd.
+auth:
+  rootPassword: ""
+  # Existing Secret that contains the password.
+  rootPasswordSecretName: ""
+  rootPasswordSecretKey: root-password
+
+# debug, info (the default), warn or error.
+logLevel: ""
 
 tls:
   # TLS for client connections, on port 2379.
@@ -141,16 +203,17 @@ service:
 
 # Additional flags, as listed by `rowan help flags`. They override the flags that the chart sets.
 extraArgs: []
-#  - --auto-compaction-retention=1h
-#  - --history-retention=24h
-#  - --quota-backend-bytes=2GiB
-#  - --quota-policy=fair # recommended for Kubernetes; a volume then needs three times the quota
+#  - --max-request-bytes=4MiB
 extraEnv: []
-#  - name: ETCD_LOG_LEVEL
-#    value: debug
+#  - name: ROWAN_PROFILE
+#    value: small
 # Additional volumes for files that flags or the database URL refer to, such as CA certificates.
 extraVolumes: []
 extraVolumeMounts: []
+
+# Additional containers, in the format of a pod's. The data volume is named "data".
+initContainers: []
+sidecars: []
 
 # The heap gets half of the container's memory. See docs/choose.md for a sizing formula.
 resources:
@@ -210,7 +273,7 @@ serviceAccount:
 
 podDisruptionBudget:
   enabled: true
-  # Applies to database mode. In quorum mode it is always 1.
+  # Applies to database mode. In the other modes it is always 1.
   maxUnavailable: 1
 
 networkPolicy:
@@ -238,7 +301,9 @@ priorityClassName: ""
 # Update strategy of the Deployment or StatefulSet. If empty, the Kubernetes default applies.
 updateStrategy: {}
 
+# Added to all objects, including the pods.
 commonLabels: {}
+commonAnnotations: {}
 podLabels: {}
 podAnnotations: {}
 

@@ -6,11 +6,35 @@
 {{- if not .Values.database.secretName }}
 {{- fail "database.secretName is empty: database mode needs the name of a Secret that contains the database URL (postgres://user:password@host:5432/database) under the key database.secretKey; quorum mode needs no database" }}
 {{- end }}
-{{- if ne $peer.source "none" }}
-{{- fail (printf "tls.peer.source is %s, but instances that share a database have no peer connections: expected none, or mode quorum" $peer.source) }}
-{{- end }}
 {{- else if .Values.database.secretName }}
-{{- fail (printf "database.secretName is %s, but quorum mode uses no database: expected \"\", or mode database" .Values.database.secretName) }}
+{{- fail (printf "database.secretName is %s, but %s mode uses no database: expected \"\", or mode database" .Values.database.secretName .Values.mode) }}
+{{- end }}
+{{- if and (ne .Values.mode "quorum") (ne $peer.source "none") }}
+{{- fail (printf "tls.peer.source is %s, but %s mode has no peer connections: expected none, or mode quorum" $peer.source .Values.mode) }}
+{{- end }}
+{{- if and (hasKey .Values "enabled") (not .Values.enabled) }}
+{{- fail "enabled is false, but the chart is being installed: that value needs \"condition: rowan.enabled\" in a parent chart's dependency" }}
+{{- end }}
+{{- if eq .Values.mode "file" }}
+{{- if ne (include "rowan.replicas" .) "1" }}
+{{- fail (printf "replicas is %v, but each pod would have a separate store in file mode: expected 1, or mode quorum" .Values.replicas) }}
+{{- end }}
+{{- end }}
+{{- if (.Values.follow).urls }}
+{{- if eq .Values.mode "quorum" }}
+{{- fail "follow.urls is set, but a quorum can't be a mirror: expected mode file or database" }}
+{{- end }}
+{{- if include "rowan.rootSecret" . }}
+{{- fail "follow.urls is set, but a mirror has no users: expected no root password until you have run rowan switch and emptied follow.urls" }}
+{{- end }}
+{{- else if or (.Values.follow).caSecretName (.Values.follow).certSecretName }}
+{{- fail "follow.urls is empty, but other follow values are set: expected the source's client URLs" }}
+{{- end }}
+{{- if and (.Values.auth).rootPassword (.Values.auth).rootPasswordSecretName }}
+{{- fail "auth.rootPassword and auth.rootPasswordSecretName are both set: expected only one of them" }}
+{{- end }}
+{{- if and (.Values.history).quota (not (.Values.history).retention) }}
+{{- fail "history.quota is set, but there is no history: it needs history.retention" }}
 {{- end }}
 {{- range $name, $tls := dict "tls.client" $client "tls.peer" $peer }}
 {{- if and (eq $tls.source "secret") (not $tls.secretName) }}
@@ -41,7 +65,7 @@
 {{- end }}
 {{- end }}
 {{- range .Values.extraArgs }}
-{{- if and (hasPrefix "--force-new-cluster" .) (gt (int $.Values.replicas) 1) }}
+{{- if and (hasPrefix "--force-new-cluster" .) (gt (int (include "rowan.replicas" $)) 1) }}
 {{- fail "extraArgs has --force-new-cluster, which would turn each member into a separate cluster: expected with replicas 1 only" }}
 {{- end }}
 {{- end }}

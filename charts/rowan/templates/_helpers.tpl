@@ -42,12 +42,52 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 {{- end }}
 
-{{- define "rowan.image" -}}
-{{- if .Values.image.digest }}
-{{- printf "%s@%s" .Values.image.repository .Values.image.digest }}
-{{- else }}
-{{- printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) }}
+{{/* An object's annotations. The argument is a list of the root context and the object's own annotations. */}}
+{{- define "rowan.annotations" -}}
+{{- with merge (dict) (index . 1 | default dict) ((index . 0).Values.commonAnnotations | default dict) }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
 {{- end }}
+{{- end }}
+
+{{/* The Argo CD sync wave before that of the other objects. */}}
+{{- define "rowan.earlierWave" -}}
+{{- sub (get (.Values.commonAnnotations | default dict) "argocd.argoproj.io/sync-wave" | int) 1 }}
+{{- end }}
+
+{{- define "rowan.replicas" -}}
+{{- default (ternary 1 3 (eq .Values.mode "file")) .Values.replicas | int }}
+{{- end }}
+
+{{/* The settings of the data volume, as YAML. */}}
+{{- define "rowan.persistence" -}}
+{{- toYaml (index .Values .Values.mode).persistence }}
+{{- end }}
+
+{{- define "rowan.image" -}}
+{{- $repository := .Values.image.repository }}
+{{- with (.Values.global).imageRegistry }}
+{{- /* As in Docker, the first segment is a registry if it looks like a host. */}}
+{{- $repository = printf "%s/%s" (trimSuffix "/" .) (regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "") }}
+{{- end }}
+{{- if .Values.image.digest }}
+{{- printf "%s@%s" $repository .Values.image.digest }}
+{{- else }}
+{{- printf "%s:%s" $repository (default .Chart.AppVersion .Values.image.tag) }}
+{{- end }}
+{{- end }}
+
+{{/* The name of the Secret with root's password, or nothing. */}}
+{{- define "rowan.rootSecret" -}}
+{{- if (.Values.auth).rootPassword }}
+{{- printf "%s-root" (include "rowan.fullname" .) }}
+{{- else }}
+{{- (.Values.auth).rootPasswordSecretName | default "" }}
+{{- end }}
+{{- end }}
+
+{{- define "rowan.rootSecretKey" -}}
+{{- (.Values.auth).rootPasswordSecretKey | default "root-password" }}
 {{- end }}
 
 {{/* The DNS domain, the URL schemes and the names of the TLS Secrets. */}}
@@ -78,7 +118,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 
 {{- define "rowan.initialCluster" -}}
 {{- $members := list }}
-{{- range $i := until (int .Values.replicas) }}
+{{- range $i := until (int (include "rowan.replicas" .)) }}
 {{- $name := printf "%s-%d" (include "rowan.fullname" $) $i }}
 {{- $members = append $members (printf "%s=%s://%s.%s.%s:2380" $name (include "rowan.peerScheme" $) $name (include "rowan.headless" $) (include "rowan.domain" $)) }}
 {{- end }}

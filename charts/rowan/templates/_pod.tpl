@@ -5,6 +5,14 @@
 {{- end }}
 {{- end }}
 
+{{/* A flag, or nothing if its value is empty. The argument is a list of the name and the value. */}}
+{{- define "rowan.flag" -}}
+{{- with index . 1 }}
+{{- /* Helm reads numbers as floats, and would print large ones with an exponent. */}}
+- {{ printf "--%s=%v" (index $ 0) (ternary . (int64 .) (kindIs "string" .)) | quote }}
+{{- end }}
+{{- end }}
+
 {{/* Rowan's flags. */}}
 {{- define "rowan.args" -}}
 - --name=$(POD_NAME)
@@ -19,8 +27,10 @@
 - --trusted-ca-file=/etc/rowan/tls/client-ca/ca.crt
 {{- end }}
 {{- end }}
-{{- if eq .Values.mode "quorum" }}
+{{- if ne .Values.mode "database" }}
 - --data-dir=/var/lib/rowan/data
+{{- end }}
+{{- if eq .Values.mode "quorum" }}
 - --initial-cluster={{ include "rowan.initialCluster" . }}
 - --initial-cluster-state={{ .Values.quorum.initialClusterState }}
 - {{ printf "--initial-cluster-token=%s" (default (printf "%s-%s" .Release.Namespace (include "rowan.fullname" .)) .Values.quorum.initialClusterToken) | quote }}
@@ -61,6 +71,29 @@
 - {{ printf "--backup-s3-kms-key-id=%s" . | quote }}
 {{- end }}
 {{- end }}
+{{- include "rowan.flag" (list "quota-backend-bytes" (.Values.quota).bytes) }}
+{{- include "rowan.flag" (list "quota-policy" (.Values.quota).policy) }}
+{{- if (.Values.compaction).retention }}
+{{- include "rowan.flag" (list "auto-compaction-mode" .Values.compaction.mode) }}
+{{- include "rowan.flag" (list "auto-compaction-retention" .Values.compaction.retention) }}
+{{- end }}
+{{- include "rowan.flag" (list "history-retention" (.Values.history).retention) }}
+{{- include "rowan.flag" (list "history-quota-bytes" (.Values.history).quota) }}
+{{- include "rowan.flag" (list "log-level" .Values.logLevel) }}
+{{- include "rowan.flag" (list "follow" (join "," (.Values.follow).urls)) }}
+{{- if (.Values.follow).caSecretName }}
+- --follow-cacert=/etc/rowan/follow/ca/ca.crt
+{{- end }}
+{{- if (.Values.follow).certSecretName }}
+- --follow-cert=/etc/rowan/follow/cert/tls.crt
+- --follow-key=/etc/rowan/follow/cert/tls.key
+{{- end }}
+{{- if (.Values.console).enabled }}
+- --enable-console
+{{- end }}
+{{- if include "rowan.rootSecret" . }}
+- --root-password-file=/etc/rowan/auth/root/{{ include "rowan.rootSecretKey" . }}
+{{- end }}
 {{- range .Values.extraArgs }}
 - {{ . | quote }}
 {{- end }}
@@ -77,7 +110,8 @@ httpGet:
 {{/* The pod template. It is the same for the Deployment and the StatefulSet, except for how the data is stored. */}}
 {{- define "rowan.pod" -}}
 {{- $backup := include "rowan.backup" . | fromYaml }}
-{{- $backupSecrets := dict "key" $backup.keySecretName "ca" ($backup.s3).caSecretName -}}
+{{- /* Optional Secrets, by the name of their volume. The volume a-b is mounted at /etc/rowan/a/b. */}}
+{{- $secrets := dict "backup-key" $backup.keySecretName "backup-ca" ($backup.s3).caSecretName "follow-ca" (.Values.follow).caSecretName "follow-cert" (.Values.follow).certSecretName "auth-root" (include "rowan.rootSecret" .) -}}
 metadata:
   # The chart version is omitted, so that a new chart version alone doesn't restart the pods.
   labels:
@@ -88,11 +122,7 @@ metadata:
     {{- with .Values.podLabels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  annotations:
-    kubectl.kubernetes.io/default-container: rowan
-    {{- with .Values.podAnnotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "rowan.annotations" (list . (merge (dict) (.Values.podAnnotations | default dict) (dict "kubectl.kubernetes.io/default-container" "rowan"))) }}
 spec:
   serviceAccountName: {{ include "rowan.serviceAccount" . }}
   automountServiceAccountToken: false
@@ -101,8 +131,14 @@ spec:
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
   securityContext:
     {{- toYaml .Values.podSecurityContext | nindent 4 }}
-  {{- with .Values.imagePullSecrets }}
+  {{- with concat (.Values.imagePullSecrets | default list) ((.Values.global).imagePullSecrets | default list) }}
   imagePullSecrets:
+    {{- range . }}
+    - name: {{ if kindIs "string" . }}{{ quote . }}{{ else }}{{ quote .name }}{{ end }}
+    {{- end }}
+  {{- end }}
+  {{- with .Values.initContainers }}
+  initContainers:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   containers:
@@ -122,6 +158,12 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.podIP
+        # The container can't start if the release was installed in another mode; see mode.yaml.
+        - name: CHART_MODE
+          valueFrom:
+            configMapKeyRef:
+              name: {{ include "rowan.fullname" . }}-mode
+              key: {{ .Values.mode }}
         {{- if eq .Values.mode "database" }}
         - name: ROWAN_ENDPOINT
           valueFrom:
@@ -164,7 +206,7 @@ spec:
       volumeMounts:
         - name: tmp
           mountPath: /tmp
-        {{- if eq .Values.mode "quorum" }}
+        {{- if ne .Values.mode "database" }}
         - name: data
           mountPath: /var/lib/rowan
         {{- end }}
@@ -183,16 +225,19 @@ spec:
           mountPath: /etc/rowan/tls/peer
           readOnly: true
         {{- end }}
-        {{- range $name, $secret := $backupSecrets }}
+        {{- range $name, $secret := $secrets }}
         {{- if $secret }}
-        - name: backup-{{ $name }}
-          mountPath: /etc/rowan/backup/{{ $name }}
+        - name: {{ $name }}
+          mountPath: /etc/rowan/{{ replace "-" "/" $name }}
           readOnly: true
         {{- end }}
         {{- end }}
         {{- with .Values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+    {{- with .Values.sidecars }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
   volumes:
     - name: tmp
       {{- if .Values.tmp.sizeLimit }}
@@ -223,9 +268,9 @@ spec:
         secretName: {{ include "rowan.peerSecret" . | quote }}
         defaultMode: 0440
     {{- end }}
-    {{- range $name, $secret := $backupSecrets }}
+    {{- range $name, $secret := $secrets }}
     {{- if $secret }}
-    - name: backup-{{ $name }}
+    - name: {{ $name }}
       secret:
         secretName: {{ $secret | quote }}
         defaultMode: 0440

@@ -10,6 +10,7 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "rowan.labels" $ | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   secretName: {{ include "rowan.clientSecret" $ }}
   issuerRef:
@@ -49,6 +50,7 @@ metadata:
   namespace: {{ $.Release.Namespace }}
   labels:
     {{- include "rowan.labels" $ | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   secretName: {{ include "rowan.peerSecret" $ }}
   issuerRef:

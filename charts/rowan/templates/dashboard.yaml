@@ -10,10 +10,7 @@ metadata:
     {{- with .Values.dashboard.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
-  {{- with .Values.dashboard.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rowan.annotations" (list $ .Values.dashboard.annotations) }}
 data:
   rowan.json: |-
     {{- $dashboard | trim | nindent 4 }}

@@ -1,4 +1,5 @@
 {{- include "rowan.checks" . }}
+{{- include "rowan.upgradeChecks" . }}
 {{- if eq .Values.mode "database" }}
 apiVersion: apps/v1
 kind: Deployment
@@ -7,8 +8,9 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
-  replicas: {{ .Values.replicas }}
+  replicas: {{ include "rowan.replicas" . }}
   selector:
     matchLabels:
       {{- include "rowan.selector" . | nindent 6 }}

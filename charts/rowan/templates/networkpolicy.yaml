@@ -7,6 +7,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   podSelector:
     matchLabels:

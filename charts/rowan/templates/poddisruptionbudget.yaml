@@ -6,8 +6,9 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
-  maxUnavailable: {{ ternary 1 .Values.podDisruptionBudget.maxUnavailable (eq .Values.mode "quorum") }}
+  maxUnavailable: {{ ternary 1 .Values.podDisruptionBudget.maxUnavailable (ne .Values.mode "database") }}
   selector:
     matchLabels:
       {{- include "rowan.selector" . | nindent 6 }}

@@ -10,6 +10,7 @@ metadata:
     {{- with .Values.prometheusRule.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   # These groups come from files/rules.yaml, which is a plain Prometheus rule file.
   groups:

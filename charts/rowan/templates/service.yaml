@@ -6,10 +6,7 @@ metadata:
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
     app.kubernetes.io/component: clients
-  {{- with .Values.service.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rowan.annotations" (list $ .Values.service.annotations) }}
 spec:
   type: {{ .Values.service.type }}
   selector:
@@ -32,6 +29,7 @@ metadata:
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
     app.kubernetes.io/component: members
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true

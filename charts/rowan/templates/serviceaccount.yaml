@@ -6,10 +6,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
-  {{- with .Values.serviceAccount.annotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "rowan.annotations" (list $ .Values.serviceAccount.annotations) }}
 # Rowan doesn't use the Kubernetes API.
 automountServiceAccountToken: false
 {{- end }}

@@ -7,6 +7,7 @@ metadata:
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
     app.kubernetes.io/component: metrics
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   clusterIP: None
   selector:
@@ -26,6 +27,7 @@ metadata:
     {{- with .Values.serviceMonitor.labels }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
   selector:
     matchLabels:

@@ -1,4 +1,5 @@
-{{- if eq .Values.mode "quorum" }}
+{{- if ne .Values.mode "database" }}
+{{- $volume := include "rowan.persistence" . | fromYaml }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,9 +7,10 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "rowan.labels" . | nindent 4 }}
+  {{- include "rowan.annotations" (list $ dict) }}
 spec:
-  replicas: {{ .Values.replicas }}
-  serviceName: {{ include "rowan.headless" . }}
+  replicas: {{ include "rowan.replicas" . }}
+  serviceName: {{ include (ternary "rowan.headless" "rowan.fullname" (eq .Values.mode "quorum")) . }}
   # The pods start in parallel, because no member is ready until a majority is running. Updates
   # still replace one pod at a time.
   podManagementPolicy: Parallel
@@ -19,7 +21,7 @@ spec:
   updateStrategy:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-  {{- with .Values.quorum.persistentVolumeClaimRetentionPolicy }}
+  {{- with (index .Values .Values.mode).persistentVolumeClaimRetentionPolicy }}
   persistentVolumeClaimRetentionPolicy:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -31,17 +33,17 @@ spec:
         name: data
         labels:
           {{- include "rowan.selector" . | nindent 10 }}
-        {{- with .Values.quorum.persistence.annotations }}
+        {{- with $volume.annotations }}
         annotations:
           {{- toYaml . | nindent 10 }}
         {{- end }}
       spec:
         accessModes:
-          {{- toYaml .Values.quorum.persistence.accessModes | nindent 10 }}
-        {{- with .Values.quorum.persistence.storageClassName }}
+          {{- toYaml $volume.accessModes | nindent 10 }}
+        {{- with $volume.storageClassName }}
         storageClassName: {{ . | quote }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.quorum.persistence.size | quote }}
+            storage: {{ $volume.size | quote }}
 {{- end }}

@@ -79,7 +79,7 @@ final class Chart {
     return found.getFirst();
   }
 
-  private static Exec helm(String... arguments) {
+  static Exec helm(String... arguments) {
     return Exec.run(
         Stream.concat(Stream.of(Helm.program().toString()), Stream.of(arguments))
             .toArray(String[]::new));

@@ -7,12 +7,15 @@ import dev.rowan.harness.Suite;
 import dev.rowan.it.Embedded;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -97,6 +100,11 @@ final class ChartIT {
         "tls.client.caSecretName=clients | tls.client.caSecretName is clients",
         "tls.peer.allowedCommonName=member | tls.peer.allowedCommonName is member",
         "backup.restoreIfEmpty=true | backup.url is empty",
+        "enabled=false | enabled is false",
+        "follow.caSecretName=ca | follow.urls is empty",
+        "history.quota=1GiB | history.quota is set",
+        "mode=file,database.secretName=,replicas=3 | each pod would have a separate store",
+        "follow.urls={http://etcd:2379},auth.rootPassword=x | a mirror has no users",
         "fullnameOverride=1rowan | the name 1rowan can't be that of a Service",
         "extraArgs[0]=--force-new-cluster | extraArgs has --force-new-cluster",
       })
@@ -105,6 +113,62 @@ final class ChartIT {
 
     assertThat(rejected.status()).as(rejected.output()).isNotZero();
     assertThat(rejected.output()).contains(message).containsPattern("expected|needs");
+  }
+
+  @Test
+  void featureValuesAreRenderedAsFlags() {
+    assertThat(new Container(workload("file-values.yaml")).flags())
+        .contains(
+            "--quota-backend-bytes=4294967296",
+            "--quota-policy=fair",
+            "--auto-compaction-retention=1000000",
+            "--history-retention=7d",
+            "--enable-console",
+            "--log-level=warn",
+            "--root-password-file=/etc/rowan/auth/root/root-password");
+    Rendered mirror =
+        Chart.one(
+            Chart.render(
+                DATABASE, "follow.urls={https://a:2379,https://b:2379}", "follow.caSecretName=ca"),
+            "Deployment");
+    assertThat(mirror.text())
+        .contains(
+            "--follow=https://a:2379,https://b:2379",
+            "--follow-cacert=/etc/rowan/follow/ca/ca.crt",
+            "mountPath: /etc/rowan/follow/ca");
+  }
+
+  @Test
+  void globalRegistryAndCommonAnnotationsApply() {
+    List<Rendered> rendered =
+        Chart.render(
+            DATABASE_TLS, "global.imageRegistry=mirror:5000", "commonAnnotations.team=storage");
+
+    assertThat(Chart.one(rendered, "Deployment").text())
+        .contains("image: \"mirror:5000/rowan@sha256");
+    assertThat(rendered)
+        .allSatisfy(
+            each -> assertThat(each.text("metadata", "annotations", "team")).isEqualTo("storage"));
+  }
+
+  @Test
+  void chartWorksAsConditionalDependency(@TempDir Path parent) throws IOException {
+    Files.writeString(
+        parent.resolve("Chart.yaml"),
+        "{apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: rowan, version: '*', condition: rowan.enabled}]}");
+    var _ =
+        Exec.output(
+            "cp",
+            "-r",
+            Chart.DIRECTORY.toString(),
+            Files.createDirectory(parent.resolve("charts")).toString());
+
+    assertThat(
+            Chart.helm("template", parent.toString(), "--set=rowan.enabled=true,rowan.mode=quorum")
+                .output())
+        .contains("kind: StatefulSet");
+    assertThat(Chart.helm("template", parent.toString(), "--set=rowan.enabled=false").output())
+        .isBlank();
   }
 
   @Test
@@ -145,6 +209,7 @@ final class ChartIT {
         .containsExactlyInAnyOrder(
             "PodDisruptionBudget rowan",
             "ServiceAccount rowan",
+            "ConfigMap rowan-mode",
             "Service rowan",
             "Deployment rowan");
     Rendered deployment = Chart.one(rendered, "Deployment");
@@ -169,6 +234,7 @@ final class ChartIT {
                 "NetworkPolicy rowan",
                 "PodDisruptionBudget rowan",
                 "ServiceAccount rowan",
+                "ConfigMap rowan-mode",
                 "Service rowan",
                 "Service rowan-metrics",
                 "Deployment rowan",
@@ -196,6 +262,7 @@ final class ChartIT {
         .containsExactlyInAnyOrder(
             "PodDisruptionBudget rowan",
             "ServiceAccount rowan",
+            "ConfigMap rowan-mode",
             "Service rowan",
             "Service rowan-headless",
             "StatefulSet rowan");
@@ -313,7 +380,7 @@ final class ChartIT {
 
   private static Rendered workload(String values) {
     return Chart.one(
-        Chart.render(values), values.startsWith("quorum") ? "StatefulSet" : "Deployment");
+        Chart.render(values), values.startsWith("database") ? "Deployment" : "StatefulSet");
   }
 
   private static Stream<String> names(List<Rendered> rendered) {

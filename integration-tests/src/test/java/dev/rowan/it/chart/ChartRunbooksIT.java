@@ -65,8 +65,6 @@ final class ChartRunbooksIT {
   @Test
   void everyRunbookLeavesThreeMembersWithAllData() throws IOException {
     assertHealthyWithAllData();
-    runRunbook("After the first start");
-    assertHealthyWithAllData();
 
     loseVolume(1);
     pods.restart(1);
@@ -79,6 +77,28 @@ final class ChartRunbooksIT {
     runRunbook("If the majority is lost");
     runRunbook("Restore a snapshot");
     assertHealthyWithAllData();
+  }
+
+  @Test
+  void membersThatLoseTheirVolumesNeverStartAnEmptyStore() throws IOException {
+    assertHealthyWithAllData();
+    pods.servers().get(0).process().kill();
+    for (int lost : List.of(1, 2)) {
+      loseVolume(lost);
+    }
+
+    pods.restart(1);
+    pods.restart(2);
+    for (int lost : List.of(1, 2)) {
+      await().until(() -> pods.servers().get(lost).process().log().contains("\"[rowan-0]\""));
+    }
+    pods.restart(0);
+
+    for (int lost : List.of(1, 2)) {
+      assertThat(pods.servers().get(lost).process().awaitExit()).isEqualTo(1);
+      assertThat(pods.servers().get(lost).process().log())
+          .contains("has already been bootstrapped");
+    }
   }
 
   private void loseVolume(int ordinal) throws IOException {

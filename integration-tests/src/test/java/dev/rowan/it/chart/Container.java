@@ -59,6 +59,7 @@ record Container(Rendered workload) {
                   variable
                       .find("valueFrom", "fieldRef", "fieldPath")
                       .map(field -> Objects.requireNonNull(fields.get(field), field.toString())))
+              .or(() -> variable.find("valueFrom", "configMapKeyRef", "key").map(Object::toString))
               .orElseGet(() -> {
                 var _ = variable.text("valueFrom", "secretKeyRef", "key");
                 return secret;

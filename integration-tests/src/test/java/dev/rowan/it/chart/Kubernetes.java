@@ -14,6 +14,7 @@ final class Kubernetes implements AutoCloseable {
       Map.of(
           "v1 Service", "/api/v1/namespaces/%s/services/%s",
           "v1 ServiceAccount", "/api/v1/namespaces/%s/serviceaccounts/%s",
+          "v1 Secret", "/api/v1/namespaces/%s/secrets/%s",
           "v1 ConfigMap", "/api/v1/namespaces/%s/configmaps/%s",
           "apps/v1 Deployment", "/apis/apps/v1/namespaces/%s/deployments/%s",
           "apps/v1 StatefulSet", "/apis/apps/v1/namespaces/%s/statefulsets/%s",

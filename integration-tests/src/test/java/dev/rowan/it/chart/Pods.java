@@ -198,6 +198,8 @@ final class Pods implements AutoCloseable {
         server.getCertificatePathPEM(),
         "tls.key",
         server.getPrivateKeyPEM(),
+        "root-password",
+        "secret",
         "ca.crt",
         authority.root().getCertificatePEM());
   }

@@ -120,7 +120,7 @@ public final class KubernetesApi implements AutoCloseable {
   }
 
   /** Sends a request with a body. */
-  HttpResponse<String> send(String method, String path, String type, String body)
+  public HttpResponse<String> send(String method, String path, String type, String body)
       throws IOException, InterruptedException {
     HttpRequest request =
         request(path)

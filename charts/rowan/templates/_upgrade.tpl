@@ -1,0 +1,76 @@
+{{/*
+Rejects upgrades that would lose or split the store, by comparing the values with the live objects.
+Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the server's
+--initial-cluster-state=auto protect the store there.
+*/}}
+{{- define "rowan.upgradeChecks" -}}
+{{- if .Release.IsUpgrade }}
+{{- $name := include "rowan.fullname" . }}
+{{- if and (ne .Values.mode "database") (lookup "apps/v1" "Deployment" .Release.Namespace $name) }}
+{{- include "rowan.refuseMode" (list . "database") }}
+{{- end }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- $labels := .metadata.labels | default dict }}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]" $.Chart.Name) (get $labels "helm.sh/chart")) }}
+{{- if ne .metadata.name $name }}
+{{- fail (printf "the StatefulSet %s would be replaced by %s, which has new, empty volumes: expected the previous nameOverride and fullnameOverride" .metadata.name $name) }}
+{{- end }}
+{{- include "rowan.checkStatefulSet" (list $ .) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "rowan.refuseMode" -}}
+{{- fail (printf "mode is %s, but this release stores its data in %s mode, and would start empty: expected %s. To change the mode, install a second release and move the data; see the chart's README" (index . 0).Values.mode (index . 1) (index . 1)) }}
+{{- end }}
+
+{{/* The argument is a list of the root context and the live StatefulSet. */}}
+{{- define "rowan.checkStatefulSet" -}}
+{{- $root := index . 0 }}
+{{- $live := index . 1 }}
+{{- $members := list }}
+{{- range $live.spec.template.spec.containers }}
+{{- range .args }}
+{{- if and (not $members) (hasPrefix "--initial-cluster=" .) }}
+{{- $members = trimPrefix "--initial-cluster=" . | splitList "," }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $mode := ternary "file" "quorum" (empty $members) }}
+{{- if ne $root.Values.mode $mode }}
+{{- include "rowan.refuseMode" (list $root $mode) }}
+{{- end }}
+{{- $size := (first $live.spec.volumeClaimTemplates).spec.resources.requests.storage }}
+{{- $wanted := (include "rowan.persistence" $root | fromYaml).size }}
+{{- /* Kubernetes normalizes sizes, such as 1024Mi to 1Gi, so only those with the same unit are compared. */}}
+{{- if and (ne $size $wanted) (eq (regexReplaceAll "^[0-9]+" $size "") (regexReplaceAll "^[0-9]+" $wanted "")) }}
+{{- fail (printf "%s.persistence.size is %s, but Kubernetes can't resize a StatefulSet's volumes: expected %s. See \"Grow a volume\" in the chart's README" $mode $wanted $size) }}
+{{- end }}
+{{- /* A StatefulSet without pods is being restored, which may change the members. */}}
+{{- if and $members (gt (int $live.spec.replicas) 0) }}
+{{- include "rowan.checkMembers" (list $root $members) }}
+{{- end }}
+{{- end }}
+
+{{/* The argument is a list of the root context and the entries of the live --initial-cluster. */}}
+{{- define "rowan.checkMembers" -}}
+{{- $root := index . 0 }}
+{{- $members := index . 1 }}
+{{- $wanted := include "rowan.initialCluster" $root | splitList "," }}
+{{- if ne (first $members) (first $wanted) }}
+{{- fail (printf "the members know each other by URLs such as %s, which would become %s: expected the previous tls.peer.source and clusterDomain. To change them, restore a snapshot" (first $members) (first $wanted)) }}
+{{- end }}
+{{- if gt (len $wanted) (add1 (len $members)) }}
+{{- fail (printf "replicas is %d, but the quorum has %d members, and grows by one at a time: expected at most %d, after etcdctl member add" (len $wanted) (len $members) (add1 (len $members))) }}
+{{- end }}
+{{- /* A removed member exits, so a pod that is ready is still a member. */}}
+{{- range $i := untilStep (len $wanted) (len $members) 1 }}
+{{- $pod := printf "%s-%d" (include "rowan.fullname" $root) $i }}
+{{- range ((lookup "v1" "Pod" $root.Release.Namespace $pod).status).conditions }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- fail (printf "replicas is %d, but %s is still a member, and the quorum needs its vote: run etcdctl member remove first, and wait until that pod is no longer ready" (len $wanted) $pod) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,141 @@
+package dev.rowan.it.chart;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.rowan.harness.Exec;
+import dev.rowan.harness.Suite;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Server;
+import dev.rowan.it.clients.KubeApiserver;
+import dev.rowan.it.clients.KubernetesApi;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Installs and upgrades the chart with Helm on a kube-apiserver. No pods run, because there is no
+ * kubelet.
+ */
+@Suite.Packages
+final class ChartUpgradeIT {
+  @TempDir static Path chart;
+  private static Server store;
+  private static KubeApiserver apiserver;
+  private static KubernetesApi api;
+
+  @BeforeAll
+  static void start() throws Exception {
+    // The tests' kube-apiserver is built without a version number, so the chart can't require one.
+    var _ = Exec.output("cp", "-rT", Chart.DIRECTORY.toString(), chart.toString());
+    var _ = Exec.output("sed", "-i", "/^kubeVersion:/d", chart.resolve("Chart.yaml").toString());
+    store = Embedded.overSqlite();
+    apiserver = KubeApiserver.start(store);
+    api = KubernetesApi.connect(apiserver);
+  }
+
+  @AfterAll
+  static void stop() {
+    api.close();
+    apiserver.close();
+    store.close();
+  }
+
+  private static Exec helm(String command, String release, String... values) throws IOException {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(
+                command,
+                release,
+                chart.toString(),
+                "--namespace=default",
+                "--kubeconfig=/dev/null",
+                "--kube-apiserver=" + apiserver.url(),
+                "--kube-token=" + apiserver.token(),
+                "--kube-ca-file=" + apiserver.directory().resolve("apiserver.crt")));
+    if (command.equals("upgrade")) {
+      arguments.add("--reset-then-reuse-values");
+    }
+    Stream.of(values).forEach(value -> arguments.add("--set=" + value));
+    return Chart.helm(arguments.toArray(String[]::new));
+  }
+
+  private static void assertSucceeds(Exec helm) {
+    assertThat(helm.status()).as(helm.output()).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a | mode=database,database.secretName=db | mode=quorum,database.secretName= | stores its data in database mode",
+        "b | mode=quorum | mode=database,database.secretName=db | stores its data in quorum mode",
+        "c | mode=file | mode=quorum | stores its data in file mode",
+        "d | mode=quorum,replicas=1 | replicas=3 | grows by one at a time",
+        "e | mode=quorum | tls.peer.source=auto | know each other by URLs",
+        "f | mode=file | fullnameOverride=other | new, empty volumes",
+        "g | mode=quorum | quorum.persistence.size=20Gi | Grow a volume",
+      })
+  void destructiveUpgradeIsRefusedButHarmlessOneSucceeds(
+      String release, String installed, String changed, String message) throws IOException {
+    assertSucceeds(helm("install", release, installed));
+
+    Exec refused = helm("upgrade", release, changed);
+
+    assertThat(refused.output()).contains(message);
+    assertThat(refused.status()).isNotZero();
+    assertSucceeds(helm("upgrade", release, "history.retention=7d"));
+  }
+
+  @Test
+  void quorumShrinksOnlyOnceTheLastPodHasLeftIt() throws Exception {
+    assertSucceeds(helm("install", "rowan", "mode=quorum"));
+    assertSucceeds(helm("upgrade", "rowan", "replicas=4"));
+    String pod = "/api/v1/namespaces/default/pods/rowan-3";
+    assertThat(
+            api.apply(
+                    pod + "?fieldManager=test",
+                    "{apiVersion: v1, kind: Pod, metadata: {name: rowan-3}, spec: {containers: [{name: a, image: a}]}}")
+                .statusCode())
+        .isEqualTo(201);
+    setReady(pod, "True");
+
+    assertThat(helm("upgrade", "rowan", "replicas=3").output())
+        .contains("rowan-3 is still a member");
+
+    setReady(pod, "False");
+    assertSucceeds(helm("upgrade", "rowan", "replicas=3"));
+  }
+
+  private static void setReady(String pod, String status) throws Exception {
+    String patch =
+        "{\"status\": {\"conditions\": [{\"type\": \"Ready\", \"status\": \"" + status + "\"}]}}";
+    assertThat(
+            api.send("PATCH", pod + "/status", "application/merge-patch+json", patch).statusCode())
+        .isEqualTo(200);
+  }
+
+  /** Applies rendered objects as Argo CD does, so that the chart can't look at the cluster. */
+  @Test
+  void kubernetesRejectsChangeOfModeThatWasRenderedWithoutCluster() throws Exception {
+    String path =
+        "/api/v1/namespaces/default/configmaps/offline-rowan-mode?fieldManager=argocd&force=true";
+    List<Rendered> database =
+        Rendered.all(helm("template", "offline", "database.secretName=db").output());
+    List<Rendered> quorum = Rendered.all(helm("template", "offline", "mode=quorum").output());
+    assertThat(api.apply(path, Chart.one(database, "ConfigMap").text()).statusCode())
+        .isEqualTo(201);
+
+    assertThat(api.apply(path, Chart.one(quorum, "ConfigMap").text()).body()).contains("immutable");
+    assertThat(Chart.one(database, "ConfigMap").find("data", "quorum")).isEmpty();
+    assertThat(Chart.one(quorum, "StatefulSet").text())
+        .containsPattern("name: offline-rowan-mode\\s+key: quorum");
+  }
+}
