@@ -8,7 +8,7 @@
   </parent>
   <artifactId>rowan-packaging</artifactId>
   <name>Rowan packaging</name>
-  <description>The installable packages: the distribution and the container image.</description>
+  <description>The installable packages: the archive, the Debian package and the container image.</description>
 
   <properties>
     <package.name>rowan-${project.version}-linux-${package.arch}</package.name>
@@ -40,6 +40,12 @@
       <!-- Used to unpack Debian packages. -->
       <groupId>org.tukaani</groupId>
       <artifactId>xz</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <!-- Used to verify Debian's signatures. -->
+      <groupId>org.bouncycastle</groupId>
+      <artifactId>bcpg-jdk18on</artifactId>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -205,7 +211,7 @@
                     <argument>${project.build.directory}/${package.name}</argument>
                     <argument>${project.version}</argument>
                     <argument>${project.build.outputTimestamp}</argument>
-                    <argument>${settings.localRepository}/.cache/rowan-packaging</argument>
+                    <argument>${settings.localRepository}</argument>
                     <argument>${rowan.full}</argument>
                   </arguments>
                 </configuration>
@@ -246,6 +252,49 @@
                   <descriptors>
                     <descriptor>src/main/assembly/archive.xml</descriptor>
                   </descriptors>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <!-- The Debian package contains the archive in /opt/rowan, so the manual's paths apply to both. -->
+            <groupId>org.vafer</groupId>
+            <artifactId>jdeb</artifactId>
+            <executions>
+              <execution>
+                <id>deb</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>jdeb</goal>
+                </goals>
+                <configuration>
+                  <deb>${project.build.directory}/rowan_${project.version}_${package.arch}.deb</deb>
+                  <controlDir>${project.basedir}/src/main/deb</controlDir>
+                  <attach>false</attach>
+                  <dataSet>
+                    <data>
+                      <type>archive</type>
+                      <src>${project.build.directory}/${package.name}.tar.gz</src>
+                      <mapper>
+                        <type>perm</type>
+                        <strip>1</strip>
+                        <prefix>/opt/rowan</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <type>directory</type>
+                      <src>${project.build.directory}/${package.name}-usr</src>
+                      <mapper>
+                        <type>perm</type>
+                        <prefix>/usr</prefix>
+                      </mapper>
+                    </data>
+                    <data>
+                      <type>link</type>
+                      <linkName>/usr/bin/rowan</linkName>
+                      <linkTarget>/opt/rowan/bin/rowan</linkTarget>
+                    </data>
+                  </dataSet>
                 </configuration>
               </execution>
             </executions>

@@ -1,7 +1,6 @@
 package dev.rowan.packaging;
 
 import java.io.BufferedReader;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -22,8 +21,8 @@ import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.apache.commons.compress.compressors.xz.XZCompressorInputStream;
 
 /**
- * The current version of a package in a stable Debian release. The download server is authenticated
- * only by TLS.
+ * The current version of a package in a stable Debian release. It is verified against Debian's
+ * signature; see {@link DebianRelease}.
  *
  * @param file the downloaded package
  */
@@ -45,8 +44,9 @@ record DebianPackage(String version, Path file) {
    */
   static DebianPackage of(String name, Architecture machine, Downloads downloads)
       throws IOException, InterruptedException {
-    Candidate released = candidate(name, machine, ARCHIVE, RELEASE, downloads);
-    Candidate updated = candidate(name, machine, SECURITY, RELEASE + "-security", downloads);
+    Candidate released = candidate(name, machine, ARCHIVE, RELEASE, "debian.asc", downloads);
+    Candidate updated =
+        candidate(name, machine, SECURITY, RELEASE + "-security", "debian-security.asc", downloads);
     Candidate newest = updated.isNewerThan(released) ? updated : released;
     if (newest.fields.isEmpty()) {
       throw new IOException("Debian " + RELEASE + " has no package " + name);
@@ -71,12 +71,19 @@ record DebianPackage(String version, Path file) {
   }
 
   private static Candidate candidate(
-      String name, Architecture machine, String archive, String suite, Downloads downloads)
+      String name,
+      Architecture machine,
+      String archive,
+      String suite,
+      String key,
+      Downloads downloads)
       throws IOException, InterruptedException {
-    URI from =
-        URI.create(archive + "dists/" + suite + "/main/binary-" + machine.name + "/Packages.xz");
-    byte[] packed = downloads.content(from);
-    try (InputStream plain = new XZCompressorInputStream(new ByteArrayInputStream(packed))) {
+    URI directory = URI.create(archive + "dists/" + suite + "/");
+    String index = "main/binary-" + machine.name + "/Packages.xz";
+    String sha256 = DebianRelease.download(directory, suite, key, downloads).sha256(index);
+    try (InputStream plain =
+        new XZCompressorInputStream(
+            Files.newInputStream(downloads.file(directory.resolve(index), sha256)))) {
       return new Candidate(archive, fields(name, plain));
     }
   }

@@ -3,12 +3,16 @@ package dev.rowan.packaging;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
 
 /**
  * The directory that users unpack, which contains bin, lib, runtime and the documentation.
@@ -24,14 +28,23 @@ record Distribution(Path directory) {
 
   private static final int TRAININGS_MAX = 3;
 
+  private static final String MAN_PAGE = "share/man/man1/rowan.1";
+  private static final String BASH_COMPLETION = "share/bash-completion/completions/rowan";
+  private static final String ZSH_COMPLETION = "share/zsh/vendor-completions/_rowan";
+
   /**
-   * Adds the Java runtime, the SBOM, the man page and the class caches to the assembled directory.
+   * Adds the Java runtime, the SBOM, the man page, shell completion and the class caches to the
+   * assembled directory.
    */
   void complete(Inputs inputs) throws IOException, InterruptedException {
     Path lib = directory.resolve("lib");
-    runtime(lib);
-    Files.writeString(directory.resolve("sbom.json"), Sbom.with(inputs.bom(), List.of(openJdk())));
+    RuntimeImage.build(RuntimeImage.modules(jars(lib)), directory.resolve("runtime"));
+    List<Sbom.Component> unlisted = new ArrayList<>(List.of(openJdk()));
+    unlisted.addAll(ShadedLibraries.in(jars(lib), inputs.repository()));
+    Files.writeString(sbom(), Sbom.with(inputs.bom(), unlisted));
     manual(inputs);
+    write(BASH_COMPLETION, output("completion", "bash"));
+    write(ZSH_COMPLETION, output("completion", "zsh"));
     // Set the timestamps before building the class caches, because a cache becomes invalid if a
     // jar's modification time changes.
     setTimes(inputs.time());
@@ -41,12 +54,45 @@ record Distribution(Path directory) {
     setTimes(inputs.time());
   }
 
-  private void runtime(Path lib) throws IOException {
-    List<Path> jars;
-    try (Stream<Path> files = Files.list(lib)) {
-      jars = files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+  Path sbom() {
+    return directory.resolve("sbom.json");
+  }
+
+  /** Copies the files that the Debian package installs outside /opt/rowan, laid out like /usr. */
+  void copySystemFiles(Path usr) throws IOException {
+    Map<String, String> targets =
+        Map.of(
+            BASH_COMPLETION,
+            BASH_COMPLETION,
+            ZSH_COMPLETION,
+            ZSH_COMPLETION,
+            "systemd/rowan.service",
+            "lib/systemd/system/rowan.service",
+            "README.md",
+            "share/doc/rowan/README.md",
+            "LICENSE",
+            "share/doc/rowan/copyright");
+    for (Map.Entry<String, String> file : targets.entrySet()) {
+      Files.copy(
+          directory.resolve(file.getKey()),
+          withParents(usr.resolve(file.getValue())),
+          StandardCopyOption.REPLACE_EXISTING);
     }
-    RuntimeImage.build(RuntimeImage.modules(jars), directory.resolve("runtime"));
+    try (var page =
+        new GZIPOutputStream(Files.newOutputStream(withParents(usr.resolve(MAN_PAGE + ".gz"))))) {
+      Files.copy(directory.resolve(MAN_PAGE), page);
+    }
+  }
+
+  private static Path withParents(Path file) throws IOException {
+    Files.createDirectories(Objects.requireNonNull(file.getParent()));
+    return file;
+  }
+
+  private static List<Path> jars(Path lib) throws IOException {
+    try (Stream<Path> files = Files.list(lib)) {
+      return files.filter(file -> file.toString().endsWith(".jar")).sorted().toList();
+    }
   }
 
   /** Returns the SBOM entry of the Java runtime, with the version from its release file. */
@@ -61,31 +107,36 @@ record Distribution(Path directory) {
   }
 
   private void manual(Inputs inputs) throws IOException, InterruptedException {
-    String java = directory.resolve("runtime/bin/java").toString();
-    String help =
-        Command.run(
-            directory,
-            Map.of(),
-            List.of(java, "-cp", jar(), "dev.rowan.cli.Main", "help", "flags"));
     String date = inputs.time().atZone(ZoneOffset.UTC).toLocalDate().toString();
-    Path pages = Files.createDirectories(directory.resolve("share/man/man1"));
-    Files.writeString(pages.resolve("rowan.1"), ManPage.of(help, inputs.version(), date));
+    write(MAN_PAGE, ManPage.of(output("help", "flags"), inputs.version(), date));
   }
 
-  /** Builds a cache of the classes that a server loads and links, to speed up later startups. */
-  private void train(String kind) throws IOException, InterruptedException {
+  private String output(String command, String argument) throws IOException, InterruptedException {
+    String java = directory.resolve("runtime/bin/java").toString();
+    return Command.run(
+        directory, Map.of(), List.of(java, "-cp", jar(), "dev.rowan.cli.Main", command, argument));
+  }
+
+  private void write(String file, String text) throws IOException {
+    Files.writeString(withParents(directory.resolve(file)), text);
+  }
+
+  /**
+   * Builds a cache of the classes that a server loads and links, to speed up later startups. The
+   * training runs a real server, which may time out on a busy machine. Rowan works without the
+   * cache, so a failure is only a warning.
+   */
+  void train(String kind) throws IOException, InterruptedException {
     Path cache = directory.resolve("lib").resolve(kind + ".aot");
-    for (int attempt = 1; !Files.exists(cache); attempt++) {
+    for (int attempt = 1; attempt <= TRAININGS_MAX && !Files.exists(cache); attempt++) {
       try {
         train(kind, cache);
       } catch (IOException e) {
-        // Retry building the class cache, because another process may have taken the ports that the
-        // temporary server needs.
         Files.deleteIfExists(cache);
         Files.deleteIfExists(cache.resolveSibling(kind + ".aot.config"));
-        if (attempt == TRAININGS_MAX) {
-          throw e;
-        }
+        Packaging.warn(
+            "attempt %d of %d to train %s failed: %s"
+                .formatted(attempt, TRAININGS_MAX, cache, e.getMessage()));
       }
     }
   }

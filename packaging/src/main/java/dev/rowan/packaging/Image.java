@@ -121,9 +121,9 @@ record Image(Distribution distribution, Path work) {
 
   /**
    * Returns the archive entries for the licences and notices of the binaries' dependencies. Also
-   * adds an SBOM, which includes the C library.
+   * adds the whole image's SBOM, and leaves a copy next to the image.
    */
-  private static List<Entry> licenses(Inputs inputs, SystemLibraries libraries)
+  private List<Entry> licenses(Inputs inputs, SystemLibraries libraries)
       throws IOException, InterruptedException {
     List<Entry> entries = new ArrayList<>();
     String directory = "licenses";
@@ -136,14 +136,14 @@ record Image(Distribution distribution, Path work) {
             /opt/rowan: see LICENSE, licenses and sbom.json there, and runtime/legal.
             /bin: a binary built from packaging/tools in Rowan's sources, and etcd's unmodified
             etcdctl and etcdutl. All three are under the Apache License 2.0. The licences and
-            notices of their Go libraries are in this directory. sbom.json lists those libraries
-            and the C library.
+            notices of their Go libraries are in this directory. sbom.json lists all
+            components of the image.
             /lib, /lib64, /usr/lib: the GNU C Library, LGPL 2.1 or later, unchanged from Debian's
             packages libc6 and libc-bin %s. Its sources are at https://packages.debian.org/source/%s/glibc.
             The LGPL's text is /opt/rowan/licenses/LGPL-2.1.txt.
             """
                 .formatted(libraries.version(), DebianPackage.RELEASE)));
-    List<Sbom.Component> components = new ArrayList<>(List.of(libraries.component()));
+    List<Sbom.Component> components = new ArrayList<>(libraries.components());
     List<String> programs = new ArrayList<>(List.of("."));
     ETCD_TOOLS.forEach(name -> programs.add(goPackageOf(name)));
     for (GoModule module : GoModule.of(inputs.tools(), goEnvironment(inputs), programs)) {
@@ -155,7 +155,9 @@ record Image(Distribution distribution, Path work) {
       }
       components.add(module.component());
     }
-    entries.add(new Entry.Text(directory + "/sbom.json", Entry.FILE_MODE, Sbom.of(components)));
+    Path sbom =
+        Files.writeString(Path.of(work + ".cdx.json"), Sbom.with(distribution.sbom(), components));
+    entries.add(new Entry.File(directory + "/sbom.json", Entry.FILE_MODE, sbom));
     return entries;
   }
 

@@ -10,6 +10,7 @@ import java.time.Instant;
  * @param bom the list of the server's libraries, in CycloneDX JSON format
  * @param time the modification time of all files in the package
  * @param machine the target architecture
+ * @param repository the local Maven repository
  * @param downloads fetches the files that aren't available on the build host
  */
 record Inputs(
@@ -18,4 +19,5 @@ record Inputs(
     String version,
     Instant time,
     Architecture machine,
+    Path repository,
     Downloads downloads) {}

@@ -14,11 +14,16 @@ import java.util.stream.Stream;
 final class Packaging {
   private Packaging() {}
 
+  static void warn(String message) {
+    System.err.println("[WARNING] " + message);
+  }
+
   /**
    * Builds the packages. The working directory must be this module's directory.
    *
    * @param args the distribution's directory, the project's version, the modification time of all
-   *     files, a directory for downloads, and whether to fail the build if the image can't be built
+   *     files, the local Maven repository, and whether to fail the build if the image can't be
+   *     built
    */
   public static void main(String[] args) throws IOException, InterruptedException {
     Path directory = Path.of(args[0]);
@@ -33,9 +38,11 @@ final class Packaging {
             args[1],
             Instant.parse(args[2]),
             machine,
-            new Downloads(Path.of(args[3])));
+            Path.of(args[3]),
+            new Downloads(Path.of(args[3], ".cache", "rowan-packaging")));
     Distribution distribution = new Distribution(directory);
     distribution.complete(inputs);
+    distribution.copySystemFiles(Path.of(directory + "-usr"));
 
     boolean required = Boolean.parseBoolean(args[4]) || "true".equals(System.getenv("CI"));
     Path image = Path.of(directory + "-image.tar");
@@ -55,7 +62,7 @@ final class Packaging {
     if (required) {
       throw new IllegalStateException("cannot build the image: " + reason);
     }
-    System.err.println("cannot build the image: " + reason);
+    warn("cannot build the image: " + reason);
   }
 
   private static boolean hasGo() {

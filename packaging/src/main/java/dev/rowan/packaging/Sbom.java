@@ -49,16 +49,4 @@ final class Sbom {
     more.forEach(component -> components.getAsJsonArray().add(component.json()));
     return JSON.toJson(bom);
   }
-
-  /** Returns an SBOM that lists only the given components. */
-  static String of(List<Component> components) {
-    JsonObject bom = new JsonObject();
-    bom.addProperty("bomFormat", "CycloneDX");
-    bom.addProperty("specVersion", "1.6");
-    bom.addProperty("version", 1);
-    JsonArray all = new JsonArray();
-    components.forEach(component -> all.add(component.json()));
-    bom.add("components", all);
-    return JSON.toJson(bom);
-  }
 }

@@ -93,19 +93,22 @@ record SystemLibraries(Architecture machine, String version, List<Path> files, P
     }
   }
 
-  Sbom.Component component() {
-    return new Sbom.Component(
-        "library",
-        "libc6",
-        version,
-        "LGPL-2.1-or-later",
-        "pkg:deb/debian/libc6@"
-            + version.replace("+", "%2B")
-            + "?arch="
-            + machine.name
-            + "&distro="
-            + DebianPackage.RELEASE
-            + "&upstream=glibc");
+  /**
+   * Returns the Debian packages that the files come from. Both are built from one source, and so
+   * have the same version.
+   */
+  List<Sbom.Component> components() {
+    return Stream.of("libc6", "libc-bin")
+        .map(name ->
+            new Sbom.Component(
+                "library",
+                name,
+                version,
+                "LGPL-2.1-or-later",
+                "pkg:deb/debian/%s@%s?arch=%s&distro=%s&upstream=glibc"
+                    .formatted(
+                        name, version.replace("+", "%2B"), machine.name, DebianPackage.RELEASE)))
+        .toList();
   }
 
   /**

@@ -117,7 +117,8 @@ final class DistributionIT {
     assertThat(tree.resolve("sbom.json"))
         .content()
         .contains("CycloneDX", "sqlite-jdbc", "ratis-server")
-        .doesNotContain("commons-compress", "junit");
+        .contains("netty-handler@4.1.", "netty-tcnative-boringssl-static@", "protobuf-java@3.")
+        .doesNotContain("commons-compress", "bcpg", "junit");
     try (Stream<Path> natives = Files.list(tree.resolve("lib/native"))) {
       assertThat(natives).hasSize(2);
     }

@@ -163,11 +163,15 @@ final class ImageIT {
   void sbomIncludesComponentsAndTheirLicenses() throws IOException {
     assertThat(components("opt/rowan/sbom.json"))
         .contains("grpc-netty", "sqlite-jdbc", "mariadb-java-client", "openjdk");
+    List<String> server = components("opt/rowan/sbom.json");
     assertThat(components("licenses/sbom.json"))
-        .contains("libc6", "std", "mvdan.cc/sh/v3", "golang.org/x/sys", "go.etcd.io/bbolt")
+        .containsAll(server)
+        .filteredOn(name -> !server.contains(name))
+        .contains(
+            "libc6", "libc-bin", "std", "mvdan.cc/sh/v3", "golang.org/x/sys", "go.etcd.io/bbolt")
         .allSatisfy(name ->
             assertThat(
-                    name.equals("libc6")
+                    name.startsWith("libc")
                         || Files.exists(root.resolve("licenses").resolve(name.replace('/', '_'))))
                 .as(name)
                 .isTrue());

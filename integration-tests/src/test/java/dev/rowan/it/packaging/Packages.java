@@ -26,6 +26,10 @@ final class Packages {
     return find("-linux-" + architecture() + ".tar.gz");
   }
 
+  static Path debian() {
+    return find("_" + architecture() + ".deb");
+  }
+
   static Path image() {
     return find("-linux-" + architecture() + "-image.tar");
   }

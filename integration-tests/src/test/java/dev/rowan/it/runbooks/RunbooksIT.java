@@ -67,7 +67,7 @@ final class RunbooksIT {
   private void oneServerGrows() throws IOException {
     a.write(
         Files.readAllLines(Path.of("../docs/install.md")).stream()
-            .filter(line -> line.matches("ETCD_\\w+_CLIENT_URLS=.*"))
+            .filter(line -> line.matches("ETCD_\\w+_CLIENT_URLS=http://.*"))
             .toList());
     a.start().awaitReady();
     write();

@@ -1,0 +1,149 @@
+package dev.rowan.it.packaging;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.rowan.harness.Suite;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Follows the manual on a Debian system with a real systemd. The test's output is the transcript.
+ */
+@Suite.Packages
+final class SystemdIT {
+  private static final Pattern BLOCK = Pattern.compile("(?ms)^```(?:shell|sh)\n(.*?)^```$");
+  private static final String GET = "etcdctl get greeting --print-value-only";
+
+  /** Returns the shell blocks below a heading of a page, up to the next heading. */
+  private static String commands(String page, String heading) throws IOException {
+    String text = Files.readString(Path.of("../docs", page));
+    int start = text.indexOf("# " + heading + "\n");
+    assertThat(start).as(heading).isPositive();
+    int end = text.indexOf("\n##", start);
+    String section = text.substring(start, end < 0 ? text.length() : end);
+    return BLOCK
+        .matcher(section)
+        .results()
+        .map(block -> block.group(1))
+        .collect(Collectors.joining())
+        .replace("amd64", Packages.architecture());
+  }
+
+  @Test
+  void packageKeepsDataThroughTlsBackupUpgradeRestoreAndPurge() throws IOException {
+    try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
+      String install = commands("install.md", "Debian and Ubuntu");
+      assertThat(machine.run(install)).contains("No problems found.");
+      machine.run("etcdctl put greeting hello");
+      assertInstalledFilesWork(machine);
+
+      secure(machine);
+      backUp(machine);
+      upgrade(machine);
+      restore(machine);
+
+      machine.reboot();
+      await().untilAsserted(() -> assertThat(machine.exec(GET).output()).isEqualTo("hello\n"));
+
+      machine.run("apt-get purge -y rowan; test ! -e /opt/rowan; test ! -e /usr/bin/rowan");
+      assertThat(machine.exec("systemctl is-active rowan").output()).isEqualTo("inactive\n");
+      machine.run(install.replace("rowan status", ""));
+      assertThat(machine.run(GET)).isEqualTo("hello\n");
+    }
+  }
+
+  private static void assertInstalledFilesWork(SystemdMachine machine) {
+    assertThat(machine.run("man rowan | grep -A1 -e --data-dir.\\<"))
+        .contains("Directory of the SQLite database");
+    assertThat(machine.run(". /usr/share/bash-completion/completions/rowan; complete -p rowan"))
+        .contains("_rowan");
+    assertThat(machine.run("ROWAN_JAVA_OPTS=-XX:AOTMode=on rowan --version; dpkg --verify rowan"))
+        .contains("etcd")
+        .doesNotContain("/opt");
+  }
+
+  private static void secure(SystemdMachine machine) throws IOException {
+    machine.run(
+        """
+        openssl req -x509 -newkey rsa:2048 -nodes -quiet -days 365 -subj /CN=rowan -addext subjectAltName=IP:127.0.0.1 -keyout server.key -out server.crt
+        echo 'export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_CACERT=/root/server.crt' >env
+        """);
+    machine.run(commands("install.md", "Certificates"));
+
+    assertThat(machine.run("rowan status"))
+        .contains("--cert-file", "CN=rowan", "No problems found.");
+  }
+
+  private static void backUp(SystemdMachine machine) throws IOException {
+    machine.run(
+        "openssl rand -base64 32 >backup.key; echo ETCD_BACKUP_URL=file:///var/lib/rowan-backup/archive >>/etc/rowan/rowan.env");
+    // The drop-in says to uncomment this line for a backup in a directory.
+    machine.run(
+        commands("backup.md", "systemd and Helm")
+            .replace(
+                "sudo systemctl daemon-reload",
+                "sed -i s/^#StateDirectory/StateDirectory/ /etc/systemd/system/rowan.service.d/backup.conf\nsudo systemctl daemon-reload"));
+
+    await()
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> machine.exec("rowan status").output().contains("test restore passed"));
+    assertThat(machine.run("rowan status")).contains("No problems found.");
+  }
+
+  /** Installs a newer version, which differs from the installed one only in its number. */
+  private static void upgrade(SystemdMachine machine) {
+    String pid = machine.run("systemctl show --value -p MainPID rowan");
+    machine.run(
+        "dpkg-deb -R rowan_*.deb next; sed -i '/^Version:/s/$/+1/' next/DEBIAN/control; dpkg-deb -Znone -b next next.deb; apt-get install -y ./next.deb");
+
+    await()
+        .untilAsserted(() -> {
+          assertThat(machine.exec("systemctl show --value -p MainPID rowan").output())
+              .isNotIn(pid, "0\n");
+          assertThat(machine.exec("systemctl is-active rowan").output()).isEqualTo("active\n");
+        });
+    assertThat(machine.run(GET)).isEqualTo("hello\n");
+  }
+
+  /** Loses the data directory, and restores it from the archive. */
+  private static void restore(SystemdMachine machine) throws IOException {
+    machine.run(
+        commands("install.md", "Importing data")
+            .replace(
+                "copy.snapshot",
+                "file:///var/lib/rowan-backup/archive --backup-key-file backup.key"));
+
+    assertThat(machine.run(GET)).isEqualTo("hello\n");
+    await()
+        .untilAsserted(() ->
+            assertThat(machine.exec("rowan status").output())
+                .contains("revision 10000000", "saved ", "No problems found."));
+  }
+
+  @Test
+  void archiveIsInstalledRestartedAfterCrashAndUpgraded() throws IOException {
+    try (SystemdMachine machine = new SystemdMachine(Packages.distribution())) {
+      machine.run(commands("install.md", "Other distributions"));
+      machine.run("etcdctl put greeting hello; systemctl kill --signal=KILL rowan");
+
+      await()
+          .until(() ->
+              machine
+                  .exec("systemctl show -p NRestarts -p ActiveState rowan")
+                  .output()
+                  .lines()
+                  .toList()
+                  .containsAll(List.of("NRestarts=1", "ActiveState=active")));
+      machine.run(commands("install.md", "Upgrading"));
+
+      assertThat(machine.run(GET)).isEqualTo("hello\n");
+    }
+  }
+}
