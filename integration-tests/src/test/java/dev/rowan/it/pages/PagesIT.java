@@ -112,12 +112,20 @@ class PagesIT {
               until etcdctl endpoint health; do sleep 1; done
               etcdctl put greeting hello
               etcdctl get greeting
+              etcdctl del greeting
+              ./rowan undelete greeting --write
+              echo "restored: $(etcdctl get greeting --print-value-only)"
+              ./rowan status
               curl --silent --fail http://127.0.0.1:2379/health
               """);
 
       assertThat(printed)
           .contains(
-              "ready to serve client requests", "OK\ngreeting\nhello\n", "\"health\":\"true\"");
+              "ready to serve client requests",
+              "OK\ngreeting\nhello\n",
+              "restored: hello",
+              "No problems found.",
+              "\"health\":\"true\"");
       assertThat(shell.directory().resolve("default.rowan/rowan.db")).exists();
     }
   }
