@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs the image under Podman and crun, with a read-only root, a memory limit and no network. The
+ * Runs the image under Podman and runc, with a read-only root, a memory limit and no network. The
  * test's output is the transcript.
  */
 @Suite.Packages
@@ -56,7 +56,7 @@ final class ContainerIT {
                     "--root=" + storage.resolve("root"),
                     "--runroot=" + storage.resolve("run"),
                     "--tmpdir=" + storage.resolve("tmp"),
-                    "--runtime=crun",
+                    "--runtime=runc",
                     "--cgroup-manager=cgroupfs",
                     "--events-backend=none"),
                 Stream.of(arguments))
