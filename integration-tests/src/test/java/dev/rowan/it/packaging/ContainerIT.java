@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -28,6 +29,8 @@ final class ContainerIT {
   private static Path storage = Path.of("");
   private static String image = "";
 
+  @TempDir Path volume;
+
   @BeforeAll
   static void load() throws IOException {
     // The path is short, because Podman creates unix sockets in it.
@@ -37,9 +40,8 @@ final class ContainerIT {
   }
 
   @AfterEach
-  void removeContainerAndVolume() {
+  void removeContainer() {
     podman("rm", "--all", "--force", "--time=0");
-    podman("volume", "rm", "--all");
   }
 
   @AfterAll
@@ -71,7 +73,7 @@ final class ContainerIT {
     return result.output();
   }
 
-  private static void start(String memory, String user) {
+  private void start(String memory, String user) {
     podman(
         "run",
         "--detach",
@@ -86,7 +88,7 @@ final class ContainerIT {
         // Podman's default limits are higher than a build machine may allow.
         "--ulimit=nofile=4096",
         "--ulimit=nproc=4096",
-        "--volume=data:/var/lib/rowan:U",
+        "--volume=" + volume + ":/var/lib/rowan:U",
         image);
     await()
         .atMost(Duration.ofMinutes(2))

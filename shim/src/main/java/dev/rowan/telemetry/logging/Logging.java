@@ -61,6 +61,8 @@ public final class Logging {
           // This logger warns about each connection to a unix socket, because gRPC sets a TCP
           // option on it.
           "io.netty.bootstrap.ServerBootstrap",
+          // This logger warns in a container without a network, where Netty needs no address.
+          "io.netty.util.internal.MacAddressUtil",
           // This logger reports each lost database connection. Rowan logs the outage itself.
           "com.zaxxer.hikari",
           // This logger warns about database versions that are newer than Flyway recognizes. Rowan
