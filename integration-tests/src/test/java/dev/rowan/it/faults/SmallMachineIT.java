@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.protobuf.ByteString;
 import dev.rowan.harness.MariaDbServer;
 import dev.rowan.harness.Ports;
+import dev.rowan.harness.PostgresServer;
 import dev.rowan.harness.RequiredPrograms;
 import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.Suite;
@@ -15,6 +16,8 @@ import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
 import dev.rowan.it.clients.KubernetesApi;
+import dev.rowan.proto.etcdserverpb.CompactionRequest;
+import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
@@ -151,6 +154,24 @@ final class SmallMachineIT {
 
       assertThat(server.process().terminate()).isZero();
       assertThat(server.process().log()).doesNotContain("\"level\":\"error\"");
+    }
+  }
+
+  @Test
+  void compactionOnPostgresHashesStoreThatIsHalfAsLargeAsHeap() {
+    try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
+        Client client = server.client()) {
+      ByteString value = ByteString.copyFrom(new byte[3_000]);
+      IntStream.range(0, 60).forEach(batch -> client.kv().txn(hundredPuts(batch, value)));
+
+      var _ =
+          client
+              .kv()
+              .compact(CompactionRequest.newBuilder().setRevision(61).setPhysical(true).build());
+
+      assertThat(
+              client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getCompactRevision())
+          .isEqualTo(61);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.rowan.raft.ratis;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.rowan.raft.PeerProgress;
 import dev.rowan.raft.files.Peers;
+import dev.rowan.support.Memory;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -231,7 +232,8 @@ final class Appender extends LogAppenderBase {
     TermIndex previous = getPrevious(first);
     boolean follows = previous != null || first == getFollower().getMatchIndex() + 1 || first == 0;
     long bytesMax = rpc.appendBytesMax(peerId);
-    List<LogEntryProto> entries = follows ? readEntries(getRaftLog(), first, bytesMax) : List.of();
+    List<LogEntryProto> entries =
+        follows ? readEntries(getRaftLog(), first, Memory.chunkBytes(bytesMax)) : List.of();
     if (entries.isEmpty()) {
       // An append must identify its previous entry. The entry before the start of the log is known
       // only if it is at the state machine's position. Otherwise the first entry can't be appended,

@@ -1,6 +1,5 @@
 package dev.rowan.net.grpc;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.rowan.support.Memory;
 import io.grpc.Attributes;
 import io.netty.channel.Channel;
@@ -85,15 +84,21 @@ final class ConnectionMemory {
     }
   }
 
+  /** Adds the bytes of partially received requests, or subtracts them if the number is negative. */
+  void addIncomplete(long more) {
+    if (more != 0) {
+      add(more);
+      limit.incomplete.addAndGet(more);
+    }
+  }
+
   /**
-   * Adds the bytes of partially received requests, or subtracts them if the number is negative.
-   *
-   * @return false if all connections together have now buffered too much
+   * Returns whether a partially received request may continue. One that is larger than the limit
+   * may, while few others are arriving.
    */
-  @CanIgnoreReturnValue
-  boolean addIncomplete(long more) {
-    add(more);
-    return more == 0 || limit.incomplete.addAndGet(more) <= limit.incompleteBytesMax;
+  boolean admitsIncomplete(long ownBytes) {
+    long total = limit.incomplete.get();
+    return total <= limit.incompleteBytesMax || total - ownBytes <= limit.incompleteBytesMax / 4;
   }
 
   /**

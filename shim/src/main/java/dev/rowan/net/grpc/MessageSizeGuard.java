@@ -105,9 +105,11 @@ final class MessageSizeGuard extends Http2FrameListenerDecorator {
         }
       }
       long waiting = bytesLeft > 0 ? length - bytesLeft : 0;
-      boolean fits = memory.addIncomplete(waiting - bufferedBytes);
+      memory.addIncomplete(waiting - bufferedBytes);
       bufferedBytes = waiting;
-      return fits || waiting < REJECTED_BYTES_MIN ? null : EtcdError.TOO_MANY_REQUESTS.status();
+      return waiting < REJECTED_BYTES_MIN || memory.admitsIncomplete(waiting)
+          ? null
+          : EtcdError.TOO_MANY_REQUESTS.status();
     }
 
     private boolean endsPrefix(int next) {

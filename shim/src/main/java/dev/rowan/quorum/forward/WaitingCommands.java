@@ -2,6 +2,7 @@ package dev.rowan.quorum.forward;
 
 import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.QueuedCommand;
+import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,7 +15,8 @@ final class WaitingCommands {
    * The maximum total size of the queued commands. It is enough for 40 requests of the largest size
    * that a client may send.
    */
-  static final long BYTES_MAX = 64L << 20;
+  static final long BYTES_MAX =
+      Memory.isSmallProfile() ? Math.min(64L << 20, Memory.HEAP_BYTES / 6) : 64L << 20;
 
   /** The maximum number of commands in a call. It matches the leader's maximum batch size. */
   static final int CALL_COMMANDS_MAX = 1_000;

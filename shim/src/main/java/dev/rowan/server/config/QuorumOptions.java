@@ -15,6 +15,7 @@ import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.server.config.ServerConfig.Addresses;
 import dev.rowan.server.config.ServerConfig.Timing;
+import dev.rowan.support.Memory;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -426,6 +427,7 @@ public final class QuorumOptions {
         Math.max(WAITING_BYTES_MAX, 2L * entry),
         count == 0 ? RaftConfig.Limits.DEFAULT.snapshotEntries() : count,
         flags.get(Flag.SNAPSHOT_CATCHUP_ENTRIES).count(),
-        RaftConfig.Limits.DEFAULT.segmentBytes());
+        // Ratis reads and caches whole files.
+        (int) Memory.chunkBytes(RaftConfig.Limits.DEFAULT.segmentBytes()));
   }
 }
