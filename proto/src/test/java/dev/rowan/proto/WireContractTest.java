@@ -38,7 +38,13 @@ class WireContractTest {
 
   /** The files that are specific to Rowan and have no counterpart in etcd. */
   private static final Set<String> OWN =
-      Set.of("archive.proto", "follow.proto", "history.proto", "quorum.proto", "quota.proto");
+      Set.of(
+          "archive.proto",
+          "follow.proto",
+          "history.proto",
+          "quorum.proto",
+          "quota.proto",
+          "status.proto");
 
   private static final List<FileDescriptor> FILES =
       List.of(
