@@ -271,19 +271,28 @@ public final class Bootstrap {
    * under an id that it assigned.
    */
   private @Nullable RaftConfig joinIfAdded(Map<Member, ClusterInfo> answers) throws StartException {
-    for (ClusterInfo answer : answers.values()) {
+    StartException mismatch = null;
+    for (Map.Entry<Member, ClusterInfo> responder : answers.entrySet()) {
+      ClusterInfo answer = responder.getValue();
       dev.rowan.proto.rowanpb.Member self = find(answer, config.self());
       if (self != null
           && answer.members().getChanges() > 0
-          && disagreement(answer) == null
           && !config
               .initialIdentity()
               .equals(new MemberIdentity(answer.clusterId(), self.getId()))) {
+        mismatch = disagreement(answer);
+        if (mismatch != null) {
+          mismatch = refusedBy(responder.getKey(), mismatch);
+          continue;
+        }
         for (Map.Entry<Member, ClusterInfo> each : answers.entrySet()) {
           checkNotStarted(each.getKey(), each.getValue(), self.getId());
         }
         return config.forJoin(answer.clusterId(), self.getId(), tls);
       }
+    }
+    if (mismatch != null) {
+      throw mismatch;
     }
     return null;
   }
@@ -297,6 +306,10 @@ public final class Bootstrap {
         awaited.add(other.name());
       } else if (!answer.isEmpty()) {
         checkMayCreate(other, answer);
+        // If this member started now, the empty members could later outvote the restored one.
+        if (answer.members().getHasData() && answer.members().getChanges() == 0) {
+          awaited.add(other.name() + " (has restored data; restore a majority of the members)");
+        }
       } else if (answer.clusterId() != config.newClusterId()) {
         awaited.add(other.name() + " (has a different --initial-cluster or token)");
       }

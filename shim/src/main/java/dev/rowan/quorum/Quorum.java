@@ -57,6 +57,11 @@ public final class Quorum {
   private final CommandRelay relay;
   private final QuorumLog log;
 
+  /**
+   * Whether the data file contained a store at startup. It is assumed to until it has been opened.
+   */
+  private volatile boolean hadData = true;
+
   private Quorum(
       QuorumConfig config, RaftConfig raft, Path file, MemberDirectory directory, Clock clock)
       throws LogException, RaftException {
@@ -65,7 +70,7 @@ public final class Quorum {
     leaders = new LeaderTracker(clock);
     membership = new Membership(initialMembers(config, raft, directory));
     trackAddresses(membership, raft);
-    exchange = new PeerExchange(membership::toBytes);
+    exchange = new PeerExchange(this::describe);
     relay = new CommandRelay(raft.memberId(), ByteString::empty);
     exchange.handle(PeerExchange.Kind.COMMANDS, call -> relay.call(0, call));
     log =
@@ -78,6 +83,14 @@ public final class Quorum {
               relay.changed(term, leader);
             },
             exchange);
+    hadData = !log.machine().head().isFresh();
+  }
+
+  /** Returns the response to discovery. Concatenating two messages merges their fields. */
+  private ByteString describe() {
+    return membership
+        .toBytes()
+        .concat(Members.newBuilder().setHasData(hadData).build().toByteString());
   }
 
   /**

@@ -157,6 +157,38 @@ class BootstrapTest {
   }
 
   @Test
+  void autoWaitsUntilRestoredMembersHaveElectedLeader() throws Exception {
+    long clusterId = clusterOf(A, B, C);
+    Members restored =
+        members(added(A.id(), A), added(B.id(), B), added(C.id(), C)).toBuilder()
+            .setHasData(true)
+            .build();
+    running =
+        Map.of(
+            "b:3",
+            new ClusterInfo(clusterId, restored),
+            "c:3",
+            new ClusterInfo(clusterId, members()));
+    assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B, C))
+        .hasMessageContaining("not all members");
+
+    ClusterInfo serving = new ClusterInfo(clusterId, restored.toBuilder().setChanges(1).build());
+    running = Map.of("b:3", serving, "c:3", serving);
+
+    assertThat(bootstrap(Start.AUTO, A, B, C).start()).isEqualTo(RaftConfig.Start.NEW);
+  }
+
+  @Test
+  void autoReportsWrongListToMemberThatWasAddedAgain() {
+    Members list =
+        members(added(42, A), started(B)).toBuilder().addRemoved(A.id()).setChanges(5).build();
+    running = Map.of("b:3", new ClusterInfo(clusterOf(A, B, C), list));
+
+    assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B, C))
+        .hasMessageContaining("member count is unequal");
+  }
+
+  @Test
   void autoIsRefusedIfAnyMemberHasSeenThisOneRun() {
     long clusterId = clusterOf(A, B, C);
     running =
