@@ -6,16 +6,20 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- define "rowan.upgradeChecks" -}}
 {{- if .Release.IsUpgrade }}
 {{- $name := include "rowan.fullname" . }}
-{{- if and (ne .Values.mode "database") (lookup "apps/v1" "Deployment" .Release.Namespace $name) }}
-{{- include "rowan.refuseMode" (list . "database") }}
-{{- end }}
-{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+{{- range $kind := list "Deployment" "StatefulSet" }}
+{{- range (lookup "apps/v1" $kind $.Release.Namespace "").items }}
 {{- $labels := .metadata.labels | default dict }}
 {{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]" $.Chart.Name) (get $labels "helm.sh/chart")) }}
-{{- if ne .metadata.name $name }}
-{{- fail (printf "the StatefulSet %s would be replaced by %s, which has new, empty volumes: expected the previous nameOverride and fullnameOverride" .metadata.name $name) }}
+{{- if eq $kind "Deployment" }}
+{{- if ne $.Values.mode "database" }}
+{{- include "rowan.refuseMode" (list $ "database") }}
 {{- end }}
+{{- else if ne .metadata.name $name }}
+{{- fail (printf "the StatefulSet %s would be replaced by %s, which has new, empty volumes: expected the previous nameOverride and fullnameOverride" .metadata.name $name) }}
+{{- else }}
 {{- include "rowan.checkStatefulSet" (list $ .) }}
+{{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}
@@ -64,12 +68,22 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- if gt (len $wanted) (add1 (len $members)) }}
 {{- fail (printf "replicas is %d, but the quorum has %d members, and grows by one at a time: expected at most %d, after etcdctl member add" (len $wanted) (len $members) (add1 (len $members))) }}
 {{- end }}
-{{- /* A removed member exits, so a pod that is ready is still a member. */}}
-{{- range $i := untilStep (len $wanted) (len $members) 1 }}
+{{- /*
+A removed member exits, so a pod that is ready is still a member. A pod that isn't ready may merely be
+down, so the remaining pods must all be ready, which proves that they have a majority without it.
+*/}}
+{{- $forced := regexMatch "--force-new-cluster" (join " " $root.Values.extraArgs) }}
+{{- if lt (len $wanted) (len $members) }}
+{{- range $i := until (len $members) }}
 {{- $pod := printf "%s-%d" (include "rowan.fullname" $root) $i }}
+{{- $ready := false }}
 {{- range ((lookup "v1" "Pod" $root.Release.Namespace $pod).status).conditions }}
-{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- $ready = or $ready (and (eq .type "Ready") (eq .status "True")) }}
+{{- end }}
+{{- if and $ready (ge $i (len $wanted)) }}
 {{- fail (printf "replicas is %d, but %s is still a member, and the quorum needs its vote: run etcdctl member remove first, and wait until that pod is no longer ready" (len $wanted) $pod) }}
+{{- else if and (not $ready) (lt $i (len $wanted)) (not $forced) }}
+{{- fail (printf "replicas is %d, but %s isn't ready, so the dropped pods may have data that it lacks: expected %d. If the majority is lost, see the chart's README; if the quorum has never served, reinstall it" (len $wanted) $pod (len $members)) }}
 {{- end }}
 {{- end }}
 {{- end }}

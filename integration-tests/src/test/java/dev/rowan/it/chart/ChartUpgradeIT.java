@@ -76,6 +76,7 @@ final class ChartUpgradeIT {
       delimiter = '|',
       value = {
         "a | mode=database,database.secretName=db | mode=quorum,database.secretName= | stores its data in database mode",
+        "h | database.secretName=db | mode=file,database.secretName=,fullnameOverride=h2 | in database mode",
         "b | mode=quorum | mode=database,database.secretName=db | stores its data in quorum mode",
         "c | mode=file | mode=quorum | stores its data in file mode",
         "d | mode=quorum,replicas=1 | replicas=3 | grows by one at a time",
@@ -98,19 +99,20 @@ final class ChartUpgradeIT {
   void quorumShrinksOnlyOnceTheLastPodHasLeftIt() throws Exception {
     assertSucceeds(helm("install", "rowan", "mode=quorum"));
     assertSucceeds(helm("upgrade", "rowan", "replicas=4"));
-    String pod = "/api/v1/namespaces/default/pods/rowan-3";
-    assertThat(
-            api.apply(
-                    pod + "?fieldManager=test",
-                    "{apiVersion: v1, kind: Pod, metadata: {name: rowan-3}, spec: {containers: [{name: a, image: a}]}}")
-                .statusCode())
-        .isEqualTo(201);
-    setReady(pod, "True");
+    assertThat(helm("upgrade", "rowan", "replicas=3").output()).contains("rowan-0 isn't ready");
+    String pods = "/api/v1/namespaces/default/pods/rowan-";
+    for (int i = 0; i < 4; i++) {
+      String pod =
+          "{apiVersion: v1, kind: Pod, metadata: {name: rowan-%d}, spec: {containers: [{name: a, image: a}]}}";
+      assertThat(api.apply(pods + i + "?fieldManager=test", pod.formatted(i)).statusCode())
+          .isEqualTo(201);
+      setReady(pods + i, "True");
+    }
 
     assertThat(helm("upgrade", "rowan", "replicas=3").output())
         .contains("rowan-3 is still a member");
 
-    setReady(pod, "False");
+    setReady(pods + 3, "False");
     assertSucceeds(helm("upgrade", "rowan", "replicas=3"));
   }
 
