@@ -25,8 +25,7 @@ final class Help {
     return text.append(
             """
 
-            rowan help flags lists the server's flags, such as --endpoint, --history-retention and
-            --backup-url. rowan help COMMAND lists those of a command.
+            rowan help flags lists the server's flags, and rowan help COMMAND those of a command.
             """)
         .toString();
   }

@@ -286,7 +286,7 @@ class KineOptionsTest {
         "--listen-address=here | --listen-address: \"here\" is not host:port",
         "--log-format=xml | --log-format: \"xml\" is not plain or json",
         "--compact-interval=often | --compact-interval: \"often\" is not a duration like 100ms, 5s"
-            + " or 1h30m",
+            + ", 1h30m or 7d",
         "--compact-batch-size=many | --compact-batch-size: \"many\" is not a number above 0",
         "--compact-interval=5m --compact-min-retain=x | --compact-min-retain: \"x\" is not 0 or a"
             + " number above 0",

@@ -131,6 +131,9 @@ public final class StatusCommand {
     if (text.equals(EtcdError.AUTH_NOT_ENABLED.text())) {
       return "Omit --user.";
     }
+    if (text.equals(EtcdError.NOT_FOR_LEARNERS.text())) {
+      return "A learner accepts no logins. Promote it with etcdctl member promote.";
+    }
     if (status.getCode() == Status.Code.UNIMPLEMENTED) {
       return "This is etcd or an older version of Rowan. Use etcdctl endpoint status.";
     }

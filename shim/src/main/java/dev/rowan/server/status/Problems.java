@@ -217,7 +217,8 @@ final class Problems {
           "Set --backup-url again, or set it to off to discontinue the backup.");
     }
     BackupState backup = status.getBackup();
-    String log = "Check that the archive is reachable. The server's log has the error.";
+    String log =
+        "Read the error in the server's log: the archive may be unreachable, or belong to another store.";
     if (backup.getFailingCount() > 0) {
       add(
           "The backup is failing in these tasks: "

@@ -8,6 +8,7 @@ import dev.rowan.proto.etcdserverpb.KVGrpc;
 import dev.rowan.proto.etcdserverpb.LeaseGrpc;
 import dev.rowan.proto.etcdserverpb.MaintenanceGrpc;
 import dev.rowan.proto.etcdserverpb.WatchGrpc;
+import dev.rowan.proto.rowanpb.DiagnosticsGrpc;
 import dev.rowan.proto.rowanpb.HistoryGrpc;
 import dev.rowan.proto.rowanpb.TakeoverGrpc;
 import dev.rowan.proto.v3electionpb.ElectionGrpc;
@@ -30,6 +31,7 @@ class CallRuleTest {
           AuthGrpc.getServiceDescriptor(),
           LockGrpc.getServiceDescriptor(),
           ElectionGrpc.getServiceDescriptor(),
+          DiagnosticsGrpc.getServiceDescriptor(),
           HistoryGrpc.getServiceDescriptor(),
           TakeoverGrpc.getServiceDescriptor());
 

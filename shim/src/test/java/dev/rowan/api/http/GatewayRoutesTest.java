@@ -20,6 +20,7 @@ class GatewayRoutesTest {
     "election/ campaign proclaim leader observe resign",
     // These paths are specific to Rowan.
     "history/ range changes manifests resources activity",
+    "diagnostics/ status",
   };
 
   /** Covers the paths of H-5 and the aliases of L-10. RangeStream has no path (KV-20). */

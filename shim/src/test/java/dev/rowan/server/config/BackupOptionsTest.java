@@ -54,7 +54,7 @@ final class BackupOptionsTest {
         "--backup-url=s3://b --backup-s3-ca-file=missing.pem | --backup-s3-ca-file: ",
         "--backup-url=file:///b --backup-s3-kms-key-id=1 | is for s3:// URLs",
         "--backup-url=file:///b --backup-interval=0 | from 100ms to 1h",
-        "--backup-url=file:///b --backup-retention=7 | a duration like 12h or 7d",
+        "--backup-url=file:///b --backup-retention=7 | 1h30m or 7d",
         "--backup-url=file:///b --backup-key-file=missing | --backup-key-file: missing cannot be read",
         "--backup-url=file:///b --restore-if-empty --name=a --initial-cluster=a=http://127.0.0.1:2380 | cannot be used in a quorum"
       })

@@ -80,7 +80,7 @@ class OptionsTest {
         "-1",
         "-1h",
         "99ms",
-        "1d",
+        "1y",
         "",
         "99999999999999999999",
         "1h --auto-compaction-mode=revision"
@@ -158,9 +158,9 @@ class OptionsTest {
         "--quota-limits=/a/=0 | --quota-limits: \"/a/=0\" is not a list like /registry/events/=512MiB,/tenant-a/=1GiB",
         "--unsafe-no-fsync=maybe | --unsafe-no-fsync: \"maybe\" is not true or false",
         "--grpc-keepalive-timeout=5 | --grpc-keepalive-timeout: \"5\" is not a duration like 100ms,"
-            + " 5s or 1h30m",
+            + " 5s, 1h30m or 7d",
         "--grpc-keepalive-timeout=-5s | --grpc-keepalive-timeout: \"-5s\" is not a duration like"
-            + " 100ms, 5s or 1h30m",
+            + " 100ms, 5s, 1h30m or 7d",
         "--watch-progress-notify-interval=9ms | --watch-progress-notify-interval must be at least"
             + " 100ms",
         "--election-timeout=400 | --election-timeout must be at least 5 times --heartbeat-interval",

@@ -193,7 +193,7 @@ class QuorumOptionsTest {
             + " --initial-advertise-peer-urls: \"h:1\" must be http:// or https:// followed by only"
             + " a host and a port, or unix:// or unixs:// followed by a path",
         "--name=a --initial-cluster=a=http://h:1 --initial-cluster-state=old |"
-            + " --initial-cluster-state: \"old\" is not new or existing",
+            + " --initial-cluster-state: \"old\" is not new, existing or auto",
         "--name=a --initial-cluster=a=http://h:1 --listen-peer-urls=http://h:1,i:1 |"
             + " --listen-peer-urls: \"http://h:1,i:1\" is not a list of URLs like"
             + " http://0.0.0.0:2380, separated by commas",
