@@ -16,6 +16,7 @@ import dev.rowan.it.Launcher;
 import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
 import dev.rowan.it.clients.KubernetesApi;
+import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
@@ -172,6 +173,23 @@ final class SmallMachineIT {
       assertThat(
               client.maintenance().hashKV(HashKVRequest.getDefaultInstance()).getCompactRevision())
           .isEqualTo(61);
+    }
+  }
+
+  @Test
+  void deletionThatWouldExhaustHeapIsRejectedButSmallerOnesSucceed() {
+    try (Server server = start("--endpoint=" + PostgresServer.shared().newDatabase());
+        Client client = server.client()) {
+      IntStream.range(0, 500)
+          .forEach(batch -> client.kv().txn(hundredPuts(batch, ByteString.EMPTY)));
+
+      assertThatThrownBy(
+              () -> client.kv().deleteRange(Requests.delete("/small/", "/small0").build()))
+          .hasMessageContaining("too many operations");
+
+      assertThat(
+              client.kv().deleteRange(Requests.delete("/small/", "/small/25").build()).getDeleted())
+          .isGreaterThan(16_000);
     }
   }
 

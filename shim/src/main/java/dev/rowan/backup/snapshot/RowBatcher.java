@@ -4,6 +4,7 @@ import dev.rowan.dialects.BulkLoad;
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
+import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,7 +13,7 @@ final class RowBatcher {
   private static final int ROWS_MAX = 1_000;
 
   /** A batch is flushed once it contains this many bytes. */
-  private static final long BYTES_MAX = 4L << 20;
+  private static final long BYTES_MAX = Memory.chunkBytes(4 << 20);
 
   private final BulkLoad bulkLoad;
   private List<LogRow> rows = new ArrayList<>();

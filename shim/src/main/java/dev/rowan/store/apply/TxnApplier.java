@@ -5,7 +5,6 @@ import dev.rowan.base.etcd.EtcdError;
 import dev.rowan.base.etcd.Identity;
 import dev.rowan.base.etcd.KeyRange;
 import dev.rowan.dialects.LogException;
-import dev.rowan.dialects.RowId;
 import dev.rowan.proto.etcdserverpb.DeleteRangeRequest;
 import dev.rowan.proto.etcdserverpb.DeleteRangeResponse;
 import dev.rowan.proto.etcdserverpb.PutRequest;
@@ -18,6 +17,7 @@ import dev.rowan.proto.etcdserverpb.ResponseOp;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
 import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
 import dev.rowan.store.quota.FairQuota;
@@ -110,7 +110,7 @@ public final class TxnApplier {
   }
 
   private void checkChangeCount(long changes) {
-    if (changes > RowId.SUB_MAX) {
+    if (changes > MemoryBudget.CHANGES_MAX) {
       throw EtcdError.TOO_MANY_OPS.exception();
     }
   }

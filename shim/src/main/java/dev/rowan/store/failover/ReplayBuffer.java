@@ -7,6 +7,7 @@ import dev.rowan.dialects.History;
 import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.failover.BatchRange;
+import dev.rowan.support.Memory;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ final class ReplayBuffer {
   private static final int OBJECT_BYTES = 128;
 
   /** The size at which a replay transaction is considered full. */
-  private static final long STEP_BYTES = 4L << 20;
+  private static final long STEP_BYTES = Memory.chunkBytes(4 << 20);
 
   private final long bytesMax;
   private final long ageMaxNanos;

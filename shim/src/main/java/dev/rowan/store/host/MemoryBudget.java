@@ -1,5 +1,6 @@
 package dev.rowan.store.host;
 
+import dev.rowan.dialects.RowId;
 import dev.rowan.support.Memory;
 
 /**
@@ -34,6 +35,18 @@ public record MemoryBudget(
 
   /** The heap that is reserved in addition for a quorum, a continuous backup or a history. */
   private static final long FEATURE_BYTES = 6L << 20;
+
+  /** The heap that one change needs until its revision has been committed and published. */
+  private static final long CHANGE_BYTES = 700;
+
+  /**
+   * The maximum number of keys that one request may change. In the small profile, the heap runs out
+   * before the row ids do.
+   */
+  public static final long CHANGES_MAX =
+      Memory.isSmallProfile()
+          ? Math.clamp((Memory.HEAP_BYTES - RESERVED_BYTES) / CHANGE_BYTES, 10_000, RowId.SUB_MAX)
+          : RowId.SUB_MAX;
 
   /**
    * Returns the budget for a store that has the JVM's heap to itself. Responses get at most half of

@@ -5,6 +5,7 @@ import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.apply.Change;
 import dev.rowan.store.apply.ValueCache;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -28,7 +29,7 @@ final class EventDelivery {
    */
   private static final int PREVIOUS_ROWS_MAX = 10_000;
 
-  private static final long PREVIOUS_BYTES_MAX = 8L << 20;
+  private static final long PREVIOUS_BYTES_MAX = Memory.chunkBytes(8 << 20);
 
   private final WatchedStore store;
   private final SyncedWatchers synced;
