@@ -11,6 +11,7 @@ import dev.rowan.server.config.Flags;
 import dev.rowan.server.config.GoDuration;
 import dev.rowan.server.config.KineFlags;
 import dev.rowan.server.config.UsageException;
+import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -310,7 +311,8 @@ final class KineOptions {
   }
 
   private void limitRequests(Map<String, String> env) {
-    if (env.getOrDefault("ETCD_MAX_REQUEST_BYTES", "").isEmpty()) {
+    // A tiny heap can't hold the copies of a value of 3 MiB, so it keeps etcd's default.
+    if (env.getOrDefault("ETCD_MAX_REQUEST_BYTES", "").isEmpty() && !Memory.isTinyHeap()) {
       put(
           Flag.MAX_REQUEST_BYTES,
           Flag.MAX_REQUEST_BYTES.key(),

@@ -11,6 +11,11 @@ public final class Memory {
     return "small".equals(System.getProperty("rowan.profile"));
   }
 
+  /** Returns whether the small profile runs with less than 192 MiB of memory. */
+  public static boolean isTinyHeap() {
+    return isSmallProfile() && HEAP_BYTES < 80 << 20;
+  }
+
   /**
    * Returns the size limit for a group of rows that is read or written at once, which is lower than
    * preferred if the heap is small. The limit is a small fraction of the heap, because drivers and

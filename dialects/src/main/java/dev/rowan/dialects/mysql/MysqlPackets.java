@@ -55,7 +55,7 @@ final class MysqlPackets {
   private static final int DRIVER_BUFFER_BYTES = 1 << 20;
 
   /** Whether the heap is too small for the driver's larger buffer. */
-  private static final boolean SMALL_HEAP = Memory.isSmallProfile() && Memory.HEAP_BYTES < 80 << 20;
+  private static final boolean SMALL_HEAP = Memory.isTinyHeap();
 
   private final long rowBytesMax;
   private final List<Packet> packets = new ArrayList<>();

@@ -20,6 +20,8 @@ import dev.rowan.it.conformance.Requests;
 import dev.rowan.proto.etcdserverpb.CompactionRequest;
 import dev.rowan.proto.etcdserverpb.HashKVRequest;
 import dev.rowan.proto.etcdserverpb.KVGrpc;
+import dev.rowan.proto.etcdserverpb.LeaseGrantRequest;
+import dev.rowan.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.rowan.proto.etcdserverpb.PutRequest;
 import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RequestOp;
@@ -190,6 +192,30 @@ final class SmallMachineIT {
       assertThat(
               client.kv().deleteRange(Requests.delete("/small/", "/small/25").build()).getDeleted())
           .isGreaterThan(16_000);
+    }
+  }
+
+  @Test
+  void leaseAcceptsOnlyAsManyKeysAsItsRevocationCanDelete() {
+    try (Server server = start();
+        Client client = server.client()) {
+      long lease =
+          client.lease().leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3600).build()).getID();
+
+      assertThatThrownBy(() ->
+              IntStream.range(0, 800)
+                  .forEach(batch -> {
+                    TxnRequest.Builder puts = hundredPuts(batch, ByteString.EMPTY).toBuilder();
+                    puts.getSuccessBuilderList()
+                        .forEach(op -> op.getRequestPutBuilder().setLease(lease));
+                    var _ = client.kv().txn(puts.build());
+                  }))
+          .hasMessageContaining("too many operations");
+
+      var _ = client.lease().leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
+      assertThat(
+              client.kv().deleteRange(Requests.delete("/small/", "/small0").build()).getDeleted())
+          .isZero();
     }
   }
 

@@ -32,6 +32,7 @@ import dev.rowan.proto.etcdserverpb.TxnResponse;
 import dev.rowan.store.alarm.Alarms;
 import dev.rowan.store.alarm.DowngradeJob;
 import dev.rowan.store.auth.AuthAdmin;
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.lease.Lessor;
 import dev.rowan.store.lease.Lessor.Lease;
@@ -294,10 +295,23 @@ public final class Applier {
       return 0;
     }
     long before = pending.revision();
-    ended.forEach(this::revokeLease);
+    List<Lease> revoked = withinChangeLimit(ended);
+    revoked.forEach(this::revokeLease);
     expiries = expiries.plus(new LeaseExpiries(before, pending.revision()));
-    metricUpdates.add(metrics -> metrics.leasesExpired(ended.size()));
-    return ended.size();
+    metricUpdates.add(metrics -> metrics.leasesExpired(revoked.size()));
+    return revoked.size();
+  }
+
+  /** Returns the first leases whose keys fit in one commit. The next check finds the others. */
+  private static List<Lease> withinChangeLimit(List<Lease> ended) {
+    long keys = 0;
+    for (int i = 0; i < ended.size(); i++) {
+      keys += ended.get(i).keys().size();
+      if (i > 0 && keys > MemoryBudget.CHANGES_MAX) {
+        return ended.subList(0, i);
+      }
+    }
+    return ended;
   }
 
   private MetaRow putMeta(MetaRow row) {

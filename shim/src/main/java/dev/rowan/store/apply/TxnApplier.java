@@ -20,6 +20,7 @@ import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.index.KeyEntry;
 import dev.rowan.store.index.KeyIndexView;
+import dev.rowan.store.lease.Lessor.Lease;
 import dev.rowan.store.quota.FairQuota;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -221,8 +222,16 @@ public final class TxnApplier {
   }
 
   private void checkLease(PutRequest request) {
-    if (request.getLease() != 0 && pending.leases().find(request.getLease()) == null) {
+    if (request.getLease() == 0) {
+      return;
+    }
+    Lease lease = pending.leases().find(request.getLease());
+    if (lease == null) {
       throw EtcdError.LEASE_NOT_FOUND.exception();
+    }
+    // The lease's expiry can't be rejected, and deletes all of its keys in one revision.
+    if (!lease.keys().contains(request.getKey())) {
+      checkChangeCount(lease.keys().size() + 1L);
     }
   }
 
