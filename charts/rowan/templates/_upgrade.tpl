@@ -9,8 +9,10 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- range $kind := list "Deployment" "StatefulSet" }}
 {{- range (lookup "apps/v1" $kind $.Release.Namespace "").items }}
 {{- $labels := .metadata.labels | default dict }}
-{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]" $.Chart.Name) (get $labels "helm.sh/chart")) }}
-{{- if eq $kind "Deployment" }}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]+[.]" $.Chart.Name) (get $labels "helm.sh/chart")) }}
+{{- if not (has "rowan" (splitList " " (include "rowan.containerNames" .))) }}
+{{- fail (printf "the %s %s isn't Rowan's, and its data would be abandoned: install Rowan under another name, and mirror it with follow.urls" $kind .metadata.name) }}
+{{- else if eq $kind "Deployment" }}
 {{- if ne $.Values.mode "database" }}
 {{- include "rowan.refuseMode" (list $ "database") }}
 {{- end }}
@@ -23,6 +25,10 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- end }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{- define "rowan.containerNames" -}}
+{{- range .spec.template.spec.containers }}{{ .name }} {{ end }}
 {{- end }}
 
 {{- define "rowan.refuseMode" -}}
