@@ -36,6 +36,11 @@ final class RootUser {
     if (password == null || store.authenticator().enabled()) {
       return;
     }
+    if (store.authenticator().isPasswordless(ROOT)) {
+      throw new StartException(
+          "--root-password-file: the user root was added with --no-password, so nobody could log in with the password:"
+              + " start without the flag, and run etcdctl user delete root");
+    }
     String hash =
         Base64.getEncoder()
             .encodeToString(new Passwords(config.bcryptCost()).hash(password).toByteArray());

@@ -60,6 +60,12 @@ public final class Authenticator {
     return state.user(name);
   }
 
+  /** Returns whether the user exists, and was added without a password. */
+  public boolean isPasswordless(String name) {
+    User user = store.current().user(name);
+    return user != null && user.getOptions().getNoPassword();
+  }
+
   /** Creates the command that logs in a user whose password has the given hash. */
   public Command<AuthCommand.LoggedIn> login(String name, ByteString hash) {
     return new Command.Auth<>(

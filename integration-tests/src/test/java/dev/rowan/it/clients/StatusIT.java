@@ -106,13 +106,18 @@ final class StatusIT {
                   status(survivor),
                   1,
                   "1 problem",
-                  "Member m1 doesn't respond to m0",
+                  "Member m1 doesn't respond",
                   "etcdctl member remove"));
 
       members.get(2).close();
       await()
-          .untilAsserted(
-              () -> assertStatus(status(survivor), 1, "there is no leader", "Start a majority"));
+          .untilAsserted(() ->
+              assertStatus(
+                  status(survivor),
+                  1,
+                  "there is no leader",
+                  "Start a majority",
+                  "see the runbooks"));
     }
   }
 
@@ -209,6 +214,50 @@ final class StatusIT {
       Exec limited = status(server, "--user=bob:pw");
       assertStatus(limited, 0, "/mine/");
       assertThat(limited.output()).doesNotContain("/theirs/", "rowan.db");
+    }
+  }
+
+  @Test
+  void userLearnsThatUnreadableKeysAreRefusedButNotWhich() throws IOException {
+    Path password = Files.writeString(directory.resolve("password"), "secret");
+    try (Server server =
+        Embedded.overSqlite(
+            "--root-password-file=" + password,
+            "--bcrypt-cost=4",
+            "--quota-policy=fair",
+            "--quota-limits=/theirs/=64KiB")) {
+      var _ = etcdctl(server, "root:secret", "user add bob:pw");
+      var _ = etcdctl(server, "root:secret", "put /theirs/a " + "x".repeat(60_000));
+      var _ = etcdctl(server, "root:secret", "put /theirs/b " + "x".repeat(60_000) + " || true");
+      var _ = etcdctl(server, "root:secret", "put /theirs/c " + "x".repeat(60_000) + " || true");
+
+      Exec limited = status(server, "--user=bob:pw");
+
+      assertStatus(limited, 1, "keys that this user may not read are refused");
+      assertThat(limited.output()).doesNotContain("/theirs/");
+    }
+  }
+
+  @Test
+  void rootPasswordWithTrailingSpaceIsRejected() throws IOException {
+    Path password = Files.writeString(directory.resolve("password"), "secret \n");
+
+    assertThatThrownBy(() -> Embedded.overSqlite("--root-password-file=" + password))
+        .hasStackTraceContaining("ends with a space");
+  }
+
+  @Test
+  void rootPasswordFileIsRejectedIfRootHasNoPassword() throws IOException {
+    Path password = Files.writeString(directory.resolve("password"), "secret");
+    try (Server server =
+        Embedded.overSqlite("--root-password-file=" + password, "--bcrypt-cost=4")) {
+      for (String command :
+          List.of("auth disable", "user delete root", "user add root --no-password")) {
+        var _ = etcdctl(server, "root:secret", command);
+      }
+
+      assertThatThrownBy(server::restart)
+          .hasStackTraceContaining("root was added with --no-password");
     }
   }
 

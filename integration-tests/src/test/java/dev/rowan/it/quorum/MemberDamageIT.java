@@ -233,6 +233,8 @@ final class MemberDamageIT {
     List<Integer> others = List.of((damaged + 1) % 3, (damaged + 2) % 3);
     others.forEach(group::kill);
     try {
+      // With the record of the refusal, the member would wait for its peers instead.
+      Files.delete(data().resolve("refused-by-cluster"));
       assertThat(startupError()).contains("is missing, though its state is at entry", REMEDY);
     } finally {
       // Both members are started before waiting, because neither becomes ready until the other is

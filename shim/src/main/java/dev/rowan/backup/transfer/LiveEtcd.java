@@ -316,6 +316,9 @@ public final class LiveEtcd implements AutoCloseable {
   public static String describe(Throwable failure) {
     Status status = Status.fromThrowable(failure);
     String text = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED && text.startsWith("CallOptions")) {
+      return "the server didn't respond in time";
+    }
     Throwable cause = status.getCause();
     return text.replaceFirst("(?s)\\s*Channel Pipeline: .*", "")
         + (cause == null || cause.getMessage() == null ? "" : ": " + cause.getMessage());

@@ -181,7 +181,13 @@ final class StatusText {
 
   private void problems(StatusReport report) {
     if (report.getHealthy()) {
-      text.append("No problems found.\n");
+      // The leader comes first if it was asked.
+      ServerStatus first = report.getServers(0);
+      boolean backupUnknown = first.hasBackup() && !first.getBackup().getWriter();
+      text.append(
+          backupUnknown
+              ? "No problems found, but the backup wasn't checked.\n"
+              : "No problems found.\n");
       return;
     }
     text.append(count(report.getProblemsCount(), "problem")).append(":\n");

@@ -58,6 +58,9 @@ final class AuthOptions {
         || password.getBytes(StandardCharsets.UTF_8).length > Passwords.BYTES_MAX) {
       throw flag.error(": " + file + " must contain one line with a password of at most 72 bytes");
     }
+    if (!password.equals(password.strip())) {
+      throw flag.error(": the password in " + file + " starts or ends with a space; remove it");
+    }
     return password;
   }
 

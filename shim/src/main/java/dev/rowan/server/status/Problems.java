@@ -111,10 +111,11 @@ final class Problems {
             "Start it, or run etcdctl member remove " + id + ".");
       } else if (member.getUnreachable()) {
         add(
-            "Member " + member.getName() + " doesn't respond to " + status.getName() + ".",
-            "Start it, and check its peer port. If it is lost, run etcdctl member remove "
-                + id
-                + " and add a new one.");
+            "Member " + member.getName() + " doesn't respond.",
+            "Start it, and check its peer port. If it is lost, "
+                + (status.getUnavailable().isEmpty()
+                    ? "run etcdctl member remove " + id + " and add a new one."
+                    : "see the runbooks in docs/quorum.md."));
       } else if (member.getLearner()) {
         add(
             "Member " + member.getName() + " is a learner, so it doesn't vote or serve clients.",
@@ -144,6 +145,11 @@ final class Problems {
       add(
           "Writes to " + name(owner) + " are refused.",
           stop + " Writes resume after the next compaction.");
+    }
+    if (quota.getRefusedHidden() > 0) {
+      add(
+          "Writes to keys that this user may not read are refused.",
+          "Log in as root to see which.");
     }
     for (QuotaOwner owner : quota.getLimitedList()) {
       if (isNearlyFull(owner.getBytes(), owner.getLimitBytes())

@@ -102,6 +102,7 @@ public final class QuotaReport {
     Predicate<QuotaOwner> shown = owner -> readable.test(owner.getPrefix());
     QuotaState.Builder state = all.toBuilder().clearRefused().clearLimited();
     all.getRefusedList().stream().filter(shown).forEach(state::addRefused);
+    state.setRefusedHidden(all.getRefusedCount() - state.getRefusedCount());
     all.getLimitedList().stream().filter(shown).forEach(state::addLimited);
     return (shown.test(all.getFastest()) ? state : state.clearFastest().clearBytesPerSecond())
         .build();
