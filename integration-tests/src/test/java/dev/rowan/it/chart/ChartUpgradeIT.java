@@ -103,9 +103,9 @@ final class ChartUpgradeIT {
     String pods = "/api/v1/namespaces/default/pods/rowan-";
     for (int i = 0; i < 4; i++) {
       String pod =
-          "{apiVersion: v1, kind: Pod, metadata: {name: rowan-%d}, spec: {containers: [{name: a, image: a}]}}";
-      assertThat(api.apply(pods + i + "?fieldManager=test", pod.formatted(i)).statusCode())
-          .isEqualTo(201);
+          "{apiVersion: v1, kind: Pod, metadata: {name: rowan-%d}, spec: {containers: [{name: a, image: a}]}}"
+              .formatted(i);
+      assertThat(api.apply(pods + i + "?fieldManager=test", pod).statusCode()).isEqualTo(201);
       setReady(pods + i, "True");
     }
 

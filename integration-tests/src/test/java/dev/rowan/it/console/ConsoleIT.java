@@ -313,7 +313,7 @@ class ConsoleIT extends OpenConsole {
 
     open("");
     awaitText("#recent", "Pod written in calm");
-    awaitText("main", "no continuous backup");
+    awaitText("main", "Set one up with --backup-url");
   }
 
   @Test

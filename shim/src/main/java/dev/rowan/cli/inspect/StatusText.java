@@ -97,6 +97,8 @@ final class StatusText {
       role = "unreachable";
     } else if (member.getLearner()) {
       role = "learner";
+    } else if (member.getJoining()) {
+      role = "joining";
     } else if (member.getLeader()) {
       role = "leader";
     }

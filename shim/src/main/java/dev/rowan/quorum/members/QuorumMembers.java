@@ -174,6 +174,8 @@ public final class QuorumMembers {
                             .setLeader(member.getId() == leaderId)
                             .setLearner(member.getLearner())
                             .setUnreachable(!responds)
+                            .setJoining(
+                                !member.getLearner() && !raft.voters().contains(member.getId()))
                             .build()))
             .toList();
     return CompletableFuture.allOf(probes.toArray(CompletableFuture[]::new))

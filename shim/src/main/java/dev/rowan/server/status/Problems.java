@@ -120,6 +120,10 @@ final class Problems {
         add(
             "Member " + member.getName() + " is a learner, so it doesn't vote or serve clients.",
             "Run etcdctl member promote " + id + ".");
+      } else if (member.getJoining()) {
+        add(
+            "Member " + member.getName() + " doesn't vote yet.",
+            "It will once it has caught up and all voters are running. Start them, or remove the lost ones.");
       }
     }
   }

@@ -36,6 +36,7 @@ class ProblemsTest {
         "backup_missing: true | has no --backup-url",
         "mode: QUORUM members {id: 'f1' unreachable: true} | f1 has never started",
         "mode: QUORUM members {name: 'b' client_urls: 'u' learner: true} | is a learner",
+        "mode: QUORUM members {name: 'b' client_urls: 'u' joining: true} | vote yet",
         "follow {phase: FOLLOWING lag_ms: 100} |",
         "follow {phase: FROZEN} | frozen",
         "follow {source_changed: true} | former source",
