@@ -177,7 +177,7 @@ backup:
   url: ""
   interval: 10s
   retention: 7d
-  # Database mode only: if the database is empty, restore it from the archive before serving.
+  # Not for a quorum: if the store is empty, restore it from the archive before serving.
   restoreIfEmpty: false
   # Existing Secret with environment variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
   # AWS_REGION. Leave it empty if you set an IAM role in serviceAccount.annotations.

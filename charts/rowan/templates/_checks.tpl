@@ -61,7 +61,7 @@
 {{- fail "backup.url is empty, but other backup values are set: expected s3://bucket/prefix or file:///directory" }}
 {{- end }}
 {{- if and .restoreIfEmpty (eq $.Values.mode "quorum") }}
-{{- fail "backup.restoreIfEmpty is true, but a quorum must be restored manually: expected false, or mode database" }}
+{{- fail "backup.restoreIfEmpty is true, but a quorum must be restored manually: expected false, or mode database or file" }}
 {{- end }}
 {{- end }}
 {{- range .Values.extraArgs }}

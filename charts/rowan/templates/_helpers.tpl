@@ -29,7 +29,7 @@
 {{/* Labels. A release's selector labels must never change. */}}
 {{- define "rowan.selector" -}}
 app.kubernetes.io/name: {{ include "rowan.name" . }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
 {{- define "rowan.labels" -}}

@@ -173,7 +173,8 @@ final class Problems {
     if (quota.hasFastest()
         && secondsLeft > 0
         && secondsLeft < FILLS_SOON.toSeconds()
-        && quota.getRefusedCount() == 0) {
+        && quota.getRefusedCount() == 0
+        && status.getAlarmsCount() == 0) {
       add(
           "Writes to "
               + name(quota.getFastest())
