@@ -22,13 +22,15 @@ final class Completion {
   private static final String BASH =
       """
       _rowan() {
-        local word=${COMP_WORDS[COMP_CWORD]} commands='COMMANDS' flags=
+        local word=${COMP_WORDS[COMP_CWORD]} commands='COMMANDS' flags= actions=
         case ${COMP_WORDS[1]} in
       CASES  esac
         if [[ $word == -* ]]; then
           mapfile -t COMPREPLY < <(compgen -W "$flags" -- "$word")
         elif ((COMP_CWORD == 1)) || [[ ${COMP_WORDS[1]} == help ]]; then
           mapfile -t COMPREPLY < <(compgen -W "$commands" -- "$word")
+        elif ((COMP_CWORD == 2)); then
+          mapfile -t COMPREPLY < <(compgen -W "$actions" -- "$word")
         fi
       }
       complete -o default -F _rowan rowan
@@ -38,13 +40,15 @@ final class Completion {
       """
       #compdef rowan
       _rowan() {
-        local subcommands='COMMANDS' flags=
+        local subcommands='COMMANDS' flags= actions=
         case $words[2] in
       CASES  esac
         if [[ $PREFIX == -* ]]; then
           compadd -- ${=flags}
         elif ((CURRENT == 2)) || [[ $words[2] == help ]]; then
           compadd -- ${=subcommands}
+        elif ((CURRENT == 3)) && [[ -n $actions ]]; then
+          compadd -- ${=actions}
         else
           _files
         fi
@@ -65,12 +69,15 @@ final class Completion {
         });
   }
 
-  /** Returns the branches of a case statement that set {@code flags} for each command. */
+  /** Returns the branches of a case statement that set the flags and actions of each command. */
   private static String cases() {
     StringBuilder cases = new StringBuilder();
     for (Subcommand command : Subcommand.values()) {
+      // In a synopsis, lowercase words are literal, as in "list|verify".
+      String actions = command.usage.matches("[a-z|]+") ? command.usage.replace('|', ' ') : "";
       cases.append(
-          "    %s) flags='%s' ;;\n".formatted(command, words(CommandFlag.of(command).stream())));
+          "    %s) flags='%s' actions='%s' ;;\n"
+              .formatted(command, words(CommandFlag.of(command).stream()), actions));
     }
     String server = words(Stream.of(Flag.values()).filter(Flag::isSupported).map(Flag::dashed));
     return cases + "    *) flags='" + server + "' ;;\n";

@@ -15,6 +15,7 @@ class CompletionTest {
     "status --clu, --cluster",
     "--history-ret, --history-retention",
     "help und, undelete",
+    "backup ve, verify",
     "--name a --quota-p, --quota-policy"
   })
   void bashCompletesCommandsAndTheirFlags(String typed, String expected) throws Exception {
