@@ -6,6 +6,7 @@ import static dev.rowan.it.conformance.Requests.op;
 import static dev.rowan.it.conformance.Requests.put;
 import static dev.rowan.it.conformance.Requests.then;
 import static dev.rowan.it.conformance.Requests.txn;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -28,6 +29,7 @@ import dev.rowan.proto.etcdserverpb.RequestOp;
 import dev.rowan.proto.etcdserverpb.StatusRequest;
 import dev.rowan.proto.etcdserverpb.StatusResponse;
 import dev.rowan.proto.etcdserverpb.TxnRequest;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.List;
@@ -82,6 +84,25 @@ public final class QuotaCases {
       }
     }
     s.recordStep("filled", "never refused");
+  }
+
+  /**
+   * Puts large values until one is rejected directly after a defragmentation, and disarms the
+   * alarm. Rowan may count a commit twice until it next measures the size, which a defragmentation
+   * does at once.
+   */
+  private static void topUp(Side s) {
+    for (int i = 0; i < PUTS_MAX; i++) {
+      disarm(s);
+      s.unary(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance());
+      try {
+        s.unary(KVGrpc.getPutMethod(), large("filled", PUTS_MAX + i));
+      } catch (StatusRuntimeException e) {
+        assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+        break;
+      }
+    }
+    disarm(s);
   }
 
   private static void full(Side s) {
@@ -148,7 +169,7 @@ public final class QuotaCases {
     }
     outcome(s, "fits", () -> s.unary(KVGrpc.getTxnMethod(), then(twenty).build()));
     fill(s);
-    disarm(s);
+    topUp(s);
     // Use a larger value than the puts that filled the store, so that this request exceeds the
     // quota even if the measured store size drops slightly.
     ByteString larger = noise(1).concat(noise(2).substring(0, PUT_BYTES * 2 / 5));
