@@ -85,6 +85,7 @@ public final class ServerProcess implements AutoCloseable {
         }
         if (!alive || System.nanoTime() - deadline > 0) {
           String problem = alive ? "not ready" : "ended with " + process.exitValue();
+          process.destroyForcibly();
           throw new IllegalStateException(problem + ": " + command + "\n" + logTail());
         }
         // Keep the tail, because it may contain the start of the expected line.
