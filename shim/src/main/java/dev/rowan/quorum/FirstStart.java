@@ -197,7 +197,7 @@ final class FirstStart {
                     + "omit the flag")
                 .formatted(other.name()));
       }
-      Bootstrap.checkNotStarted(answer, identity.memberId(), config.directory());
+      JoinChecks.checkNotStarted(answer, identity.memberId(), config.directory());
       return;
     }
   }

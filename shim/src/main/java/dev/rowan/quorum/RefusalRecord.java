@@ -1,13 +1,13 @@
 package dev.rowan.quorum;
 
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -41,12 +41,7 @@ record RefusalRecord(Path file) {
       Files.createDirectories(
           directory,
           PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      Files.writeString(file, by.peerUrls().getFirst() + "\n");
-      for (Path path : List.of(file, directory)) {
-        try (FileChannel channel = FileChannel.open(path)) {
-          channel.force(true);
-        }
-      }
+      DurableFiles.write(file, StandardCharsets.UTF_8.encode(by.peerUrls().getFirst() + "\n"));
       return refusal;
     } catch (IOException e) {
       return new StartException(

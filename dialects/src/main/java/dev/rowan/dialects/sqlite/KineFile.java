@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -406,9 +407,7 @@ public final class KineFile {
 
   /** Syncs the file's directory, so that changes to its entries are durable. */
   private void sync(Path file) throws IOException {
-    try (FileChannel directory = FileChannel.open(file.toAbsolutePath().getParent())) {
-      directory.force(true);
-    }
+    DurableFiles.syncDirectory(file.toAbsolutePath().resolveSibling("."));
     afterStep.run();
   }
 

@@ -4,6 +4,7 @@ import dev.rowan.raft.BootstrapState;
 import dev.rowan.raft.MemberIdentity;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;

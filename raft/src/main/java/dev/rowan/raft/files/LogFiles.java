@@ -2,6 +2,7 @@ package dev.rowan.raft.files;
 
 import dev.rowan.raft.LogPosition;
 import dev.rowan.raft.RaftException;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,6 +1,7 @@
 package dev.rowan.raft.files;
 
 import dev.rowan.raft.RaftException;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

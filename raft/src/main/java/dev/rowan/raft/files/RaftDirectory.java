@@ -7,6 +7,7 @@ import dev.rowan.raft.Peer;
 import dev.rowan.raft.RaftConfig;
 import dev.rowan.raft.RaftException;
 import dev.rowan.raft.RaftStateMachine;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

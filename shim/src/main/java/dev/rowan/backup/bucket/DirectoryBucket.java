@@ -1,6 +1,8 @@
 package dev.rowan.backup.bucket;
 
 import com.google.common.io.ByteSource;
+import dev.rowan.proto.rowanpb.Entry;
+import dev.rowan.support.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -101,7 +103,7 @@ final class DirectoryBucket implements Bucket {
       } finally {
         Files.deleteIfExists(part);
       }
-      sync(directory);
+      DurableFiles.syncDirectory(directory);
     } catch (IOException e) {
       throw failure("write", name, e);
     }
@@ -117,7 +119,7 @@ final class DirectoryBucket implements Bucket {
     } catch (FileAlreadyExistsException e) {
       // Another writer created the directory first.
     }
-    sync(parent);
+    DurableFiles.syncDirectory(parent);
   }
 
   private static void copy(ByteSource content, Path part) throws IOException {
@@ -126,12 +128,6 @@ final class DirectoryBucket implements Bucket {
         content.slice(from, UNSYNCED_BYTES).copyTo(Channels.newOutputStream(out));
         out.force(false);
       }
-    }
-  }
-
-  private static void sync(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 

@@ -1,8 +1,8 @@
 package dev.rowan.quorum.forward;
 
+import dev.rowan.store.host.MemoryBudget;
 import dev.rowan.store.request.FairQueue;
 import dev.rowan.store.request.QueuedCommand;
-import dev.rowan.support.Memory;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -10,13 +10,6 @@ import java.util.List;
 final class WaitingCommands {
   /** The maximum number of queued commands, which is the same as for a sequencer (C-10). */
   static final int COMMANDS_MAX = 10_000;
-
-  /**
-   * The maximum total size of the queued commands. It is enough for 40 requests of the largest size
-   * that a client may send.
-   */
-  static final long BYTES_MAX =
-      Memory.isSmallProfile() ? Math.min(64L << 20, Memory.HEAP_BYTES / 6) : 64L << 20;
 
   /** The maximum number of commands in a call. It matches the leader's maximum batch size. */
   static final int CALL_COMMANDS_MAX = 1_000;
@@ -37,7 +30,7 @@ final class WaitingCommands {
   private final FairQueue<QueuedCommand<?>> waiting;
 
   WaitingCommands(boolean fair) {
-    waiting = new FairQueue<>(COMMANDS_MAX, BYTES_MAX, fair);
+    waiting = new FairQueue<>(COMMANDS_MAX, MemoryBudget.QUEUE_BYTES, fair);
   }
 
   /**

@@ -20,8 +20,12 @@ public record MemoryBudget(
    */
   private static final long CACHE_BYTES_MAX = 128L << 20;
 
-  /** Large enough for 40 requests of the default maximum request size. */
-  private static final long QUEUE_BYTES_MAX = 64L << 20;
+  /**
+   * The size limit of a queue of writes. Unless the heap is small, it is enough for 40 requests of
+   * the default maximum size.
+   */
+  public static final long QUEUE_BYTES =
+      Math.min(64L << 20, Memory.isSmallProfile() ? Memory.HEAP_BYTES / 6 : Long.MAX_VALUE);
 
   private static final long MANIFEST_BYTES_MAX = 128L << 20;
 
@@ -68,7 +72,7 @@ public record MemoryBudget(
     boolean small = Memory.isSmallProfile();
     return new MemoryBudget(
         small ? Math.min(SMALL_CACHE_BYTES_MAX, heap / 12) : Math.min(CACHE_BYTES_MAX, heap / 4),
-        small ? Math.min(QUEUE_BYTES_MAX, heap / 6) : QUEUE_BYTES_MAX,
+        QUEUE_BYTES,
         Math.min(Integer.MAX_VALUE, Math.clamp(heap - reserved, heap / 4, heap / 2)),
         Math.min(MANIFEST_BYTES_MAX, heap / 4));
   }

@@ -1,4 +1,4 @@
-package dev.rowan.raft.files;
+package dev.rowan.support;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,11 +13,11 @@ import java.nio.file.StandardOpenOption;
  * Writes files atomically and durably, so that a power failure never leaves a partially written
  * file.
  */
-final class DurableFiles {
+public final class DurableFiles {
   private DurableFiles() {}
 
   /** Creates or replaces a file, and syncs its directory. */
-  static void write(Path file, ByteBuffer content) throws IOException {
+  public static void write(Path file, ByteBuffer content) throws IOException {
     replace(file, content);
     syncDirectory(file.toAbsolutePath().resolveSibling("."));
   }
@@ -26,7 +26,7 @@ final class DurableFiles {
    * Creates or replaces a file without syncing its directory, so a power failure may restore the
    * old file.
    */
-  static void replace(Path file, ByteBuffer content) throws IOException {
+  public static void replace(Path file, ByteBuffer content) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".new");
     try (FileChannel channel =
         FileChannel.open(
@@ -45,7 +45,7 @@ final class DurableFiles {
   }
 
   /** Syncs a directory, which makes the file names in it durable. */
-  static void syncDirectory(Path directory) throws IOException {
+  public static void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory.normalize(), StandardOpenOption.READ)) {
       channel.force(true);
     }
