@@ -52,7 +52,8 @@ final class SystemdIT {
       machine.reboot();
       await().untilAsserted(() -> assertThat(machine.exec(GET).output()).isEqualTo("hello\n"));
 
-      machine.run("apt-get purge -y rowan; test ! -e /opt/rowan; test ! -e /usr/bin/rowan");
+      machine.run(
+          "apt-get purge -y rowan; test -d /opt; test ! -e /opt/rowan; test ! -e /usr/bin/rowan");
       assertThat(machine.exec("systemctl is-active rowan").output()).isEqualTo("inactive\n");
       machine.run(install.replace("rowan status", ""));
       assertThat(machine.run(GET)).isEqualTo("hello\n");
@@ -84,12 +85,12 @@ final class SystemdIT {
   private static void backUp(SystemdMachine machine) throws IOException {
     machine.run(
         "openssl rand -base64 32 >backup.key; echo ETCD_BACKUP_URL=file:///var/lib/rowan-backup/archive >>/etc/rowan/rowan.env");
-    // The drop-in says to uncomment this line for a backup in a directory.
+    // The drop-in says to uncomment these lines for a backup in a directory.
     machine.run(
         commands("backup.md", "systemd and Helm")
             .replace(
                 "sudo systemctl daemon-reload",
-                "sed -i s/^#StateDirectory/StateDirectory/ /etc/systemd/system/rowan.service.d/backup.conf\nsudo systemctl daemon-reload"));
+                "sed -i -E 's/^#([^ ])/\\1/' /etc/systemd/system/rowan.service.d/backup.conf\nsudo systemctl daemon-reload"));
 
     await()
         .atMost(Duration.ofMinutes(2))
@@ -125,6 +126,29 @@ final class SystemdIT {
         .untilAsserted(() ->
             assertThat(machine.exec("rowan status").output())
                 .contains("revision 10000000", "saved ", "No problems found."));
+  }
+
+  @Test
+  void serviceDoesNotStartWithoutItsDisk() throws IOException {
+    try (SystemdMachine machine = new SystemdMachine(Packages.debian())) {
+      // A bind mount stands in for the disk, which is present as long as /root/present exists.
+      machine.run(
+          """
+          mkdir /disk; touch present
+          printf '[Unit]\\nDefaultDependencies=no\\n[Service]\\nType=oneshot\\nExecStart=test -e /root/present\\n' >/etc/systemd/system/disk.service
+          """);
+      machine.run(
+          commands("install.md", "A separate disk")
+              .replace("/dev/disk/by-label/rowan", "/disk")
+              .replace("ext4 nofail 0 2", "none bind,nofail,x-systemd.requires=disk.service"));
+      machine.run(commands("install.md", "Debian and Ubuntu"));
+      machine.run("etcdctl put greeting hello; test -e /disk/default.rowan; rm present");
+
+      machine.reboot();
+
+      assertThat(machine.exec("systemctl start rowan").output()).contains("dependency job");
+      assertThat(machine.run("touch present; systemctl start rowan; " + GET)).isEqualTo("hello\n");
+    }
   }
 
   @Test
