@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * proves that the cluster exists, so the member won't create a second one while that cluster is
  * unreachable. It contains the peer URL of the member that responded.
  */
-record RefusalRecord(Path file) {
-  private static final String NAME = "refused-by-cluster";
+public record RefusalRecord(Path file) {
+  /** The name of the file, which is next to the store. */
+  public static final String NAME = "refused-by-cluster";
 
   static RefusalRecord of(QuorumConfig config) {
     return new RefusalRecord(config.directory().toAbsolutePath().resolveSibling(NAME));

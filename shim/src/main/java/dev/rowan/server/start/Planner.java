@@ -20,6 +20,7 @@ import dev.rowan.server.start.StartPlan.Inaccessible;
 import dev.rowan.server.start.StartPlan.NotMember;
 import dev.rowan.server.start.StartPlan.NotOwner;
 import dev.rowan.server.start.StartPlan.Refuse;
+import dev.rowan.server.start.StartPlan.RefusedMember;
 import dev.rowan.server.start.StartPlan.ReplaceKineFile;
 import dev.rowan.server.start.StartPlan.RestoreArchive;
 import dev.rowan.server.start.StartPlan.Serve;
@@ -299,6 +300,9 @@ final class Planner {
     }
     if (survey.memberDirectory()) {
       return new Serve(survey.endpoint(), "the member's log is next to it", List.of());
+    }
+    if (survey.refusedMember() && flags.role() == Role.SERVER && !flags.beginEmpty()) {
+      return new RefusedMember();
     }
     Endpoint target = inFile != null && flags.replacesKine() ? staging() : survey.endpoint();
     KineData replaced = flags.replacesKine() ? survey.kineAt(survey.kineEndpoint()) : null;

@@ -78,6 +78,9 @@ sealed interface StartPlan {
    */
   record NotMember(RowanStore store) implements Refuse {}
 
+  /** A quorum has refused this server, which now lacks the quorum's flags and has no data. */
+  record RefusedMember() implements Refuse {}
+
   /** A location that could contain the store cannot be read or replaced. */
   record Inaccessible(Endpoint location, LogException cause) implements Refuse {}
 

@@ -9,6 +9,7 @@ import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.sqlite.KineFile;
 import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.RefusalRecord;
 import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.server.config.ServerConfig;
 import dev.rowan.server.start.Finding.EtcdData;
@@ -22,6 +23,7 @@ import dev.rowan.server.start.StartPlan.Inaccessible;
 import dev.rowan.server.start.StartPlan.NotMember;
 import dev.rowan.server.start.StartPlan.NotOwner;
 import dev.rowan.server.start.StartPlan.Refuse;
+import dev.rowan.server.start.StartPlan.RefusedMember;
 import dev.rowan.server.start.StartPlan.TwoCandidates;
 import dev.rowan.server.start.StartPlan.Vanished;
 import dev.rowan.store.model.Origin;
@@ -90,6 +92,11 @@ final class StartRefusals {
               + " was restored for a member of a quorum, but its directory doesn't list the"
               + " members. Start it once with the --name, --initial-cluster and "
               + "--initial-cluster-token of the restore";
+      case RefusedMember() ->
+          ("a running quorum has refused this member, so it won't start a second store. To join"
+                  + " that quorum, add the member with etcdctl member add, and set --initial-cluster."
+                  + " If that quorum no longer exists, delete %s")
+              .formatted(survey.endpoint().spoolDirectory().resolve(RefusalRecord.NAME));
       case Inaccessible(Endpoint location, LogException cause) -> explain(cause, location);
     };
   }

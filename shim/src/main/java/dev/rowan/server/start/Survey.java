@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param source the current state of the data that the store was imported from, or another store
  *     that has replaced that data; null if the data no longer exists
  * @param memberDirectory whether a quorum member's log is next to the store
+ * @param refusedMember whether a running quorum has refused a member with this directory
  * @param lastNeighbours the {@link ForeignDataMarker} from the previous startup; null if there is
  *     none
  * @param vanished the record of a store that disappeared from the endpoint while it was being
@@ -41,6 +42,7 @@ record Survey(
     List<Finding> neighbours,
     @Nullable Finding source,
     boolean memberDirectory,
+    boolean refusedMember,
     @Nullable Map<String, Long> lastNeighbours,
     @Nullable LastServed vanished,
     boolean archiveEmpty,

@@ -15,6 +15,7 @@ import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.dialects.sqlite.KineFile;
 import dev.rowan.quorum.QuorumConfig;
+import dev.rowan.quorum.RefusalRecord;
 import dev.rowan.server.config.KineFlags;
 import dev.rowan.server.start.Finding.EtcdData;
 import dev.rowan.server.start.Finding.Foreign;
@@ -172,12 +173,17 @@ final class Surveyor {
         displaced,
         neighbours,
         store == null || origin == null ? null : source(store, origin, neighbours),
-        endpoint instanceof Endpoint.Sqlite
-            && Files.exists(endpoint.spoolDirectory().resolve(QuorumConfig.DIRECTORY)),
+        isNextToStore(QuorumConfig.DIRECTORY),
+        isNextToStore(RefusalRecord.NAME),
         store == null ? null : ForeignDataMarker.read(endpoint, store),
         vanished,
         archiveEmpty,
         moveFailure);
+  }
+
+  private boolean isNextToStore(String name) {
+    return endpoint instanceof Endpoint.Sqlite
+        && Files.exists(endpoint.spoolDirectory().resolve(name));
   }
 
   private @Nullable Finding displaced() throws LogException {

@@ -147,6 +147,7 @@ class PlannerTest {
         neighbours,
         source,
         file && (bits & 1) != 0,
+        false,
         file && (bits & 2) != 0 ? Map.of() : null,
         (bits & 16) != 0
             ? new LastServed(new Head(9, 9, -1, 9, 9), 1, true, 1, 0, true, false)

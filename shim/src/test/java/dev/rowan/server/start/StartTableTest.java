@@ -149,6 +149,9 @@ class StartTableTest {
           Fixtures.store(site.named(), "store");
           Fixtures.kine(site.named(), 1);
         });
+    rows.put(
+        "refusal by a quorum",
+        site -> Files.writeString(site.directory.resolve("refused-by-cluster"), "http://b:2380"));
     return rows;
   }
 
