@@ -51,6 +51,10 @@ enum CommandFlag {
       "cluster",
       "Also ask the other members or instances, at their advertised URLs.",
       Subcommand.STATUS),
+  COMMAND_TIMEOUT(
+      "command-timeout <duration>",
+      "How long to wait for each server. Default: 20s.",
+      Subcommand.STATUS),
   IS_PREFIX("prefix", "Treat KEY as a prefix, even if it doesn't end with a slash.", UNDELETE),
   OVERWRITE("overwrite", "Also overwrite keys that currently have a different value.", UNDELETE),
   WITHOUT_LEASE(

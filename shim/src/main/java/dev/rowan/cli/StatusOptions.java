@@ -2,8 +2,10 @@ package dev.rowan.cli;
 
 import dev.rowan.cli.inspect.StatusCommand;
 import dev.rowan.server.config.Arguments;
+import dev.rowan.server.config.FlagType;
 import dev.rowan.server.config.FlagValue;
 import dev.rowan.server.config.UsageException;
+import java.time.Duration;
 import java.util.Map;
 
 /** Parses the command line of {@code rowan status}. */
@@ -14,6 +16,8 @@ final class StatusOptions {
       Shows the state of the servers in --endpoints, and each problem with its next step. The exit
       status is 0 if there is no problem, and 1 otherwise.
       """;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private StatusOptions() {}
 
@@ -27,6 +31,19 @@ final class StatusOptions {
         new StatusCommand.Request(
             RemoteOptions.servers(given, env),
             CommandFlag.CLUSTER.isOn(given),
-            output != null && output.text().equals("json")));
+            output != null && output.text().equals("json"),
+            timeout(given)));
+  }
+
+  private static Duration timeout(Arguments given) throws UsageException {
+    FlagValue value = CommandFlag.COMMAND_TIMEOUT.value(given);
+    if (value == null) {
+      return TIMEOUT;
+    }
+    Duration timeout = new FlagValue(FlagType.DURATION, value.text(), value.label()).duration();
+    if (!timeout.isPositive()) {
+      throw value.error(" must be positive");
+    }
+    return timeout;
   }
 }

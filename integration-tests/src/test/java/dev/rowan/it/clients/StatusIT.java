@@ -21,6 +21,8 @@ import dev.rowan.it.conformance.Requests;
 import dev.rowan.net.tls.Authority;
 import io.netty.pkitesting.X509Bundle;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -179,6 +181,18 @@ final class StatusIT {
       assertStatus(
           status(Members.url(port)), 1, "is still starting: waiting for the other members");
       assertThat(waiting.terminate()).isZero();
+    }
+  }
+
+  @Test
+  void serverThatAcceptsConnectionsButNeverRespondsIsReportedAfterTheTimeout() throws IOException {
+    try (ServerSocket frozen = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
+      assertStatus(
+          status(
+              Members.url(frozen.getLocalPort()), "--user=root:secret", "--command-timeout=100ms"),
+          1,
+          "didn't respond in time",
+          "raise --command-timeout");
     }
   }
 

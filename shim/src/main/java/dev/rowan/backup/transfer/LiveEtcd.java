@@ -24,6 +24,7 @@ import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
+import io.grpc.Deadline;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -39,6 +40,7 @@ import java.net.Proxy;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -86,13 +88,18 @@ public final class LiveEtcd implements AutoCloseable {
 
   /** Connects, and logs in if a user is configured. */
   public static LiveEtcd connect(LiveSource source) throws CommandException {
+    return connect(source, callDeadline());
+  }
+
+  /** Like {@link #connect(LiveSource)}, with a deadline for the login. */
+  public static LiveEtcd connect(LiveSource source, Deadline deadline) throws CommandException {
     ManagedChannel connection =
         HostChannels.to(new HostPort(source.host(), source.port()), credentials(source))
             .maxInboundMessageSize(Integer.MAX_VALUE)
             .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
             .build();
     try {
-      return new LiveEtcd(source, connection, loggedIn(source, connection));
+      return new LiveEtcd(source, connection, loggedIn(source, connection, deadline));
     } catch (StatusRuntimeException e) {
       connection.shutdownNow();
       throw failed(source, "logging in", e);
@@ -146,7 +153,8 @@ public final class LiveEtcd implements AutoCloseable {
    *
    * @return null if the server has started, or doesn't respond
    */
-  public static @Nullable String startupStage(LiveSource source) throws CommandException {
+  public static @Nullable String startupStage(LiveSource source, Duration timeout)
+      throws CommandException {
     try {
       String page =
           source.endpoint().getScheme()
@@ -164,8 +172,9 @@ public final class LiveEtcd implements AutoCloseable {
             null);
         https.setSSLSocketFactory(context.getSocketFactory());
       }
-      http.setConnectTimeout(RESPONSE_SECONDS * 1000);
-      http.setReadTimeout(RESPONSE_SECONDS * 1000);
+      int millis = Math.clamp(timeout.toMillis(), 1, Integer.MAX_VALUE);
+      http.setConnectTimeout(millis);
+      http.setReadTimeout(millis);
       if (http.getResponseCode() != HttpURLConnection.HTTP_UNAVAILABLE) {
         return null;
       }
@@ -181,7 +190,11 @@ public final class LiveEtcd implements AutoCloseable {
     }
   }
 
-  private static Channel loggedIn(LiveSource source, ManagedChannel connection) {
+  private static Deadline callDeadline() {
+    return Deadline.after(CALL_SECONDS, TimeUnit.SECONDS);
+  }
+
+  private static Channel loggedIn(LiveSource source, ManagedChannel connection, Deadline deadline) {
     String user = source.user();
     if (user == null) {
       return connection;
@@ -189,7 +202,7 @@ public final class LiveEtcd implements AutoCloseable {
     String[] parts = user.split(":", 2);
     String token =
         AuthGrpc.newBlockingStub(connection)
-            .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+            .withDeadline(deadline)
             .authenticate(
                 AuthenticateRequest.newBuilder()
                     .setName(parts[0])
@@ -275,7 +288,7 @@ public final class LiveEtcd implements AutoCloseable {
       if (source.user() == null || !isTokenInvalid(e.getStatus())) {
         throw e;
       }
-      channel = loggedIn(source, connection);
+      channel = loggedIn(source, connection, callDeadline());
       return call.apply(channel);
     }
   }

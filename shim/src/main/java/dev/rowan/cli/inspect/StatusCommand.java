@@ -14,10 +14,12 @@ import dev.rowan.proto.rowanpb.Problem;
 import dev.rowan.proto.rowanpb.ServerStatus;
 import dev.rowan.proto.rowanpb.ServerStatusRequest;
 import dev.rowan.proto.rowanpb.StatusReport;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.net.URI;
 import java.security.cert.CertificateException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -31,23 +33,27 @@ import javax.net.ssl.SSLException;
  * The {@code status} command, which collects the status of one or more servers. Used by one thread.
  */
 public final class StatusCommand {
-  private static final int CALL_SECONDS = 15;
-
   /**
    * The parsed command line.
    *
    * @param cluster whether to also ask the other members, at their advertised URLs
+   * @param timeout how long to wait for each server, including the login
    */
-  public record Request(List<LiveSource> servers, boolean cluster, boolean json) {}
+  public record Request(
+      List<LiveSource> servers, boolean cluster, boolean json, Duration timeout) {}
 
   private final List<ServerStatus> responses = new ArrayList<>();
   private final List<Problem> failures = new ArrayList<>();
 
-  private StatusCommand() {}
+  private final Duration timeout;
+
+  private StatusCommand(Duration timeout) {
+    this.timeout = timeout;
+  }
 
   /** Prints the report, and returns whether it found no problem. */
   public static boolean run(Request request, Consumer<String> out) throws CommandException {
-    StatusCommand command = new StatusCommand();
+    StatusCommand command = new StatusCommand(request.timeout);
     for (LiveSource server : request.servers) {
       command.ask(server);
     }
@@ -92,19 +98,20 @@ public final class StatusCommand {
   }
 
   private void ask(LiveSource server) {
+    Deadline deadline = Deadline.after(timeout.toMillis(), TimeUnit.MILLISECONDS);
     try {
-      String stage = LiveEtcd.startupStage(server);
+      String stage = LiveEtcd.startupStage(server, timeout.dividedBy(4));
       if (stage != null) {
         fail(
             server + " is still starting: " + stage + ".",
             "If this doesn't change, see the server's log for the reason.");
         return;
       }
-      try (LiveEtcd connection = LiveEtcd.connect(server)) {
+      try (LiveEtcd connection = LiveEtcd.connect(server, deadline)) {
         responses.add(
             connection.call(channel ->
                 DiagnosticsGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                    .withDeadline(deadline)
                     .status(ServerStatusRequest.getDefaultInstance())));
       }
     } catch (StatusRuntimeException e) {
@@ -139,6 +146,9 @@ public final class StatusCommand {
     }
     if (text.equals(EtcdError.TIMED_OUT.text()) || text.equals(EtcdError.NO_LEADER.text())) {
       return "A login needs the database or a majority of the members, so check those first.";
+    }
+    if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+      return "Check that the server is running and isn't stalled. On a slow network, raise --command-timeout.";
     }
     return "Check that the server is running, that --endpoints is its URL, and whether it needs TLS.";
   }
