@@ -1,6 +1,6 @@
 {{/* The backup settings, or nothing if backups are disabled. They may be missing after an upgrade with --reuse-values. */}}
 {{- define "rowan.backup" -}}
-{{- if (.Values.backup).url }}
+{{- if and (.Values.backup).url (ne .Values.backup.url "off") }}
 {{- toYaml (mergeOverwrite (dict "interval" "10s" "retention" "7d" "s3" (dict)) .Values.backup) }}
 {{- end }}
 {{- end }}
@@ -47,6 +47,9 @@
 - {{ printf "--peer-cert-allowed-cn=%s" . | quote }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if eq (toString (.Values.backup).url) "off" }}
+- --backup-url=off
 {{- end }}
 {{- with include "rowan.backup" . | fromYaml }}
 - {{ printf "--backup-url=%s" .url | quote }}

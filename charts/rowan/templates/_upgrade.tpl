@@ -6,11 +6,21 @@ Helm finds no objects if it has no cluster, as under Argo CD. mode.yaml and the 
 {{- define "rowan.upgradeChecks" -}}
 {{- if .Release.IsUpgrade }}
 {{- $name := include "rowan.fullname" . }}
+{{- range $mode, $_ := (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-mode" $name)).data }}
+{{- if ne $mode $.Values.mode }}
+{{- include "rowan.refuseMode" (list $ $mode) }}
+{{- end }}
+{{- end }}
 {{- range $kind := list "Deployment" "StatefulSet" }}
 {{- range (lookup "apps/v1" $kind $.Release.Namespace "").items }}
 {{- $labels := .metadata.labels | default dict }}
-{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]+[.]" $.Chart.Name) (get $labels "helm.sh/chart")) }}
-{{- if not (has "rowan" (splitList " " (include "rowan.containerNames" .))) }}
+{{- $isRowan := has "rowan" (splitList " " (include "rowan.containerNames" .)) }}
+{{- $inRelease := eq (get (.metadata.annotations | default dict) "meta.helm.sh/release-name") $.Release.Name }}
+{{- /* In a parent chart, the release also has workloads that this chart doesn't replace. */}}
+{{- $sameChart := regexMatch (printf "^%s-[0-9]+[.]" $.Chart.Name) (get $labels "helm.sh/chart") }}
+{{- $sameName := and $isRowan (eq (get $labels "app.kubernetes.io/name") (include "rowan.name" $)) }}
+{{- if and $inRelease (or $.Chart.IsRoot $sameChart $sameName) }}
+{{- if not $isRowan }}
 {{- fail (printf "the %s %s isn't Rowan's, and its data would be abandoned: install Rowan under another name, and mirror it with follow.urls" $kind .metadata.name) }}
 {{- else if eq $kind "Deployment" }}
 {{- if ne $.Values.mode "database" }}

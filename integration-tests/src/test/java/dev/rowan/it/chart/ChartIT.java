@@ -202,6 +202,15 @@ final class ChartIT {
   }
 
   @Test
+  void discontinuedBackupIsRenderedWithoutOtherBackupFlags() {
+    Rendered deployment = Chart.one(Chart.render(DATABASE, "backup.url=off"), "Deployment");
+
+    assertThat(new Container(deployment).flags())
+        .filteredOn(flag -> flag.startsWith("--backup"))
+        .containsExactly("--backup-url=off");
+  }
+
+  @Test
   void databaseModeRendersDeploymentOfIdenticalInstances() {
     List<Rendered> rendered = Chart.render(DATABASE);
 

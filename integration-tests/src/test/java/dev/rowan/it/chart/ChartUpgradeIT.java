@@ -9,6 +9,7 @@ import dev.rowan.it.Server;
 import dev.rowan.it.clients.KubeApiserver;
 import dev.rowan.it.clients.KubernetesApi;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,12 +50,17 @@ final class ChartUpgradeIT {
   }
 
   private static Exec helm(String command, String release, String... values) throws IOException {
+    return helm(chart, command, release, values);
+  }
+
+  private static Exec helm(Path directory, String command, String release, String... values)
+      throws IOException {
     List<String> arguments =
         new ArrayList<>(
             List.of(
                 command,
                 release,
-                chart.toString(),
+                directory.toString(),
                 "--namespace=default",
                 "--kubeconfig=/dev/null",
                 "--kube-apiserver=" + apiserver.url(),
@@ -93,6 +99,34 @@ final class ChartUpgradeIT {
     assertThat(refused.output()).contains(message);
     assertThat(refused.status()).isNotZero();
     assertSucceeds(helm("upgrade", release, "history.retention=7d"));
+  }
+
+  @Test
+  void releaseOfAnotherChartIsNotReplacedWithEmptyStore(@TempDir Path other) throws IOException {
+    Files.writeString(other.resolve("Chart.yaml"), "{apiVersion: v2, name: etcd, version: 10.2.0}");
+    Files.writeString(
+        Files.createDirectory(other.resolve("templates")).resolve("etcd.yaml"),
+        """
+        apiVersion: apps/v1
+        kind: StatefulSet
+        metadata: {name: etcd}
+        spec:
+          selector: {matchLabels: {app: etcd}}
+          template: {metadata: {labels: {app: etcd}}, spec: {containers: [{name: etcd, image: etcd}]}}
+        """);
+    assertSucceeds(helm(other, "install", "etcd"));
+
+    assertThat(helm("upgrade", "etcd", "mode=quorum").output()).contains("etcd isn't Rowan's");
+  }
+
+  @Test
+  void modeCannotChangeWhileStatefulSetIsDeletedToGrowItsVolumes() throws Exception {
+    assertSucceeds(helm("install", "grown", "mode=quorum"));
+    String path = "/apis/apps/v1/namespaces/default/statefulsets/grown-rowan";
+    assertThat(api.send("DELETE", path, "application/json", "{}").statusCode()).isEqualTo(200);
+
+    assertThat(helm("upgrade", "grown", "mode=file").output()).contains("data in quorum mode");
+    assertSucceeds(helm("upgrade", "grown", "quorum.persistence.size=20Gi"));
   }
 
   @Test
