@@ -396,6 +396,11 @@ public final class Store implements AutoCloseable {
             : LinearizableRead.of(() -> upstream.whenCurrent(read), read::reject));
   }
 
+  /** Returns whether the database has run out of space, and no write has succeeded since. */
+  public boolean isOutOfSpace() {
+    return parts.sequencer.isOutOfSpace();
+  }
+
   /** Returns whether the store has been unable to commit for several seconds. */
   public boolean isStalled() {
     return parts.cluster.isStalled() || parts.sequencer.isStalled();

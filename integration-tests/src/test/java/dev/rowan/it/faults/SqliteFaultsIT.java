@@ -8,6 +8,8 @@ import dev.rowan.harness.ServerProcess;
 import dev.rowan.harness.SmallDisk;
 import dev.rowan.harness.Suite;
 import dev.rowan.it.Client;
+import dev.rowan.it.Embedded;
+import dev.rowan.it.Members;
 import dev.rowan.it.Rowan;
 import dev.rowan.it.Server;
 import dev.rowan.it.conformance.Requests;
@@ -50,11 +52,14 @@ final class SqliteFaultsIT {
             .endsWith(": etcdserver: mvcc: database space exceeded");
         assertThat(client.kv().range(Requests.all().setKeysOnly(true).build()).getCount())
             .isEqualTo(written.size());
+        List<String> status = List.of("status", "--endpoints=" + Members.url(server.port()));
+        assertThat(Embedded.command(status).output()).contains("disk is full");
         disk.makeRoom();
         await()
             .atMost(Duration.ofSeconds(10))
             .ignoreException(StatusRuntimeException.class)
             .until(() -> put(client, written, "after"));
+        assertThat(Embedded.command(status).output()).doesNotContain("disk is full");
       }
       assertStoreContains(server, written);
       server.killAndStartAgain();

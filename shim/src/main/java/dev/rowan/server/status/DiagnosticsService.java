@@ -118,6 +118,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
         .setTimeMs(clock.millis())
         .addAllAlarms(
             store.alarms().stream().map(alarm -> alarm.getAlarm().name()).distinct().toList())
+        .setOutOfSpace(store.isOutOfSpace())
         .setLostWritesMs(lostWritesMillis())
         .setRevision(store.view().revision())
         .setUsedBytes(store.bytesInUse())

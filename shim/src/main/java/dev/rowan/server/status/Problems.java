@@ -66,6 +66,11 @@ final class Problems {
     if (!status.getUnavailable().isEmpty()) {
       add("Requests are failing: " + status.getUnavailable() + ".", whereToLook());
     }
+    if (status.getOutOfSpace()) {
+      add(
+          "The database's disk is full, and no write has succeeded since it filled up.",
+          "Free some space. Writes then resume, and the first one clears this problem.");
+    }
     long sinceLoss = status.getTimeMs() - status.getLostWritesMs();
     if (status.getLostWritesMs() > 0 && sinceLoss < LOST_WRITES_SHOWN.toMillis()) {
       add(
@@ -84,7 +89,7 @@ final class Problems {
       case DATABASE ->
           "Check that the database is reachable and commits writes. The log has the error.";
       case FILE, UNKNOWN, UNRECOGNIZED ->
-          "Check that the disk has space and responds. The log has the error.";
+          "Check that the file still exists, and that its disk has space and responds. The log has the error.";
     };
   }
 

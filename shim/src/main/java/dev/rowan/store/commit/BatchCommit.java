@@ -75,6 +75,9 @@ final class BatchCommit {
    */
   private volatile @Nullable Long failingSinceNanos;
 
+  /** The store's revision when an append last ran out of space, or -1. */
+  private volatile long outOfSpaceAtRevision = -1;
+
   BatchCommit(
       CommitLog revisionLog,
       StoreState state,
@@ -187,8 +190,17 @@ final class BatchCommit {
     return foundNoSpace.getAndSet(false);
   }
 
+  /**
+   * Returns whether an append has run out of space since the last write. May be called from any
+   * thread.
+   */
+  boolean isOutOfSpace() {
+    return outOfSpaceAtRevision == state.head().revision();
+  }
+
   private void recordNoSpace(LogException.Full e) {
     foundNoSpace.set(true);
+    outOfSpaceAtRevision = state.head().revision();
     failingSinceNanos = null;
     grace.failed();
     outage.failed(e);

@@ -509,6 +509,11 @@ public final class Sequencer implements CommandQueue, AutoCloseable {
     return commits.foundNoSpace();
   }
 
+  /** Returns whether an append has run out of space since the last write. */
+  public boolean isOutOfSpace() {
+    return commits.isOutOfSpace();
+  }
+
   /** Returns the number of queued commands. */
   int queued() {
     return backlog.size();
