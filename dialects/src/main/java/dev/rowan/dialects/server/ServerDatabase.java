@@ -349,14 +349,15 @@ public abstract class ServerDatabase {
   }
 
   /**
-   * Runs one migration attempt. Failures are ignored except on the last attempt, because Flyway can
-   * fail when several instances start concurrently.
+   * Runs one migration attempt. Flyway can fail when several instances start concurrently, so a
+   * failure is ignored unless this is the last attempt or the user lacks a privilege.
    */
   private void migrate(int version, int attempt) throws LogException {
     try {
       migrate(version, attempt > 1);
     } catch (FlywayException e) {
-      if (attempt == MIGRATION_ATTEMPTS) {
+      SQLException error = sqlCause(e);
+      if (attempt == MIGRATION_ATTEMPTS || (error != null && errors.isNotPermitted(error))) {
         throw migrationFailed(e);
       }
       LOG.atInfo()
@@ -365,13 +366,18 @@ public abstract class ServerDatabase {
     }
   }
 
-  private LogException migrationFailed(FlywayException e) {
-    String doing = "creating the tables of " + name;
+  private static @Nullable SQLException sqlCause(FlywayException e) {
     Throwable cause = e;
     while (cause != null && !(cause instanceof SQLException)) {
       cause = cause.getCause();
     }
-    if (!(cause instanceof SQLException error)) {
+    return (SQLException) cause;
+  }
+
+  private LogException migrationFailed(FlywayException e) {
+    String doing = "creating the tables of " + name;
+    SQLException error = sqlCause(e);
+    if (error == null) {
       return new LogException.Corrupt(doing, e);
     }
     return errors.isNotPermitted(error)

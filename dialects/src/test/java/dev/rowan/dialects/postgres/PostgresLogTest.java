@@ -294,4 +294,16 @@ final class PostgresLogTest extends ServerLogContract {
     }
     log.append(batches.next(batches.put("a", "1")));
   }
+
+  @Test
+  void tableCreationErrorMentionsRequiredPrivilege() throws Exception {
+    String name = newDatabase();
+    execute("", "CREATE DATABASE " + name);
+    execute(name, "REVOKE CREATE ON SCHEMA public FROM PUBLIC");
+    createUser("rowan_guest", "p-1-Guest");
+
+    assertThatThrownBy(() -> database(name, "rowan_guest", "p-1-Guest").openLog())
+        .isInstanceOf(LogException.Unavailable.class)
+        .hasMessageContaining("the user needs the CREATE privilege");
+  }
 }
