@@ -13,7 +13,7 @@ groups:
         annotations:
           summary: Prometheus is not scraping any Rowan instance.
           description: Prometheus has received no metrics from any Rowan instance for five minutes. Either no instance is running, or the scrape configuration is wrong.
-          runbook: docs/troubleshooting.md#it-doesnt-answer
+          runbook: docs/troubleshooting.md#rowan-doesnt-respond
       - alert: RowanDown
         expr: up == 0 and on (job, instance) last_over_time(rowan_build_info[1d])
         for: 5m
@@ -22,7 +22,7 @@ groups:
         annotations:
           summary: Rowan at {{ $labels.instance }} is not responding.
           description: Prometheus has failed to scrape this instance for five minutes. It was reachable within the last day.
-          runbook: docs/troubleshooting.md#it-doesnt-answer
+          runbook: docs/troubleshooting.md#rowan-doesnt-respond
       - alert: RowanRestarts
         expr: changes(process_start_time_seconds[1h]) > 1 and on (job, instance) rowan_build_info
         labels:
@@ -56,7 +56,7 @@ groups:
         annotations:
           summary: Rowan at {{ $labels.instance }} can't reach another member.
           description: The member {{ $labels.Remote }} hasn't responded for a minute. If another member fails, the quorum may stop accepting writes.
-          runbook: docs/troubleshooting.md#a-member-isnt-reached
+          runbook: docs/troubleshooting.md#a-member-is-unreachable
       - alert: RowanSlowFsync
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m]))) > 0.1 and on (job, instance) etcd_network_known_peers and on (job, instance) rowan_build_info
         for: 10m
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: Rowan at {{ $labels.instance }} couldn't send or receive a copy of the store.
           description: The other member is {{ $labels.To }}{{ $labels.From }}. One of the two members needs the copy to catch up.
-          runbook: docs/troubleshooting.md#a-member-gets-a-copy-of-the-store
+          runbook: docs/troubleshooting.md#a-member-receives-a-snapshot
       - alert: RowanSlowCommits
         expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(rowan_commit_duration_seconds_bucket[5m]))) > 0.5
         for: 10m
@@ -290,7 +290,7 @@ groups:
         annotations:
           summary: Rowan at {{ $labels.instance }} is lagging behind the source that it mirrors.
           description: The mirror has been lagging for {{ $value | humanizeDuration }}. Writes and linearizable reads block or fail.
-          runbook: docs/troubleshooting.md#following-fails
+          runbook: docs/troubleshooting.md#a-mirror-fails
       - alert: RowanFrozen
         expr: rowan_follow_phase > 1
         for: 2m
@@ -299,7 +299,7 @@ groups:
         annotations:
           summary: Rowan at {{ $labels.instance }} is not accepting writes.
           description: The store is frozen, or a switch has not finished.
-          runbook: docs/troubleshooting.md#following-fails
+          runbook: docs/troubleshooting.md#a-mirror-fails
       - alert: RowanSourceChanged
         expr: rowan_follow_source_changed == 1
         labels:
@@ -307,4 +307,4 @@ groups:
         annotations:
           summary: The former source of Rowan at {{ $labels.instance }} is still accepting writes, or requires authentication.
           description: Rowan doesn't receive these writes. Stop the source, and point its clients to Rowan.
-          runbook: docs/troubleshooting.md#following-fails
+          runbook: docs/troubleshooting.md#a-mirror-fails

@@ -1,5 +1,6 @@
 package dev.rowan.dialects;
 
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -36,7 +37,7 @@ public final class TextFile {
     try (InputStream in = Files.newInputStream(file)) {
       bytes = in.readNBytes(bytesMax + 1);
     } catch (IOException e) {
-      throw new IOException(name + " cannot be read: " + e.getClass().getSimpleName(), e);
+      throw new IOException(name + " cannot be read: " + FileErrors.reason(e), e);
     }
     if (bytes.length > bytesMax) {
       throw new IOException(name + " is larger than " + bytesMax + " bytes");

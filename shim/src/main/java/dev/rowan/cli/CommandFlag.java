@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * {@link KineOptions}.
  */
 enum CommandFlag {
-  FROM("from <SOURCE>", "What to import.", IMPORT),
-  WRITE("write", "Write the keys.", UNDELETE),
+  FROM("from <SOURCE>", "The etcd or kine data to import, in one of the forms above.", IMPORT),
+  WRITE("write", "Restore the keys. Without this flag, the command only lists them.", UNDELETE),
   AT("at <time>", "Use the state at this point in time.", SHOW, UNDELETE, RESTORE, EXPORT, COPY),
   SINCE(
       "since <time>",
@@ -100,8 +100,7 @@ enum CommandFlag {
       SWITCH),
   FREEZE(
       "freeze",
-      "Stop the owner from accepting writes, so that its snapshot can be restored into a new "
-          + "etcd.",
+      "Make the store read-only, so that its snapshot can be restored into a new " + "etcd.",
       SWITCH),
   FOLLOW(
       Flag.FOLLOW, "Make the frozen store follow this etcd, which then becomes the owner.", SWITCH),

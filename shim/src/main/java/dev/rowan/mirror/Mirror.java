@@ -127,9 +127,7 @@ public final class Mirror implements Upstream, AutoCloseable {
     log.atInfo()
         .addKeyValue("phase", ownership.getPhase())
         .addKeyValue("urls", source.urls(ownership).all())
-        .log(
-            "the ownership recorded in the store determines whether this server follows a "
-                + "source, and at which URLs");
+        .log("using the mirror's state and source URLs from the store");
     return new Mirror(
         store,
         source,

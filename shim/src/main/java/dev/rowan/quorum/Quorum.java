@@ -24,6 +24,7 @@ import dev.rowan.raft.StopReason;
 import dev.rowan.raft.member.RaftMembers;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.request.CommandQueue;
+import dev.rowan.support.FileErrors;
 import dev.rowan.telemetry.metrics.Metrics;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -145,7 +146,8 @@ public final class Quorum {
     } catch (RaftException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
-      throw new StartException("writing to " + config.directory() + ": " + e, e);
+      throw new StartException(
+          "writing to " + config.directory() + ": " + FileErrors.describe(e), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartException("interrupted while waiting for the other members", e);

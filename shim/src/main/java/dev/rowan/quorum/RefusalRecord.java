@@ -2,6 +2,7 @@ package dev.rowan.quorum;
 
 import dev.rowan.base.etcd.StartException;
 import dev.rowan.support.DurableFiles;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ public record RefusalRecord(Path file) {
     } catch (NoSuchFileException e) {
       return null;
     } catch (IOException e) {
-      throw new StartException("cannot read " + file + ": " + e, e);
+      throw new StartException("cannot read " + file + ": " + FileErrors.reason(e), e);
     }
   }
 
@@ -46,7 +47,7 @@ public record RefusalRecord(Path file) {
       return refusal;
     } catch (IOException e) {
       return new StartException(
-          refusal.getMessage() + ". Also, cannot write " + file + ": " + e, e);
+          refusal.getMessage() + ". Also, cannot write " + file + ": " + FileErrors.reason(e), e);
     }
   }
 

@@ -11,6 +11,7 @@ import dev.rowan.proto.rowanpb.Note;
 import dev.rowan.quorum.QuorumConfig.Member;
 import dev.rowan.quorum.members.MemberIds;
 import dev.rowan.raft.MemberIdentity;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -108,7 +109,8 @@ public record SeededMember(Path file, Path directory, long memberId, List<Member
           new MemberDirectory(directory, null, false, List.of())
               .assignIdentity(new MemberIdentity(clusterId(), memberId), members);
     } catch (IOException e) {
-      throw new LogException.UnknownOutcome("writing to " + directory + ": " + e, e);
+      throw new LogException.UnknownOutcome(
+          "writing to " + directory + ": " + FileErrors.describe(e), e);
     }
   }
 

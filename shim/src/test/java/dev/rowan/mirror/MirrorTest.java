@@ -406,7 +406,7 @@ class MirrorTest {
     await().until(() -> again.state().getLagMs() > 0);
     assertThat(run(1, again, "--check")).contains("no member of the source is available");
     assertThat(run(0, again, "--force"))
-        .contains("May be missing", "direct writes to the source after revision 2");
+        .contains("It may lack direct writes to the source after revision 2");
 
     assertThat(again.get("a")).containsExactly("1");
     assertThat(again.put("b", "new")).isEqualTo(3);
@@ -854,7 +854,8 @@ class MirrorTest {
     var stale = RangeRequest.newBuilder().setKey(SourceClient.ALL).setSerializable(true).build();
     assertThatThrownBy(() -> again.kv().range(stale)).hasMessageContaining("user name is empty");
     assertThat(run(1, again, "--check")).contains("authentication on");
-    assertThat(run(1, again, "--force", "--assume-stopped")).contains("open its keys to everyone");
+    assertThat(run(1, again, "--force", "--assume-stopped"))
+        .contains("anyone could read and write its keys");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.LogException;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
@@ -97,7 +98,8 @@ final class Checkpointer implements AutoCloseable {
       return new Checkpointer(file, connection, data);
     } catch (IOException e) {
       connection.close();
-      throw new LogException.Unavailable("opening " + file.path() + ": " + e, e);
+      throw new LogException.Unavailable(
+          "opening " + file.path() + ": " + FileErrors.describe(e), e);
     }
   }
 

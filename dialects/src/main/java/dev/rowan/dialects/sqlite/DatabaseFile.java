@@ -2,6 +2,7 @@ package dev.rowan.dialects.sqlite;
 
 import dev.rowan.dialects.LogException;
 import dev.rowan.dialects.Schema;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -126,7 +127,7 @@ final class DatabaseFile implements AutoCloseable {
         throw e;
       }
     } catch (IOException e) {
-      throw new LogException.Unavailable("opening " + name + ": " + e, e);
+      throw new LogException.Unavailable("opening " + name + ": " + FileErrors.describe(e), e);
     }
   }
 
@@ -150,7 +151,7 @@ final class DatabaseFile implements AutoCloseable {
       return file;
     } catch (IOException e) {
       close();
-      throw new LogException.Unavailable("replacing " + path + ": " + e, e);
+      throw new LogException.Unavailable("replacing " + path + ": " + FileErrors.describe(e), e);
     }
   }
 
@@ -174,7 +175,7 @@ final class DatabaseFile implements AutoCloseable {
           path
               + " was deleted or replaced while Rowan was serving it. Move the original "
               + "file back, or stop Rowan and restore a backup into a new data directory: "
-              + e,
+              + FileErrors.describe(e),
           e);
     }
   }
@@ -401,7 +402,7 @@ final class DatabaseFile implements AutoCloseable {
     try (FileChannel channel = FileChannel.open(wal(), StandardOpenOption.WRITE)) {
       channel.force(false);
     } catch (IOException e) {
-      throw new LogException.Unavailable("syncing " + path + ": " + e, e);
+      throw new LogException.Unavailable("syncing " + path + ": " + FileErrors.describe(e), e);
     }
   }
 

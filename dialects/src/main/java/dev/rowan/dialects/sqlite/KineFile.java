@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import dev.rowan.dialects.KineSummary;
 import dev.rowan.dialects.LogException;
 import dev.rowan.support.DurableFiles;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -208,7 +209,7 @@ public final class KineFile {
       deleteCompanions(staging);
       return true;
     } catch (IOException e) {
-      throw new LogException.Unavailable("clearing " + staging + ": " + e, e);
+      throw new LogException.Unavailable("clearing " + staging + ": " + FileErrors.describe(e), e);
     }
   }
 

@@ -9,6 +9,7 @@ import dev.rowan.dialects.Schema;
 import dev.rowan.dialects.StoreSummary;
 import dev.rowan.dialects.sql.RenderedStatement;
 import dev.rowan.dialects.sql.Sql;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -148,7 +149,7 @@ public final class ReadOnlyFile {
       connection.setAutoCommit(false);
       return read.from(connection);
     } catch (IOException e) {
-      throw new LogException.Unavailable(operation + file + ": " + e, e);
+      throw new LogException.Unavailable(operation + file + ": " + FileErrors.describe(e), e);
     } catch (SQLException e) {
       throw translate(e, operation + file);
     }

@@ -54,7 +54,7 @@ final class PasswordFileTest {
   void errorMentionsMissingFile() {
     assertThatThrownBy(file::read)
         .isInstanceOf(IOException.class)
-        .hasMessage("password_file=" + path + " cannot be read: NoSuchFileException");
+        .hasMessage("password_file=" + path + " cannot be read: no such file or directory");
   }
 
   @ParameterizedTest

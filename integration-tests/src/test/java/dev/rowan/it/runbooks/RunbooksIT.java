@@ -82,7 +82,7 @@ final class RunbooksIT {
   private void aMemberIsDown() throws IOException {
     c.server().process().kill();
 
-    operator.follow(runbooks.row(REPLACE, "its data is whole"));
+    operator.follow(runbooks.row(REPLACE, "its data is intact"));
     assertQuorumHealthy();
   }
 
@@ -113,7 +113,7 @@ final class RunbooksIT {
     b.server().process().kill();
     c.server().process().kill();
 
-    operator.follow("when-the-majority-is-lost-for-good");
+    operator.follow("when-the-majority-is-permanently-lost");
     assertQuorumHealthy();
   }
 

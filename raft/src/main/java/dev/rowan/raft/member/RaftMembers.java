@@ -25,6 +25,7 @@ import dev.rowan.raft.transport.PeerLinks;
 import dev.rowan.raft.transport.PeerServer;
 import dev.rowan.raft.transport.PeerThreads;
 import dev.rowan.support.CloseStack;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -111,7 +112,7 @@ public final class RaftMembers {
       return ReceivedSnapshot.latest(RaftDirectory.snapshots(directory))
           .map(ReceivedSnapshot::file);
     } catch (IOException e) {
-      throw new RaftException.NotStarted(directory + ": " + e, e);
+      throw new RaftException.NotStarted(directory + ": " + FileErrors.describe(e), e);
     }
   }
 
@@ -188,7 +189,7 @@ public final class RaftMembers {
     try {
       KnownFiles.checkUnused(directory);
     } catch (IOException e) {
-      throw new RaftException.NotStarted(directory + ": " + e, e);
+      throw new RaftException.NotStarted(directory + ": " + FileErrors.describe(e), e);
     }
   }
 }

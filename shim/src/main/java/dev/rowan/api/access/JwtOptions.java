@@ -14,6 +14,7 @@ import com.nimbusds.jose.crypto.MACVerifier;
 import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
 import dev.rowan.pem.KeyAlgorithm;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
@@ -101,8 +102,10 @@ public record JwtOptions(Map<String, String> options, Duration ttl) {
     }
     try {
       return Files.readAllBytes(Path.of(path));
-    } catch (IOException | InvalidPathException e) {
-      throw new IllegalArgumentException(name + " cannot be read: " + e, e);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(name + " cannot be read: " + FileErrors.describe(e), e);
+    } catch (InvalidPathException e) {
+      throw new IllegalArgumentException(name + " cannot be read: " + e.getMessage(), e);
     }
   }
 

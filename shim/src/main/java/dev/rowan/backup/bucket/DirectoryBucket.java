@@ -3,6 +3,7 @@ package dev.rowan.backup.bucket;
 import com.google.common.io.ByteSource;
 import dev.rowan.proto.rowanpb.Entry;
 import dev.rowan.support.DurableFiles;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -244,8 +245,8 @@ final class DirectoryBucket implements Bucket {
     return switch (e) {
       case AccessDeniedException _ ->
           "user " + System.getProperty("user.name") + " does not have permission";
-      case FileSystemException failure when failure.getReason() != null -> failure.getReason();
-      case null, default -> String.valueOf(e);
+      case null -> "unknown error";
+      default -> FileErrors.reason(e);
     };
   }
 

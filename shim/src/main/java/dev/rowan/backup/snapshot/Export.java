@@ -13,6 +13,7 @@ import dev.rowan.store.history.HistoryStore;
 import dev.rowan.store.model.HistoryRejection;
 import dev.rowan.store.model.StoreView;
 import dev.rowan.support.Digests;
+import dev.rowan.support.FileErrors;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -117,7 +118,7 @@ public final class Export {
     } catch (LogException e) {
       throw new CommandException(String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
-      throw new CommandException("writing " + file + ": " + e, e);
+      throw new CommandException("writing " + file + ": " + FileErrors.describe(e), e);
     } catch (UncheckedIOException e) {
       throw new CommandException("writing " + file + ": " + e.getCause(), e);
     }

@@ -10,6 +10,7 @@ import dev.rowan.dialects.RowId;
 import dev.rowan.dialects.endpoint.Endpoint;
 import dev.rowan.quorum.SeededMember;
 import dev.rowan.store.model.Origin;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -154,7 +155,7 @@ public final class Restore {
   private static CommandException unreadable(String file, IOException e) {
     return e instanceof DamagedException
         ? new CommandException(file + " cannot be restored: " + e.getMessage(), e)
-        : new CommandException("reading " + file + ": " + e, e);
+        : new CommandException("reading " + file + ": " + FileErrors.describe(e), e);
   }
 
   /** A check that runs just before the restored data is committed. */

@@ -8,6 +8,7 @@ import dev.rowan.dialects.LogRow;
 import dev.rowan.dialects.MetaRow;
 import dev.rowan.dialects.RowId;
 import dev.rowan.store.model.StoreView;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.util.ArrayList;
@@ -181,7 +182,7 @@ public final class SnapshotDelta {
       file.<LogException>forEach(
           leases.bucket, (key, value) -> target.batching.add(leases.row(key, value)));
     } catch (IOException e) {
-      throw new LogException.Unavailable("reading the snapshot: " + e, e);
+      throw new LogException.Unavailable("reading the snapshot: " + FileErrors.describe(e), e);
     }
     for (MetaRow row : more) {
       target.batching.add(row);

@@ -17,6 +17,7 @@ import dev.rowan.proto.etcdserverpb.RangeRequest;
 import dev.rowan.proto.etcdserverpb.RangeResponse;
 import dev.rowan.proto.mvccpb.KeyValue;
 import dev.rowan.store.model.LeaseRows;
+import dev.rowan.support.FileErrors;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -71,7 +72,7 @@ final class RangeImport {
     } catch (LogException e) {
       throw new CommandException(Restore.explain(e, to.toString()), e);
     } catch (IOException e) {
-      throw new CommandException("writing keys to a temporary file: " + e, e);
+      throw new CommandException("writing keys to a temporary file: " + FileErrors.describe(e), e);
     }
   }
 

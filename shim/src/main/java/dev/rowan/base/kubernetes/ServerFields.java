@@ -98,7 +98,7 @@ final class ServerFields {
     JsonObject metadata = Json.object(tree, "metadata");
     if (!Collections.disjoint(Json.object(metadata, "annotations").keySet(), LAST_APPLIED)) {
       changes.accept(
-          "Its last-applied annotation is missing. Apply its unchanged file once; "
+          "Its last-applied annotation is missing. Reapply the original manifest before you edit it; "
               + "otherwise the next kubectl apply keeps the fields that you remove.");
     }
     if (!object.controller().kind().equals("Deployment")

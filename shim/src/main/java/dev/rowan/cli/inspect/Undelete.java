@@ -190,7 +190,7 @@ public final class Undelete {
     } else if (exists && !options.consents.contains(Consent.OVERWRITE)) {
       skip(row, "it has a different value now; --overwrite replaces it");
     } else if (leaseEnded && !options.consents.contains(Consent.WITHOUT_LEASE)) {
-      skip(row, "its lease no longer exists; --without-lease restores it permanently");
+      skip(row, "its lease no longer exists; --without-lease restores it so that it never expires");
     } else if (writes() && !write(old, leaseEnded ? 0 : old.getLease(), now.getModRevision())) {
       skip(row, "another client has just written it");
     } else {

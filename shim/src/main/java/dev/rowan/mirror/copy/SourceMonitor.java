@@ -134,7 +134,7 @@ public final class SourceMonitor {
         && copy.update(seen, next -> next.clearMembers().addAllMembers(members))) {
       log.atInfo()
           .addKeyValue("urls", source.urls(copy.ownership()).all())
-          .log("the members of the source have changed");
+          .log("updated the list of the source's members");
     }
   }
 

@@ -162,7 +162,7 @@ public final class DirectWrites {
       long longest =
           leases.stream().mapToLong(LeaseTimeToLiveResponse::getGrantedTTL).max().orElseThrow();
       report.accept(
-          "%d leases of up to %d s were not due for a renewal in that time, so their holders are unknown"
+          "%d leases with a TTL of up to %d s were not due for renewal during the check, so their holders are unknown"
               .formatted(leases.size(), longest));
     }
   }

@@ -39,7 +39,7 @@ record ForcedSwitch(
       // The mirror has no authentication, so any client could force a switch and then read the
       // secrets that the source protected.
       throw new CommandException(
-          "the source has authentication on, and a switch would open its keys to everyone. If the source is lost, stop Rowan, run rowan export on its store, and restore that file");
+          "the source has authentication enabled, so after a switch anyone could read and write its keys. If the source is lost, stop Rowan, run rowan export on its store, and restore that file");
     }
     StoppedSource.check(source, ownership, request.getAssumeStopped());
     if (ownership.getIncomplete() && !request.getAcceptIncomplete()) {
@@ -59,7 +59,7 @@ record ForcedSwitch(
     long taken =
         copy.run(new Command.MoveOwnership(ownership, own.build(), null)).getTakenRevision();
     log.atWarn().addKeyValue("revision", taken).log("took over without fencing the source");
-    return ("Rowan owns the store, since revision %d%s. %s. May be missing: direct writes to the "
+    return ("Rowan owns the store, since revision %d%s. %s. It may lack direct writes to the "
             + "source after revision %d, and leases without keys that the source granted in its "
             + "last few seconds. The source is not fenced: never start it again")
         .formatted(

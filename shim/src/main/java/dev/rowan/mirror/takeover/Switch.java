@@ -298,7 +298,7 @@ public final class Switch {
     }
     if (now.getTakeovers() == switching.getTakeovers()) {
       throw new CommandException(
-          "the switch was abandoned: %s. Rowan still follows. Keep it running until it has lifted its"
+          "the switch was abandoned: %s. Rowan is still a mirror. Keep it running until it has lifted its"
                   .formatted(reason)
               + " fence, which etcdctl alarm list shows");
     }
@@ -340,7 +340,7 @@ public final class Switch {
   private String freeze(Ownership ownership) throws CommandException, InterruptedException {
     if (MirrorRows.follows(ownership)) {
       throw new CommandException(
-          "Rowan still follows, and the source has every write. Point the clients at the source");
+          "Rowan is still a mirror, and the source has every write. Point the clients at the source");
     }
     // The store can't be frozen while it has authentication or an alarm. An etcd cluster restored
     // from its snapshot would inherit them, and Rowan couldn't follow that cluster.

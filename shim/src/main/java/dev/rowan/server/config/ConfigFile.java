@@ -1,6 +1,7 @@
 package dev.rowan.server.config;
 
 import dev.rowan.dialects.TextFile;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -65,7 +66,7 @@ final class ConfigFile {
       if (flag == null || flag == Flag.CONFIG_FILE) {
         if (REFUSED.contains(key) && value != null) {
           throw new UsageException(
-              "%s (from %s) is not supported by this version of Rowan: leave it out"
+              "%s (from %s) is not supported by this version of Rowan: remove it"
                   .formatted(key, file.text()));
         }
         rejectMisspelledLocation(key, file);
@@ -107,7 +108,7 @@ final class ConfigFile {
     } catch (NoSuchFileException e) {
       throw file.error(": no such file: " + file.text());
     } catch (IOException e) {
-      throw file.error(": cannot read " + file.text() + ": " + e);
+      throw file.error(": cannot read " + file.text() + ": " + FileErrors.reason(e));
     } catch (YamlEngineException e) {
       throw file.error(": " + file.text() + " is not YAML: " + problem(e));
     } catch (StackOverflowError e) {

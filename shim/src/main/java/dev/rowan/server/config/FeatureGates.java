@@ -43,7 +43,7 @@ final class FeatureGates {
       boolean on = new FlagValue(FlagType.BOOL, value, gates.label() + ": " + name).bool();
       if (name.equals(LOCAL_ADDRESS)) {
         if (on) {
-          throw gates.error(": " + name + " is not supported: leave it out");
+          throw gates.error(": " + name + " is not supported: remove it");
         }
       } else if (!IGNORED_GATES.contains(name)) {
         throw gates.error(": unrecognized feature gate: " + name);

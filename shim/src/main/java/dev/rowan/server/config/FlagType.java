@@ -50,8 +50,8 @@ public enum FlagType {
   COMPACTION_MODE("periodic|revision", "periodic or revision"),
   RETENTION(
       "hours|duration|number",
-      "a number of hours or a duration of at least 100ms, or a number of revisions if"
-          + " --auto-compaction-mode is revision"),
+      "a number of hours or a duration of at least 100ms with --auto-compaction-mode=periodic, or a"
+          + " number of revisions with --auto-compaction-mode=revision"),
   TOKENS("simple|jwt,...", "simple, or jwt,sign-method=...,pub-key=...,priv-key=...,ttl=..."),
   /**
    * A number of seconds. The limit ensures that 1.5 times the value, in nanoseconds, fits in a

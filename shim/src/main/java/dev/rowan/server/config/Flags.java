@@ -222,7 +222,7 @@ public final class Flags {
       } else if (flag.support == Flag.Support.NOT_SERVED) {
         String allowed = String.join(" or ", flag.noOpValues);
         throw value.error(
-            " is not supported by this version of Rowan: leave it out"
+            " is not supported by this version of Rowan: remove it"
                 + (allowed.isEmpty() ? "" : ", or set it to " + allowed));
       }
     }

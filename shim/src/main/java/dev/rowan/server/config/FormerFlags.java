@@ -60,8 +60,7 @@ final class FormerFlags {
       return true;
     }
     if (!value.text().equals("off")) {
-      throw value.error(
-          " is not supported by this version of Rowan: leave it out, or set it to off");
+      throw value.error(" is not supported by this version of Rowan: remove it, or set it to off");
     }
     return false;
   }

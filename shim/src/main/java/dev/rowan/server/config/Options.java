@@ -133,7 +133,7 @@ public final class Options {
     }
     for (Flag flag : List.of(Flag.STATE_DIR, Flag.ON_LOST_WRITES, Flag.FAILOVER_REPLAY)) {
       if (quorum != null && flags.given(flag) != null) {
-        flags.note("a quorum loses no writes, so this flag has no effect", flags.get(flag));
+        flags.note("this flag has no effect in a quorum", flags.get(flag));
       }
     }
     return quorum;

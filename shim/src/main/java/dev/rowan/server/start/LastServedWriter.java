@@ -6,6 +6,7 @@ import dev.rowan.store.LostWrites;
 import dev.rowan.store.Store;
 import dev.rowan.store.host.Clock;
 import dev.rowan.store.model.MirrorRows;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -114,7 +115,7 @@ public final class LastServedWriter implements AutoCloseable {
       if (!warned) {
         warned = true;
         LOG.atInfo()
-            .addKeyValue("error", e.toString())
+            .addKeyValue("error", FileErrors.describe(e))
             .log(
                 "cannot write the local record of the store, so some restores will go "
                     + "undetected at startup; set --state-dir to a writable directory");

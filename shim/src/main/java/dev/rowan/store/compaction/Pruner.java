@@ -271,7 +271,8 @@ public final class Pruner {
     private void timeOut() {
       log.atWarn()
           .addKeyValue("holder", holder)
-          .log("a hold on pruning timed out; resuming pruning");
+          .log(
+              "a reader has delayed the deletion of compacted rows for too long; resuming the deletion");
       close();
     }
 

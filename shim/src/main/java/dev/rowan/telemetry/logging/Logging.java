@@ -13,6 +13,7 @@ import ch.qos.logback.core.joran.spi.ConsoleTarget;
 import ch.qos.logback.core.spi.AppenderAttachableImpl;
 import ch.qos.logback.core.spi.FilterReply;
 import dev.rowan.base.etcd.StartException;
+import dev.rowan.support.FileErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -150,7 +151,10 @@ public final class Logging {
       Files.newOutputStream(Path.of(output), StandardOpenOption.CREATE, StandardOpenOption.APPEND)
           .close();
     } catch (IOException | RuntimeException e) {
-      throw new StartException("cannot write the log to " + output + ": " + e, e);
+      String reason =
+          e instanceof IOException failure ? FileErrors.reason(failure) : e.getMessage();
+      throw new StartException(
+          "--log-outputs: cannot write the log to " + output + ": " + reason, e);
     }
     var file = new FileAppender<ILoggingEvent>();
     file.setFile(output);

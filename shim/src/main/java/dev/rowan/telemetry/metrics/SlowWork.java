@@ -63,7 +63,7 @@ final class SlowWork {
         suppressed.incrementAndGet();
         return null;
       }
-      return log.atWarn().addKeyValue("left out", suppressed.getAndSet(0));
+      return log.atWarn().addKeyValue("suppressed", suppressed.getAndSet(0));
     }
   }
 

@@ -195,7 +195,7 @@ class ConfigFileTest {
         .hasMessage(
             "allowed-cn (from "
                 + restricted
-                + ") is not supported by this version of Rowan: leave it out");
+                + ") is not supported by this version of Rowan: remove it");
     String list = file("- a");
     assertThatThrownBy(() -> serve("--config-file=" + list))
         .hasMessage(

@@ -50,10 +50,10 @@ class FormerFlagsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "--proxy=on, '--proxy is not supported by this version of Rowan: leave it out, or set it to"
+    "--proxy=on, '--proxy is not supported by this version of Rowan: remove it, or set it to"
         + " off'",
     "--experimental-memory-mlock, '--experimental-memory-mlock is not supported by this version of"
-        + " Rowan: leave it out, or set it to false'",
+        + " Rowan: remove it, or set it to false'",
     "--experimental-nonsense, unknown flag --experimental-nonsense"
   })
   void unsupportedOrUnknownFormerFlagsAreRejected(String line, String message) {

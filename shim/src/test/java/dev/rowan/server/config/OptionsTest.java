@@ -142,8 +142,8 @@ class OptionsTest {
         "--auto-compaction-mode=hourly | --auto-compaction-mode: \"hourly\" is not periodic or"
             + " revision",
         "--auto-compaction-retention=x | --auto-compaction-retention: \"x\" is not a number of"
-            + " hours or a duration of at least 100ms, or a number of revisions if"
-            + " --auto-compaction-mode is revision",
+            + " hours or a duration of at least 100ms with --auto-compaction-mode=periodic, or a number"
+            + " of revisions with --auto-compaction-mode=revision",
         "--max-txn-ops=x | --max-txn-ops: \"x\" is not a number above 0",
         "--max-txn-ops=0 | --max-txn-ops: \"0\" is not a number above 0",
         "--max-request-bytes=2147483647 | --max-request-bytes: \"2147483647\" is not a number of"
@@ -273,7 +273,7 @@ class OptionsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "SetMemberLocalAddr=true | : SetMemberLocalAddr is not supported: leave it out",
+        "SetMemberLocalAddr=true | : SetMemberLocalAddr is not supported: remove it",
         "Nonsense=true | : unrecognized feature gate: Nonsense",
         "InitialCorruptCheck | : missing bool value for InitialCorruptCheck, such as"
             + " InitialCorruptCheck=true",
@@ -299,8 +299,7 @@ class OptionsTest {
   void errorMessageMentionsEnvironmentVariable() {
     assertThatThrownBy(() -> serve("", Map.of("ETCD_WAL_DIR", "x")))
         .hasMessage(
-            "--wal-dir (from ETCD_WAL_DIR) is not supported by this version of Rowan: leave it"
-                + " out");
+            "--wal-dir (from ETCD_WAL_DIR) is not supported by this version of Rowan: remove it");
   }
 
   @Test

@@ -68,7 +68,7 @@ class SlowWorkTest {
         .containsEntry("code", "OK")
         .containsEntry("request size", 7L)
         .containsEntry("response size", 4_096L)
-        .containsEntry("left out", 0L)
+        .containsEntry("suppressed", 0L)
         .containsKey("start time");
   }
 
@@ -109,7 +109,7 @@ class SlowWorkTest {
 
     assertThat(lines.list).hasSize(3);
     assertThat(fields(lines.list.getLast()))
-        .containsEntry("left out", 999L)
+        .containsEntry("suppressed", 999L)
         .containsEntry("code", "Canceled")
         .containsEntry("remote", "");
   }
