@@ -130,10 +130,9 @@ final class AutoBootstrap {
         awaited.add(other.name());
       } else if (!answer.isEmpty()) {
         checks.checkMayCreate(other, answer);
+      } else if (answer.members().getHasData()) {
         // If this member started now, the empty members could later outvote the restored one.
-        if (answer.members().getHasData() && answer.members().getChanges() == 0) {
-          awaited.add(other.name() + " (has restored data; restore a majority of the members)");
-        }
+        awaited.add(other.name() + " (has restored data; restore a majority of the members)");
       } else if (answer.clusterId() != config.newClusterId()) {
         awaited.add(other.name() + " (has a different --initial-cluster or token)");
       }

@@ -89,7 +89,10 @@ public final class Bootstrap {
 
   /** A member's response, which describes its cluster. */
   public record ClusterInfo(long clusterId, Members members) {
-    /** Returns whether the member has no data, and so knows nothing about a cluster. */
+    /**
+     * Returns whether the member lists no members, because its cluster has never had a leader. It
+     * may still have restored data.
+     */
     boolean isEmpty() {
       return members.getMembersCount() == 0;
     }

@@ -138,7 +138,7 @@ class BootstrapTest {
   }
 
   @Test
-  void autoCreatesClusterOnlyOnceEveryOtherMemberHasConfirmed() throws Exception {
+  void autoModeCreatesClusterOnlyAfterAllOtherMembersConfirm() throws Exception {
     ClusterInfo waiting = new ClusterInfo(clusterOf(A, B, C), members());
     running = Map.of("b:3", waiting);
     assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B, C))
@@ -150,19 +150,16 @@ class BootstrapTest {
   }
 
   @Test
-  void autoWaitsForEmptyMemberThatHasOtherFlags() {
+  void autoModeWaitsForEmptyMemberWithDifferentFlags() {
     running = Map.of("b:3", new ClusterInfo(77, members()));
 
     assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B)).hasMessageContaining("not all members");
   }
 
   @Test
-  void autoWaitsUntilRestoredMembersHaveElectedLeader() throws Exception {
+  void autoModeWaitsUntilRestoredMembersHaveElectedLeader() throws Exception {
     long clusterId = clusterOf(A, B, C);
-    Members restored =
-        members(added(A.id(), A), added(B.id(), B), added(C.id(), C)).toBuilder()
-            .setHasData(true)
-            .build();
+    Members restored = Members.newBuilder().setHasData(true).build();
     running =
         Map.of(
             "b:3",
@@ -172,14 +169,16 @@ class BootstrapTest {
     assertThatThrownBy(() -> bootstrap(Start.AUTO, A, B, C))
         .hasMessageContaining("not all members");
 
-    ClusterInfo serving = new ClusterInfo(clusterId, restored.toBuilder().setChanges(1).build());
+    Members listed = members(added(A.id(), A), added(B.id(), B), added(C.id(), C));
+    ClusterInfo serving =
+        new ClusterInfo(clusterId, restored.toBuilder().mergeFrom(listed).setChanges(1).build());
     running = Map.of("b:3", serving, "c:3", serving);
 
     assertThat(bootstrap(Start.AUTO, A, B, C).start()).isEqualTo(RaftConfig.Start.NEW);
   }
 
   @Test
-  void autoReportsWrongListToMemberThatWasAddedAgain() {
+  void autoModeReportsMemberListMismatchToReaddedMember() {
     Members list =
         members(added(42, A), started(B)).toBuilder().addRemoved(A.id()).setChanges(5).build();
     running = Map.of("b:3", new ClusterInfo(clusterOf(A, B, C), list));
@@ -189,7 +188,7 @@ class BootstrapTest {
   }
 
   @Test
-  void autoIsRefusedIfAnyMemberHasSeenThisOneRun() {
+  void autoModeRefusesMemberThatHasRunBefore() {
     long clusterId = clusterOf(A, B, C);
     running =
         Map.of(
@@ -201,7 +200,7 @@ class BootstrapTest {
   }
 
   @Test
-  void autoJoinsAfterMemberAddWhileAnotherMemberIsDown() throws Exception {
+  void autoModeJoinsAfterMemberAddWhileAnotherMemberIsDown() throws Exception {
     Members list = members(added(42, A), started(B), started(C)).toBuilder().setChanges(5).build();
     running = Map.of("b:3", new ClusterInfo(77, list));
 

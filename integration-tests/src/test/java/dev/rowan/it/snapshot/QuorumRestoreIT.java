@@ -91,6 +91,37 @@ final class QuorumRestoreIT {
     }
   }
 
+  /**
+   * If they created their Raft logs, they could elect a leader after a restart without the restored
+   * member.
+   */
+  @Test
+  void unrestoredMembersInAutoModeStayEmptyUntilMajorityIsRestored() {
+    String auto = "--initial-cluster-state=auto";
+    Path snapshot;
+    try (QuorumGroup before = QuorumGroup.started(1)) {
+      before.put(0, "a", "1");
+      snapshot = Tools.save(before.member(0));
+    }
+    try (QuorumGroup group = QuorumGroup.of(3)) {
+      Embedded.output(restore(group, snapshot, 0));
+      group.start(0, auto);
+      for (ServerProcess empty : List.of(group.start(1, auto), group.start(2, auto))) {
+        await().atMost(TIMEOUT).until(() -> empty.log().contains("m0 (has restored data"));
+      }
+      assertThat(group.directory(2).resolve("data/raft")).doesNotExist();
+
+      group.kill(1);
+      Embedded.output(restore(group, snapshot, 1));
+      group.start(1, auto);
+
+      group.member(2).process().awaitReady();
+      try (Client client = group.member(2).client()) {
+        assertThat(client.kv().range(Requests.get("a").build()).getKvsCount()).isEqualTo(1);
+      }
+    }
+  }
+
   @Test
   void memberRestoredFromDifferentSnapshotExitsBeforeServing() {
     List<Path> snapshots = new ArrayList<>();
